@@ -31,7 +31,7 @@ export class ChildReport {
     try {
       this.#file = await open(path, 'w', 0o600);
     } catch (error) {
-      throw new ZkdError('usage', `The file of --result cannot be written: ${messageOf(error)}`, { cause: error });
+      throw new ZkdError('usage', `Cannot write the --result file: ${messageOf(error)}`, { cause: error });
     }
   }
 
@@ -47,7 +47,7 @@ export class ChildReport {
       await this.#file?.truncate();
       await this.#file?.write(`${JSON.stringify(document, null, 2)}\n`, 0);
     } catch (error) {
-      throw new ZkdError('failure', `Cannot write the file of --result: ${messageOf(error)}`, { cause: error });
+      throw new ZkdError('failure', `Cannot write the --result file: ${messageOf(error)}`, { cause: error });
     }
   }
 

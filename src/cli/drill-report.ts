@@ -14,7 +14,7 @@ import { ignoreError } from '../runtime/ignore-error.js';
 const NOT_FINISHED = 'zkd is still running, or was killed';
 
 function throwUnwritable(error: unknown): never {
-  throw new ZkdError('usage', `The file of --junit cannot be written: ${messageOf(error)}`, { cause: error });
+  throw new ZkdError('usage', `Cannot write the --junit file: ${messageOf(error)}`, { cause: error });
 }
 
 const statIfExists = (file: string): Promise<Stats | undefined> =>

@@ -45,7 +45,7 @@ interface VariableConflict {
 /** Returns the error for two variables that select different ensembles. */
 export function variableConflictError({ owner, cluster, chroot, flags }: VariableConflict): ZkdError {
   const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
-  const message = `${connectVariable} leads to ensemble "${owner}", but ${clusterVariable} names "${cluster}"`;
+  const message = `${connectVariable} points to ensemble "${owner}", but ${clusterVariable} is "${cluster}"`;
   // Without the chroot, the same path refers to a different znode.
   const useCluster =
     chroot === null
@@ -59,7 +59,7 @@ export function variableConflictError({ owner, cluster, chroot, flags }: Variabl
 
 /** Returns the error for a `ZKD_EPHEMERAL` that could apply to either the ensemble or the znode. */
 export function ambiguousEphemeralError(cluster: string): ZkdError {
-  const message = `ZKD_EPHEMERAL is set and ensemble "${cluster}" is ephemeral, so it may not be meant for the znode`;
+  const message = `ZKD_EPHEMERAL is set and ensemble "${cluster}" is ephemeral, so the variable may be intended for the ensemble rather than the znode`;
   return new ZkdError('usage', message, {
     suggestions: [
       'If it is for the ensemble, set ZKD_CLUSTER_EPHEMERAL instead of ZKD_EPHEMERAL',

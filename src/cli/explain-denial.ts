@@ -12,7 +12,7 @@ export interface DeniedCommand extends ConnectedSession {
   readonly hasTwoSides: boolean;
 }
 
-export const USE_SUPER_USER = 'The same command with --super-user, which ignores all ACLs';
+export const USE_SUPER_USER = 'Run the same command with --super-user, which ignores all ACLs';
 const CHECK_PASSWORD = 'Check the password in ZKD_AUTH or --auth-file: ZooKeeper accepts a wrong one without an error';
 const CORRECT_PASSWORD = 'Correct the password in ZKD_AUTH or --auth-file';
 
@@ -46,7 +46,7 @@ export async function explainDenial(error: ZkdError, denied: ZkdError, command: 
   if (command.session.isSuperUser && !command.hasTwoSides) {
     const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
     const reason =
-      "The member does not accept the super user's password. After a rotation of keys, run the command again";
+      "The member rejected the super user's password. If the keys were just rotated, run the command again";
     return error.suggesting([...others, reason]);
   }
   const denial = locateDenial(denied);
@@ -65,10 +65,10 @@ async function explainPassword(error: ZkdError, denial: Denial | undefined, comm
       suggestions: [CORRECT_PASSWORD, ...others],
     });
   if (command.isOwn && passwords.some((password) => password.startsWith('super:')))
-    return wrongPasswordError('the super user is never denied', 'super');
+    return wrongPasswordError('with the correct one, the super user is never denied', 'super');
   const check = denial && (await checkPasswords(command.session, passwords, denial));
   if (!check) return error.suggesting([CHECK_PASSWORD, ...others]);
-  return check.isRight ? error : wrongPasswordError(`the ACL of "${check.path}" has another one`, check.user);
+  return check.isRight ? error : wrongPasswordError(`it does not match the ACL of "${check.path}"`, check.user);
 }
 
 function suggestSuperUser(denial: Denial | undefined, command: DeniedCommand): Suggestion[] {
@@ -76,8 +76,11 @@ function suggestSuperUser(denial: Denial | undefined, command: DeniedCommand): S
   if (command.hasTwoSides) {
     const first = command.session.isSuperUser
       ? []
-      : ['If the first side denies it: the same command with --super-user'];
-    return [...first, '--super-user is not used for the second side: export the tree, and import or compare the file'];
+      : ['If the first ensemble denied the request, run the same command with --super-user'];
+    return [
+      ...first,
+      '--super-user does not apply to the second ensemble: export the tree, and import or compare the file',
+    ];
   }
   if (command.hasSuperUserFlag) return [USE_SUPER_USER];
   return denial ? [advice`To see who has access: ${cmd`zkd znode acl get ${denial.path} --super-user`}`] : [];

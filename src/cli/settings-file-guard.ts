@@ -10,12 +10,16 @@ import { ignoreError } from '../runtime/ignore-error.js';
 /** Rejects with `usage` if the file in `ZKD_FILE` contains the settings of an ensemble. */
 export async function rejectSettingsFile(path: string, topic: string): Promise<void> {
   if (!(await isSettingsFile(path))) return;
-  throw new ZkdError('usage', `ZKD_FILE names "${path}", which has the settings of an ensemble, so it is not written`, {
-    suggestions: [
-      'If the file is for the ensemble, set ZKD_CLUSTER_FILE instead of ZKD_FILE',
-      `To write this file, use --file or ${topicVariableOf('ZKD_FILE', topic)}`,
-    ],
-  });
+  throw new ZkdError(
+    'usage',
+    `ZKD_FILE is "${path}", which contains the settings of an ensemble, so it was not written`,
+    {
+      suggestions: [
+        'If the file is for the ensemble, set ZKD_CLUSTER_FILE instead of ZKD_FILE',
+        `To write this file, use --file or ${topicVariableOf('ZKD_FILE', topic)}`,
+      ],
+    },
+  );
 }
 
 async function isSettingsFile(path: string): Promise<boolean> {

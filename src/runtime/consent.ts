@@ -23,9 +23,11 @@ export async function requireConsent(
 ): Promise<void> {
   if (yes) return;
   if (!confirm) {
-    const message = `This needs a confirmation, and there is no terminal to ask: ${text} Confirm it with --yes`;
+    const message = `Confirmation is required, but there is no terminal to prompt on: ${text} Use --yes to confirm`;
     throw noTerminalError ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
   }
   if (await confirm(text)) return;
-  throw declinedError ?? new ZkdError('refused', 'Cancelled: not confirmed', { details: { flag: '--yes' } });
+  throw (
+    declinedError ?? new ZkdError('refused', 'Cancelled: the change was not confirmed', { details: { flag: '--yes' } })
+  );
 }

@@ -22,7 +22,7 @@ export function newerFormatError(
   details: object = {},
 ): ZkdError | undefined {
   if (version === undefined || isKnownVersion(version, Number(known))) return undefined;
-  return new ZkdError('refused', `${subject} was written by a newer zkd; update this one`, {
+  return new ZkdError('refused', `${subject} was written by a newer zkd; upgrade zkd to use it`, {
     suggestions: ['Use the version of zkd that wrote it, or a later one'],
     details: { reason: 'newer-format', version, known, ...details },
   });

@@ -281,7 +281,7 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     await world.up({ name: 'staging', explicitSettings: { size: 1, clientPort: 2281 } });
     const { stdout, stderr } = await world.run(id, `${line} --dry-run`, { env: { ZKD_CONNECT: '127.0.0.1:2281' } });
     expect(stdout).toContain('ensemble "zk"');
-    expect(stderr).toContain('ZKD_CONNECT, which leads to "staging"');
+    expect(stderr).toContain('ZKD_CONNECT, which points to "staging"');
   });
 
   it.each(readsBoth)('%s refuses', async (id) => {
@@ -291,7 +291,7 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     const line = lines[id] ?? scenario?.line ?? '';
     const { exitCode, stderr, mutations } = await world.run(id, line, { env, tty: true, answer: () => true });
     expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
-    expect(stderr).toContain('ZKD_CONNECT leads to ensemble "zk"');
+    expect(stderr).toContain('ZKD_CONNECT points to ensemble "zk"');
   });
 });
 

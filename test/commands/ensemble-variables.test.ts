@@ -43,7 +43,7 @@ describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
       const { run } = await createTwoEnsembles();
       const { exitCode, stderr, sessions } = await run('znode set /app new', { ...env, ZKD_CONNECT });
       expect({ exitCode, sessions }).toEqual({ exitCode: 2, sessions: [] });
-      expect(stderr).toContain('ZKD_CONNECT leads to ensemble "live", but ZKD_CLUSTER names "staging"');
+      expect(stderr).toContain('ZKD_CONNECT points to ensemble "live", but ZKD_CLUSTER is "staging"');
     },
   );
 
@@ -57,7 +57,7 @@ describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
     const { run } = await createTwoEnsembles();
     const sides = { ZKD_CONNECT: STAGING, ZKD_TO_CONNECT: LIVE, ZKD_TO_CLUSTER: 'staging' };
     const { exitCode, stderr } = await run('znode cp /app /copy', sides);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('ZKD_TO_CONNECT leads to ensemble "live"')]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('ZKD_TO_CONNECT points to ensemble "live"')]);
   });
 
   it('is a warning for a reading command', async () => {

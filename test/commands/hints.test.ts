@@ -60,7 +60,10 @@ describe('a rejected flag or argument', () => {
     ['cluster status --server zoo:2181', '--connect HOST:PORT'],
     ['cluster status zoo:2181', '--connect HOST:PORT'],
     ['cluster backup --connect zoo:2181', 'zkd cluster restore NAME --from-container CONTAINER'],
-    ['cluster down --connect zoo:2181', "There is no --connect, because this command is only for zkd's own ensembles"],
+    [
+      'cluster down --connect zoo:2181',
+      'There is no --connect, because this command works only on ensembles managed by zkd',
+    ],
     ['cluster up -v old:/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
     [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],

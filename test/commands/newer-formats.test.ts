@@ -8,7 +8,7 @@ import { CONNECT } from '../support/worlds/znode-world.js';
 
 useFakeHostPorts();
 
-const SAYS = 'was written by a newer zkd; update this one';
+const SAYS = 'was written by a newer zkd; upgrade zkd to use it';
 
 describe('a balancer of a newer zkd', () => {
   let world: BalancerWorld;

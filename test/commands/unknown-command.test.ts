@@ -68,7 +68,7 @@ describe('an unknown command', () => {
   it.each([
     ['version', 'zkd --version'],
     ['-v', 'zkd --version'],
-    ['-server', 'Each command takes the servers: zkd znode ls / --connect HOST:PORT'],
+    ['-server', 'Pass the servers to each command: zkd znode ls / --connect HOST:PORT'],
     ['get:/app', 'zkd znode get PATH'],
     ['deleteall:/app', 'zkd znode rm PATH --recursive'],
     ['znode:delete:/app', 'zkd znode rm PATH'],

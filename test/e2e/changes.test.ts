@@ -15,7 +15,7 @@ const read = async () => (await zkd(['znode', 'get', '/kept', '--cluster', clust
 it('a ZKD_CONNECT that was left from another ensemble stops a removal, and is a warning for a read', async () => {
   const exported = await succeed<Record<string, string>>(['cluster', 'env', cluster.name]);
   const env = { ...exported, ZKD_CLUSTER: 'zkdtest-staging' };
-  const conflict = `ZKD_CONNECT leads to ensemble "${cluster.name}"`;
+  const conflict = `ZKD_CONNECT points to ensemble "${cluster.name}"`;
   await expectFailure(['znode', 'rm', '/kept'], { exitCode: 2, code: 'usage', says: [conflict] }, { env });
   expect(await zkd(['znode', 'get', '/kept'], { env })).toMatchObject({
     exitCode: 0,

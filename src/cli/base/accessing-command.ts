@@ -48,7 +48,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     const name = selected ?? (await this.findClusterForSuperUser(flags));
     if (name === undefined) {
       const servers = (flags.connect as ConnectTarget).servers.map(formatServer).join();
-      const message = `--super-user requires an ensemble of zkd, but ${servers} does not lead to exactly one that is running on this engine`;
+      const message = `--super-user requires an ensemble managed by zkd, but ${servers} does not match exactly one that is running on this engine`;
       throw new ZkdError('usage', message, { suggestions: ['--cluster NAME', cmd`zkd cluster ls`] });
     }
     const chroot = selected === undefined ? (flags.connect as ConnectTarget).chroot : null;

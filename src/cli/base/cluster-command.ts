@@ -44,7 +44,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   protected requireClusterName({ args, flags }: ClusterInput): string {
     const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     if (name === undefined) {
-      throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
+      throw new ZkdError('usage', 'No ensemble specified: use --cluster or ZKD_CLUSTER', {
         suggestions: ['--cluster NAME'],
       });
     }
@@ -71,7 +71,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   protected childCommand(flags: EngineFlagValues): Pick<ChildOptions, 'command' | 'env'> | undefined {
     if (!this.hasChildSeparator) return undefined;
     const [file, ...rest] = this.childArgv;
-    if (!file) throw new ZkdError('usage', 'No command given: put it after "--"');
+    if (!file) throw new ZkdError('usage', 'No command specified: put it after "--"');
     rejectOnWindows(this.context.platform, `"zkd ${this.commandName}" with a command after "--"`, 'process-tree');
     // Redrawing the progress list would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };

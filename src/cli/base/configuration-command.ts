@@ -29,6 +29,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readInput } from '../flags/znode.js';
 import { renderDifference, renderKey } from '../render/configuration.js';
 import { SessionCommand } from './session-command.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /** The JSON document with the outcome for each key. */
 export interface ChangeDocument {
@@ -63,7 +64,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   protected reportDenied(denied: readonly string[]): void {
-    for (const path of denied) this.printWarning(`"${path}" cannot be read and is left out`);
+    for (const path of denied) this.printWarning(`"${path}" cannot be read and was skipped`);
     if (denied.length > 0) this.setExitCode('partial');
   }
 
@@ -112,15 +113,16 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
 
   private warnAboutFile({ apps, values, ambiguities, warnings }: ConfigurationFile, app: string | undefined): void {
     for (const warning of warnings.slice(0, MAX_WARNINGS)) this.printWarning(warning);
-    if (warnings.length > MAX_WARNINGS) this.printWarning(`and ${warnings.length - MAX_WARNINGS} more about this file`);
+    if (warnings.length > MAX_WARNINGS)
+      this.printWarning(`${formatCount(warnings.length - MAX_WARNINGS, 'more warning')} about this file omitted`);
     if (app === undefined && apps.has('spring')) {
       const name = values.get('spring/application.name')?.toString() ?? 'NAME';
       this.printWarning(
-        `the file looks like Spring's application.yml, whose top level names no applications: use --app ${asShellWord(name)}`,
+        `The file looks like Spring's application.yml, whose top-level keys are not applications: use --app ${asShellWord(name)}`,
       );
     }
     for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))
-      this.printWarning(`line ${line} is read as text: if it is a key, put a space after its colon`);
+      this.printWarning(`Line ${line} is read as text: if it is a key, add a space after its colon`);
   }
 
   /**

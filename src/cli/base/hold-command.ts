@@ -76,8 +76,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     const cause = `zkd cannot list processes (there is no /proc, and ${error})`;
     // Only a command that does not read from a terminal has its own process group.
     if (this.context.stdin.isTTY === true) {
-      throw new ZkdError('refused', `${cause}, so it could not stop the processes that the command starts`, {
-        suggestions: ['Add </dev/null to the same command, so that zkd can stop its process group'],
+      throw new ZkdError('refused', `${cause}, so it would be unable to stop the processes that the command starts`, {
+        suggestions: ['Run the same command with </dev/null, so that zkd can stop its process group'],
         details: { override: null },
       });
     }

@@ -8,8 +8,7 @@ export abstract class ProbeCommand<Result extends object> extends SessionCommand
   /** Returns the flags with the NAME argument as the value of `--cluster`. Like that flag, NAME overrides variables. */
   protected async withNameArgument<Values extends Flags>(flags: Values, argument: string | undefined): Promise<Values> {
     if (argument === undefined) return flags;
-    if (this.isExplicit('connect'))
-      throw new ZkdError('usage', 'Two ensembles are named: use --connect or a name, not both');
+    if (this.isExplicit('connect')) throw new ZkdError('usage', '--connect cannot be used with an ensemble name');
     const { explicitName } = await import('../../cluster/index.js');
     const cluster = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     return { ...flags, cluster, connect: undefined };

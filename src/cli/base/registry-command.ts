@@ -21,13 +21,13 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const view = this.engineView(flags);
     const registrations = await listRegistrations(session, query, view);
     for (const warning of registrations.warnings) this.printWarning(warning);
-    for (const path of registrations.denied) this.printWarning(`"${path}" is not shown: access control denies it`);
+    for (const path of registrations.denied) this.printWarning(`"${path}" is not shown: its ACL denies access`);
     if (registrations.denied.length > 0) this.setExitCode('partial');
     return registrations;
   }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
   protected engineView(flags: EngineFlagValues): Promise<EngineView | undefined> {
-    return this.queryEngine(flags, 'the state of the containers is unknown', viewEngine);
+    return this.queryEngine(flags, 'The state of the containers is unknown', viewEngine);
   }
 }

@@ -96,7 +96,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (otherOwner)
       this.printWarning(
-        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${otherOwner.name}"`,
+        `This command uses ZKD_CLUSTER, which is "${cluster}", but most others use ZKD_CONNECT, which points to "${otherOwner.name}"`,
       );
     return { ...flags, connect: undefined };
   }
@@ -140,7 +140,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const isConnectExplicit = this.isExplicit(connectFlag);
     const isClusterExplicit = this.isExplicit(clusterFlag);
     if (isConnectExplicit && isClusterExplicit) {
-      throw new ZkdError('usage', `Two ensembles are named: give --${connectFlag} or --${clusterFlag}, not both`);
+      throw new ZkdError('usage', `--${connectFlag} cannot be used with --${clusterFlag}`);
     }
     if (connect !== undefined && !isClusterExplicit) {
       if (cluster !== undefined && !isConnectExplicit && !this.#comparisons.has(connectFlag))

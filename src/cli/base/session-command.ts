@@ -61,7 +61,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   protected lookupContext(flags: Flags, connected: ConnectedSession): LookupContext {
-    const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
+    const inspectorOptions = this.inspectorOptions(flags, "Cannot identify the clients' containers");
     return {
       ...connected,
       ...inspectorOptions,
@@ -152,7 +152,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   #reportOutage(cause: string): void {
-    this.printWarning(`${cause}; trying again`);
+    this.printWarning(`${cause}; retrying`);
   }
 
   /** Opens a session with the ensemble of the second path. Returns undefined if both paths are in the same ensemble. */
@@ -162,7 +162,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       const strayFlag =
         authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isExplicit(name)) : 'to-auth-file';
       if (strayFlag === undefined) return undefined;
-      throw new ZkdError('usage', `--${strayFlag} is for another ZooKeeper: name it with --to-connect or --to-cluster`);
+      throw new ZkdError('usage', `--${strayFlag} requires --to-connect or --to-cluster`);
     }
     const auth = authFile === undefined ? [] : await readCredentials(authFile);
     try {
@@ -210,7 +210,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         signal: this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
       });
-      if (connected.session.isReadOnly) this.printWarning('no server has a quorum: the data may be old');
+      if (connected.session.isReadOnly) this.printWarning('No server has a quorum: the data may be stale');
       return connected;
     } catch (error) {
       // The ensemble may have been converted to TLS since the variables were set.

@@ -21,7 +21,7 @@ export abstract class SessionListCommand<Result extends object> extends SessionC
   protected async reportSessions(flags: Flags, withWatches: boolean): Promise<OwnReport> {
     const signal = this.interruption();
     const connection = await this.connection(flags);
-    const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
+    const inspectorOptions = this.inspectorOptions(flags, "Cannot identify the clients' containers");
     const probeLookup = { connection, ...inspectorOptions, signal, onPartial: () => this.setExitCode('partial') };
     if (!(await mayExceedConnectionLimit(probeLookup))) {
       return this.withLookup(flags, async (lookup) => report(lookup, await readServerSessionData(lookup, withWatches)));

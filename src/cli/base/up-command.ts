@@ -41,7 +41,7 @@ function flagToAdd(suggestion: Suggestion): string | undefined {
 /** Replaces a suggestion to repeat this command with the flag that has to be added. */
 function keepArguments(suggestion: Suggestion): Suggestion {
   const flag = flagToAdd(suggestion);
-  return flag === undefined ? suggestion : `The same command with ${flag}`;
+  return flag === undefined ? suggestion : `Run the same command with ${flag}`;
 }
 
 const renderPlan = (name: string, steps: readonly string[]): string[] =>
@@ -85,7 +85,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       async parse(input) {
         const [, from, to] = /^([^=\s]+)=([^=\s]+)$/.exec(input) ?? [];
         if (from !== undefined && to !== undefined) return { from, to };
-        const message = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with names as in docker node ls`;
+        const message = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with host names from "docker node ls"`;
         throw new ZkdError('usage', message);
       },
     })(),
@@ -110,7 +110,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   protected async buildRequest({ args, flags }: UpInput, defaultName: string): Promise<UpRequest> {
     for (const flag of ['replace-host', 'rebuild', 'rotate-keys'] as const)
       if (this.mode === 'run' && flags[flag])
-        throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
+        throw new ZkdError('usage', `--${flag} requires an existing ensemble: use it with "cluster up"`);
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
     this.setImpliedTarget('cluster', name);
@@ -144,7 +144,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     if (nameOnCommandLine !== undefined && nameOnCommandLine !== nameInFile) {
       throw new ZkdError(
         'usage',
-        `Two ensembles are named: "${nameOnCommandLine}" and "${nameInFile}" in ${flags.file}`,
+        `The ensemble name "${nameOnCommandLine}" conflicts with the name "${nameInFile}" in ${flags.file}`,
       );
     }
     if (name !== nameInFile)

@@ -29,7 +29,7 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
       return this.lookupContext(flags, connected);
     };
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(isConnected ? 'Connected again' : 'The session has ended; opening a new one');
+      this.printInfo(isConnected ? 'Reconnected' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
       const { reportHolders } = await loadInspection();
       for await (const { type, time, holder } of reportHolders(path, topic, { openLookup, signal, onConnection })) {

@@ -78,8 +78,8 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
       onUnfinished: (paths) =>
         this.printWarning(
-          `these unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
-            'The same command removes them when it has written everything below',
+          `These unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
+            'Run the same command again: it removes the entries once it has written everything below these znodes',
         ),
     }).catch((error: unknown) => {
       const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
@@ -106,6 +106,6 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     const outcome = totals.length > 0 ? totals.join(', ') : 'nothing to do';
     this.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
     this.reportKept(result);
-    if (kept > 0) this.printInfo('Existing nodes that differ were not changed; --mode overwrite writes them, too');
+    if (kept > 0) this.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
   }
 }

@@ -76,7 +76,7 @@ export async function appSettings(
   env: NodeJS.ProcessEnv,
 ): Promise<App> {
   if (command?.length === 0)
-    throw new ZkdError('usage', 'A command is missing after "--": give one, or leave out the "--"');
+    throw new ZkdError('usage', 'A command is missing after "--": add one, or remove the "--"');
   const { id, weight, health, payload } = flags;
   const container = { ...(command && { command }), ...(await containerSettings(flags, env)) };
   return {

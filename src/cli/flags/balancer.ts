@@ -27,7 +27,7 @@ async function parsePemPath(input: string): Promise<string> {
   if (!input.includes('-----BEGIN')) return input;
   throw new ZkdError(
     'usage',
-    'Certificates and keys are read from files: give the path of a PEM file, not its content',
+    'Certificates and keys are read from files: pass the path of a PEM file, not its content',
   );
 }
 

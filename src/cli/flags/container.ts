@@ -182,7 +182,7 @@ function parseVariables(entries: readonly string[], processEnv: NodeJS.ProcessEn
       if (value !== undefined) return [name, value];
       const inherited = processEnv[name];
       if (inherited === undefined)
-        throw new ZkdError('usage', `Variable "${name}" is not set here: give ${name}=VALUE`);
+        throw new ZkdError('usage', `Variable "${name}" is not set in this environment: use ${name}=VALUE`);
       return [name, inherited];
     }),
   );
@@ -198,7 +198,7 @@ function parseLabel(entry: string): [string, string] {
  */
 function splitKeyValue(entry: string, subject: string, expected: string): [string, string | undefined] {
   const equalsIndex = entry.indexOf('=');
-  if (equalsIndex === 0 || entry === '') throw new ZkdError('usage', `${subject} without a name: give ${expected}`);
+  if (equalsIndex === 0 || entry === '') throw new ZkdError('usage', `${subject} has no name: use ${expected}`);
   return equalsIndex === -1 ? [entry, undefined] : [entry.slice(0, equalsIndex), entry.slice(equalsIndex + 1)];
 }
 
@@ -206,9 +206,9 @@ const PUBLISH_SYNTAX = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';
 
 /** The port forms that `docker run --publish` accepts and zkd does not, each with what to use instead. */
 const UNSUPPORTED_PORTS: readonly (readonly [RegExp, string])[] = [
-  [/\/(udp|sctp)$/i, 'a TCP port; zkd publishes no others'],
-  [/\d-\d/, 'a single port, and --publish once for each port of a range'],
-  [/^\[/, 'an IPv4 address; zkd publishes on no others'],
+  [/\/(udp|sctp)$/i, 'a TCP port, because zkd supports no other protocol'],
+  [/\d-\d/, 'a single port, and repeat --publish for each port of a range'],
+  [/^\[/, 'an IPv4 address, because zkd does not publish on IPv6'],
 ];
 
 function parsePublish(input: string): PortBinding {
@@ -260,5 +260,5 @@ function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['
   } catch {
     // The error is thrown below.
   }
-  throw invalidValue('Health check', command, 'a command for a shell, or a JSON list of words');
+  throw invalidValue('Health check', command, 'a shell command, or a JSON array of strings');
 }

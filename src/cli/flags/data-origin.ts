@@ -54,13 +54,17 @@ export function dataOriginOf(
     repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),
   );
   if (locations.length > 2)
-    throw new ZkdError('usage', 'Give one or two places: that of the snapshots, and that of the logs');
+    throw new ZkdError('usage', 'Too many locations: pass at most two, one for the snapshots and one for the logs');
   return locations.length > 0 ? { places: locations } : undefined;
 }
 
 export function ensembleOrigin(cluster: string | undefined): DataOrigin {
   if (cluster !== undefined) return { cluster };
-  throw new ZkdError('usage', "This needs a server's files, which a connection string does not lead to", {
-    suggestions: ['--cluster NAME', '--backup FILE', '--from-dir DIR', '--from-container NAME'],
-  });
+  throw new ZkdError(
+    'usage',
+    "This command requires a server's data files, which cannot be read through a connection string",
+    {
+      suggestions: ['--cluster NAME', '--backup FILE', '--from-dir DIR', '--from-container NAME'],
+    },
+  );
 }

@@ -113,7 +113,7 @@ export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues):
   if (service !== undefined && path !== undefined) return { kind: 'service', service, path };
   const targets = repeatedValues(target);
   if (targets.length > 0) return { kind: 'named', targets };
-  throw new ZkdError('usage', 'No target is given: use --target CONTAINER:PATH, or --service NAME with --path PATH');
+  throw new ZkdError('usage', 'No target specified: use --target CONTAINER:PATH, or --service NAME with --path PATH');
 }
 
 export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 'by'> {

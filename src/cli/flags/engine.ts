@@ -39,8 +39,7 @@ export interface EngineFlagValues {
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
   const isHostExplicit = isExplicit(argv, 'docker-host', 'H');
   const isContextExplicit = isExplicit(argv, 'context');
-  if (isHostExplicit && isContextExplicit)
-    throw new ZkdError('usage', 'Two engines are named: give --docker-host or --context, not both');
+  if (isHostExplicit && isContextExplicit) throw new ZkdError('usage', '--docker-host cannot be used with --context');
   const dockerHost = isContextExplicit ? undefined : flags['docker-host'];
   const context = isHostExplicit ? undefined : flags.context;
   if (dockerHost !== undefined) return { dockerHost, ...(isHostExplicit ? {} : { source: 'ZKD_DOCKER_HOST' }) };

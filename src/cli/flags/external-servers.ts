@@ -25,10 +25,10 @@ export async function externalConnection(
   context: CommandContext,
 ): Promise<Connection | undefined> {
   if (!flags.connect) {
-    if (hasTls(flags, 'tls')) throw new ZkdError('usage', 'The flags for TLS need --connect');
+    if (hasTls(flags, 'tls')) throw new ZkdError('usage', 'The TLS flags require --connect');
     return undefined;
   }
-  if (isNamed) throw new ZkdError('usage', 'Two ensembles are named: give --connect or a name, not both');
+  if (isNamed) throw new ZkdError('usage', '--connect cannot be used with an ensemble name');
   const variables = Object.fromEntries(
     Object.entries(tlsFlags).map(([name, { env = '' }]) => [name, context.env[env] || undefined]),
   );

@@ -85,5 +85,5 @@ export function contenderOf({
 export function parseSignal(input: string): NodeJS.Signals {
   const name = `SIG${input.toUpperCase().replace(/^SIG/, '')}`;
   if (name in constants.signals) return name as NodeJS.Signals;
-  throw new ZkdError('usage', `Signal ${JSON.stringify(input)} is not known: give a name such as HUP or USR1`);
+  throw new ZkdError('usage', `Signal ${JSON.stringify(input)} is unknown: use a name such as HUP or USR1`);
 }

@@ -28,7 +28,7 @@ function explainLogPoint(point: LogPoint): Explanation | undefined {
   if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
   const time = asTime(point.text);
   if (time === undefined) return undefined;
-  const text = `${point.text} looks like a time, but counts as the zxid ${formatPoint(point)}. For the time, use ${time}`;
+  const text = `${point.text} looks like a time, but is read as the zxid ${formatPoint(point)}. For the time, use ${time}`;
   return { text, isWarning: true };
 }
 

@@ -59,7 +59,7 @@ export async function filePlacementOf(
   context: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
 ): Promise<OutputFile> {
   if (name !== undefined && pidFile === undefined) {
-    throw new ZkdError('usage', '--signal needs --pid-file FILE, the file with the process ID');
+    throw new ZkdError('usage', '--signal requires --pid-file FILE, the file with the process ID');
   }
   return {
     path,

@@ -99,7 +99,7 @@ function parseAdminUrls(input: string): URL[] {
   return input.split(',').map((text) => {
     const url = /^https?:\/\/[^@]+$/.test(text.trim()) && URL.canParse(text) ? new URL(text) : undefined;
     if (!url)
-      throw new ZkdError('usage', '--admin-url is not valid: use a URL such as http://zk1:8080, without a login');
+      throw new ZkdError('usage', '--admin-url is not valid: use a URL such as http://zk1:8080, without credentials');
     return url;
   });
 }

@@ -64,16 +64,11 @@ export async function readTls(
   if (!hasTls(flags, prefix)) return undefined;
   const [ca, cert, key, file, serverName] = PARTS.map((part) => flags[`${prefix}-${part}`]);
   if (ca === undefined) {
-    throw new ZkdError(
-      'usage',
-      `TLS needs --${prefix}-ca, with the authorities that sign the certificates of the servers`,
-      {
-        suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for those that this system trusts`],
-      },
-    );
+    throw new ZkdError('usage', `TLS requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
+      suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for the CAs that this system trusts`],
+    });
   }
-  if (cert === undefined && key !== undefined)
-    throw new ZkdError('usage', `--${prefix}-cert and --${prefix}-key are needed together`);
+  if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);
   const bytes =
     file === undefined
       ? Buffer.from(env[variableOf(`${prefix}-passphrase`)] ?? '')

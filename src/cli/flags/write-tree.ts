@@ -60,12 +60,12 @@ export function writeTreeOptions(
   if (mode === 'mirror' && !prune && !dryRun) {
     throw new ZkdError(
       'usage',
-      '--mode mirror removes extra znodes: allow this with --prune, or look first with --dry-run',
+      '--mode mirror removes extra znodes: allow this with --prune, or preview it with --dry-run',
       {
         suggestions: ['--prune', '--dry-run'],
       },
     );
   }
-  if (prune && mode !== 'mirror') throw new ZkdError('usage', '--prune works only with --mode mirror');
+  if (prune && mode !== 'mirror') throw new ZkdError('usage', '--prune requires --mode mirror');
   return { mode, dryRun, ephemerals, ignoreAcl, ...counterOptions(flags) };
 }

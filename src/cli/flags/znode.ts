@@ -49,7 +49,7 @@ export async function readData(
   stdin: CommandContext['stdin'],
 ): Promise<Buffer | undefined> {
   if (data !== undefined && file !== undefined && isFileExplicit)
-    throw new ZkdError('usage', 'The data is given twice: as an argument and with --file');
+    throw new ZkdError('usage', '--file cannot be used with a data argument');
   if (data === '-') return readInput(data, stdin);
   if (data !== undefined) return Buffer.from(data);
   return file === undefined ? undefined : readFileAtMost(file, DATA_LIMIT);

@@ -53,7 +53,7 @@ const COMPOSE = 'To give a compose project an ensemble (see docs/compose.md): zk
 
 export const COMMAND_HINTS: readonly CommandHint[] = [
   topLevel('version -v -version', 'zkd --version', 'For the version of the servers: zkd cluster status'),
-  topLevel('-server --server connect', 'Each command takes the servers: zkd znode ls / --connect HOST:PORT'),
+  topLevel('-server --server connect', 'Pass the servers to each command: zkd znode ls / --connect HOST:PORT'),
   topLevel('compose docker-compose', COMPOSE),
 
   zkCli('ls ls2', 'zkd znode ls PATH'),
@@ -76,7 +76,7 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
 
   // Four-letter words.
   ...fourLetterWords('ruok srvr stat isro', 'To check the health of the ensemble: zkd cluster status'),
-  ...fourLetterWords('mntr', 'For the present load: zkd cluster top'),
+  ...fourLetterWords('mntr', 'For the current load: zkd cluster top'),
   ...fourLetterWords('cons dump', 'For the sessions with their containers: zkd session ls'),
   ...fourLetterWords('wchs wchc wchp', 'For the watches of each session: zkd session ls --watches'),
   ...fourLetterWords('conf', 'For the settings of the ensemble: zkd cluster inspect'),
@@ -119,7 +119,7 @@ function omit(flags: string, appliesTo: Scope, reason: string): FlagHint {
  * other data.
  */
 function unsupported(flags: string, appliesTo: Scope, reason: string): FlagHint {
-  return { flags: flags.split(' '), appliesTo, suggest: (flag) => `There is no ${flag}, because ${reason}` };
+  return { flags: flags.split(' '), appliesTo, suggest: (flag) => `${flag} is not supported, because ${reason}` };
 }
 
 const SERVER_FLAGS = '-server --server --servers --zookeeper --host --connect';
@@ -157,7 +157,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead('--size --scale', hasFlag('replicas'), 'use --replicas N'),
 
   // Other commands of docker
-  omit('-a --all', isCommand('cluster ps', 'cluster ls'), 'the list includes what is stopped'),
+  omit('-a --all', isCommand('cluster ps', 'cluster ls'), 'the list already includes stopped ones'),
   instead('-n', hasFlag('tail'), 'use --tail N'),
   instead('-t', hasFlag('timestamps'), 'use --timestamps'),
   instead('-f', hasFlag('force'), 'use --force'),
@@ -168,13 +168,13 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   unsupported(
     SERVER_FLAGS,
     isCommand('cluster backup', 'cluster restore'),
-    "zkd needs a server's files. To take the data of another server (see docs/backup.md): " +
+    "zkd needs a server's files. To import the data of another server (see docs/backup.md): " +
       'zkd cluster restore NAME --from-container CONTAINER',
   ),
   unsupported(
     '-server --server --connect',
     isForManagedEnsembles,
-    "this command is only for zkd's own ensembles. To list them: zkd cluster ls",
+    'this command works only on ensembles managed by zkd. To list them: zkd cluster ls',
   ),
   instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
   instead('-s', isCommand('znode get', 'znode ls', 'znode set'), 'run: zkd znode stat PATH'),
@@ -188,9 +188,9 @@ export const FLAG_HINTS: readonly FlagHint[] = [
 
 /** The hints for rejected arguments. For each argument, the first entry that applies is used. */
 export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
-  { pattern: /^[\w.]+=/, appliesTo: createsEnsemble, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
+  { pattern: /^[\w.]+=/, appliesTo: createsEnsemble, suggestion: 'Pass a zoo.cfg setting with --set KEY=VALUE' },
   { pattern: /compose[^/]*\.ya?ml$/, appliesTo: createsEnsemble, suggestion: COMPOSE },
-  { pattern: /\.ya?ml$/, appliesTo: createsEnsemble, suggestion: 'Pass a file of settings with --file zkd.yaml' },
+  { pattern: /\.ya?ml$/, appliesTo: createsEnsemble, suggestion: 'Pass a settings file with --file zkd.yaml' },
   {
     pattern: /^(zookeeper|[a-z][\w.-]*([:/@][\w.-]+)+)$/,
     appliesTo: createsEnsemble,

@@ -49,7 +49,7 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
   ],
 });
 
-/** Formats the changes as one line, such as `zkd-lb-web: added 10.0.0.2:80 (by a reload)`. */
+/** Formats the changes as one line, such as `zkd-lb-web: added 10.0.0.2:80 (by reloading)`. */
 export function renderSynced(name: string, synced: SyncOutcome, style: Style, isDryRun = false): string {
   const { added, removed, reweighted, held, how } = synced;
   const list = (verb: string, servers: readonly string[]): string[] =>
@@ -62,7 +62,7 @@ export function renderSynced(name: string, synced: SyncOutcome, style: Style, is
   ];
   if (parts.length === 0 && how !== 'unchanged') parts.push(isDryRun ? 'would change' : 'changed');
   const changes = parts.length > 0 ? parts.join('; ') : 'nothing to do';
-  return `${style.strong(name)}: ${changes}${how === 'reload' ? ' (by a reload)' : ''}`;
+  return `${style.strong(name)}: ${changes}${how === 'reload' ? ' (by reloading)' : ''}`;
 }
 
 const MAX_LISTED_CHECKS = 20;
@@ -74,5 +74,9 @@ export function renderFailedChecks(checks: readonly HealthCheck[]): string {
     return `  ${server}: ${reason}${status}`;
   });
   const overflow = checks.length > lines.length ? [`  and ${checks.length - lines.length} more`] : [];
-  return [`none of ${checks.length} servers passes its health check: requests fail`, ...lines, ...overflow].join('\n');
+  return [
+    `None of ${checks.length} servers passes its health check, so requests will fail`,
+    ...lines,
+    ...overflow,
+  ].join('\n');
 }

@@ -92,7 +92,7 @@ function renderProblems({ cluster, causes, warnings = [] }: StatusResult<string>
   return [
     ...causes.map(({ member, cause }) => `${style.bad('✗')} ${nameOf(member)}: ${cause}`),
     ...unchecked.map(
-      ({ id }) => `${style.warning('?')} member ${id} could not be checked: it is at its limit of connections`,
+      ({ id }) => `${style.warning('?')} member ${id} could not be checked: it has reached its connection limit`,
     ),
     ...warnings.map((text) => `${style.warning('!')} ${text}`),
   ];

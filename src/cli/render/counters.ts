@@ -13,18 +13,18 @@ export function describeRaisedCounters(report: CounterReport, isDryRun: boolean)
 export function counterWarnings(report: CounterReport): string[] {
   const describeReuse = (outcome: CounterOutcome): string => {
     const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
-    return `new sequential znodes will get numbers that were already used below ${list}`;
+    return `New sequential znodes will get numbers that were already used below ${list}`;
   };
   const warnings: string[] = [];
   const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
-  const access = isRestricted ? ', and either credentials that may create children there, or a new target' : '';
+  const access = isRestricted ? ', and use either credentials that may create children there, or a new target' : '';
   if (report.skipped > 0)
     warnings.push(`${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}`);
   if (report.overLimit > 0) {
     const gaps = withOutcome(report, 'overLimit').map(({ found, expected }) => expected - found);
     const flags = `--keep-counters --counter-limit ${Math.max(...gaps)}`;
     warnings.push(
-      `${describeReuse('overLimit')}. More numbers are missing than the limit allows; to raise them, use ${flags}`,
+      `${describeReuse('overLimit')}. The gap exceeds the counter limit; to raise the counters, use ${flags}`,
     );
   }
   const [failed] = withOutcome(report, 'failed');
@@ -32,7 +32,7 @@ export function counterWarnings(report: CounterReport): string[] {
   if (report.overtaken > 0) {
     const list = listCounters(report, 'overtaken', ({ expected }) => `(numbers below ${expected})`);
     warnings.push(
-      `another client has created children before the counter was raised, perhaps with used numbers: ${list}`,
+      `Another client created children before the counter was raised, possibly with numbers that were already used: ${list}`,
     );
   }
   return warnings;

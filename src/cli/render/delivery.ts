@@ -6,9 +6,9 @@ import { formatAge } from './registration.js';
 
 const OUTCOME_LABELS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
   delivered: 'delivered',
-  unchanged: 'has it already',
+  unchanged: 'already has',
   failed: 'failed',
-  waiting: 'not begun',
+  waiting: 'not started',
 };
 
 /** Formats one line, such as `web-1: delivered /etc/app.conf`. */
@@ -31,7 +31,7 @@ function describeNotification(after: AfterDelivery): string {
     case 'signal':
       return ` and send ${after.signal}`;
     case 'command':
-      return ' and run the command of --exec';
+      return ' and run the --exec command';
     case 'restart':
       return ' and restart the container';
   }

@@ -88,10 +88,10 @@ function renderScenarioCase(result: ScenarioResult): string[] {
 
 function renderUnfinishedCases({ cause, remaining }: Unfinished): string[] {
   const [current = 'clean-up', ...unreached] = remaining;
-  const message = escapeXml(`The drill has not finished: ${cause}`);
+  const message = escapeXml(`The drill did not finish: ${cause}`);
   return [
     ...testCase(current, 0, [`<error message="${message}">${message}</error>`]),
-    ...unreached.flatMap((name) => testCase(name, 0, ['<skipped message="the drill has not reached it"/>'])),
+    ...unreached.flatMap((name) => testCase(name, 0, ['<skipped message="the drill did not reach this scenario"/>'])),
   ];
 }
 

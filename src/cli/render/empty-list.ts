@@ -8,11 +8,11 @@ export interface EmptyList {
 }
 
 export const NO_LOCKS: EmptyList = {
-  explanation: 'No lock was found. One exists only while it is held or awaited',
+  explanation: 'No lock was found. A lock exists only while a client holds it or waits for it',
   next: cmd`zkd lock run /locks/demo -- sleep 60`,
 };
 
 export const NO_ELECTIONS: EmptyList = {
-  explanation: 'No election was found. One exists only while it has a candidate',
+  explanation: 'No election was found. An election exists only while it has a candidate',
   next: cmd`zkd leader run /leaders/demo -- sleep 60`,
 };

@@ -29,6 +29,6 @@ export function renderTree({ root, nodes, leftOut }: TreeView, style: Style): st
     if (hasOmitted) lines.push(`${indent}└─ ${style.faint(`(${node.leftOut} more)`)}`);
   };
   draw(root, '');
-  const omitted = leftOut > 0 ? `, ${leftOut} and what is below them left out` : '';
+  const omitted = leftOut > 0 ? `, ${leftOut} omitted along with their descendants` : '';
   return [...lines, '', `${formatCount(nodes, 'znode')}${omitted}`];
 }

@@ -16,14 +16,17 @@ export function renderUndo(choice: UndoChoice, path: string): UndoAdvice {
   if (alternatives.length > 0 || best !== first) return { notes: listAlternatives(choice, path) };
   const summary = describeDeletion(deletion);
   const restore = restoreCommand(path, first);
-  if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };
+  if (!first.isRestorable)
+    return { notes: [summary, 'No snapshot is old enough to undo this deletion; a backup may be.'] };
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
   const newerCount = count - first.restoredCount;
   const notes = [summary];
   if (newerCount > 0)
-    notes.push(`Created after that point, and so not restored: ${formatNodeCount(newerCount)} of these.`);
+    notes.push(`Not restored, because they were created after that point: ${formatNodeCount(newerCount)} of these.`);
   if (deletion.isFollowedByWrites)
-    notes.push('The tree has been written to since. The restore lists the values that it would revert, and asks.');
+    notes.push(
+      'The tree has been written to since. The restore lists the values that it would revert, and asks for confirmation.',
+    );
   return { notes, next: restore };
 }
 
@@ -34,7 +37,7 @@ const restoreCommand = (path: string, { zxid }: UndoPoint): Advice =>
 function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, path: string): Suggestion[] {
   const describeOption = (point: UndoPoint): Suggestion =>
     point.isRestorable
-      ? advice`    to bring back ${point.restoredCount} of them: ${restoreCommand(path, point)}`
+      ? advice`    to restore ${point.restoredCount} of them: ${restoreCommand(path, point)}`
       : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
   const lines: Suggestion[] = [
     'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:',

@@ -11,7 +11,7 @@ async function append(path: string, text: string): Promise<void> {
   try {
     await appendFile(path, `${text}\n`);
   } catch (error) {
-    throw new ZkdError('usage', `Cannot write to the file that GITHUB_ENV names: ${messageOf(error)}`, {
+    throw new ZkdError('usage', `Cannot write to the GITHUB_ENV file: ${messageOf(error)}`, {
       cause: error,
     });
   }
@@ -46,10 +46,7 @@ Apache Curator by default connects to the members by their container names. For 
     const { format } = parsed.flags;
     const target = this.context.env['GITHUB_ENV'];
     if (format === 'github' && !target)
-      throw new ZkdError(
-        'usage',
-        'GITHUB_ENV is not set: --format github needs it, and appends to the file that it names',
-      );
+      throw new ZkdError('usage', '--format github requires GITHUB_ENV, the path of the file to append to');
     const name = await this.clusterName(parsed);
     const environment = await readEnvironment(await this.engine(parsed.flags), name);
     const text = formatEnvironment(environment, format);

@@ -51,7 +51,7 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
     const command = this.childArgv;
     const nameArgument = parsed.args.name === undefined ? [] : [parsed.args.name];
     if (command.length === 0) {
-      throw new ZkdError('usage', 'No command is given: put it after "--"', {
+      throw new ZkdError('usage', 'No command specified: put it after "--"', {
         suggestions: [cmd`zkd cluster exec ${nameArgument} --member 1 -- ls /data`],
       });
     }

@@ -66,9 +66,8 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const parsed = await this.parse(ClusterLogs);
     const { flags } = parsed;
     const directory = flags.export;
-    if (directory === '') throw new ZkdError('usage', '--export needs the name of a folder');
-    if (directory !== undefined && flags.follow)
-      throw new ZkdError('usage', '--export and --follow cannot be used together');
+    if (directory === '') throw new ZkdError('usage', '--export requires the name of a folder');
+    if (directory !== undefined && flags.follow) throw new ZkdError('usage', '--export cannot be used with --follow');
     const name = await this.clusterName(parsed);
     const selection = { name, members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
     if (directory !== undefined) return this.#export({ ...selection, directory, dryRun: this.isDryRun }, parsed.flags);

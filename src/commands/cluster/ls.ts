@@ -25,13 +25,13 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
     const { flags } = await this.parse(ClusterLs);
     const clusters = await listClusters(await this.engine(flags), (name) => {
       this.printWarning(
-        `ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
+        `Ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
       );
     });
     await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
     this.explainIfEmpty(clusters, {
       explanation:
-        'This engine has no ensemble of zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
+        'This engine has no ensembles managed by zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
       next: cmd`zkd cluster up`,
     });
     return { clusters };

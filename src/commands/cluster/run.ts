@@ -52,7 +52,7 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
     const { args, flags } = await this.parse(ClusterRun);
     const child = this.childCommand(flags);
     if (this.isExplicit('logs') && !(child && flags.logs))
-      throw new ZkdError('usage', '--logs needs a folder, and a command after "--"');
+      throw new ZkdError('usage', '--logs requires a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
     const cluster = this.isExplicit('cluster') ? flags.cluster : undefined;
     const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, generateRunName());

@@ -23,7 +23,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];
 
-const WAIT_LONGER = 'if the members are only busy: the same command with --timeout 20s';
+const WAIT_LONGER = 'if the members are only busy, run the same command with --timeout 20s';
 
 export default class ClusterStatus extends ClusterCommand<StatusResult<string>> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'negative', 'refused'];
@@ -111,7 +111,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
   }
 
   #reportEngine(update: Exclude<StatusUpdate, { kind: 'status' }>): void {
-    if (update.kind === 'back') this.printInfo('The container engine answers again');
-    else this.printWarning(`${update.error.message}; trying again until it answers`);
+    if (update.kind === 'back') this.printInfo('The container engine is available again');
+    else this.printWarning(`${update.error.message}; retrying until it responds`);
   }
 }

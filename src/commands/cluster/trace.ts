@@ -59,13 +59,13 @@ Kills, pauses and partitions come from the engine, which remembers only its last
       await (follow ? this.stream(trace) : trace(this.interruption()));
     } else if (parsed.args.name !== undefined || this.isExplicit('cluster')) {
       const flag = folder === undefined ? '--log' : '--from-dir';
-      throw new ZkdError('usage', `Give an ensemble or ${flag}, not both`);
+      throw new ZkdError('usage', `${flag} cannot be used with an ensemble name`);
     } else if (folder === undefined) {
       await traceSavedLogs({ files, since, stdin: this.context.stdin }, output);
     } else {
       await traceFolder(folder, since, output);
     }
-    if (!this.#hasEvents && !follow) this.printInfo('The logs show no election in this time');
+    if (!this.#hasEvents && !follow) this.printInfo('The logs show no election in this period');
     return {};
   }
 

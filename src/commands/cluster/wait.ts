@@ -43,7 +43,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
     if (servers && state !== 'ready')
       throw new ZkdError(
         'usage',
-        `--for ${state} needs the containers of an ensemble, which --connect does not lead to`,
+        `--for ${state} cannot be used with --connect, because it checks the containers of an ensemble`,
       );
     let result: WaitResult;
     if (servers) {

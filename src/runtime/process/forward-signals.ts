@@ -49,14 +49,14 @@ export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): S
   let undeliveredTimer: NodeJS.Timeout | undefined;
   const end = (signal: ForwardedSignal, reason: string): void => {
     const code = signal === 'SIGINT' ? 'interrupted' : 'terminated';
-    giveUp(new ZkdError(code, `${signal} ${reason}: zkd exits, and the command keeps running`));
+    giveUp(new ZkdError(code, `${signal} ${reason}: zkd is exiting, but the command keeps running`));
   };
   const onSignal = (signal: ForwardedSignal): void => {
     const wasForwarded = forward(signal) !== false;
     if (!isShutdownSignal(signal)) return;
     // Many programs reload their settings on SIGHUP.
     if (!wasForwarded && signal !== 'SIGHUP')
-      undeliveredTimer ??= setTimeout(() => end(signal, 'cannot be passed on'), UNDELIVERED_GRACE_MS);
+      undeliveredTimer ??= setTimeout(() => end(signal, 'could not be forwarded'), UNDELIVERED_GRACE_MS);
     const now = performance.now();
     count = now - lastAt > REPEAT_WINDOW_MS ? 1 : count + 1;
     lastAt = now;

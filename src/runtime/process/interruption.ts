@@ -53,7 +53,7 @@ export function listenForInterruption(): Interruption {
       if (name !== 'SIGHUP') process.exit(exitNumber(code));
       return;
     }
-    controller.abort(new ZkdError(code, code === 'interrupted' ? 'Interrupted by SIGINT' : `Ended by ${name}`));
+    controller.abort(new ZkdError(code, code === 'interrupted' ? 'Interrupted by SIGINT' : `Terminated by ${name}`));
   };
   return {
     signal: controller.signal,

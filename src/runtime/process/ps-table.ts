@@ -60,7 +60,7 @@ function describeFailure({ error, status, signal }: SpawnSyncReturns<string>): s
   if (code === 'ENOENT') return 'is not installed';
   if (code === 'ETIMEDOUT') return 'timed out';
   if (code !== undefined) return `cannot be started (${code})`;
-  return signal === null ? `exited with ${status}` : `was ended by ${signal}`;
+  return signal === null ? `exited with code ${status}` : `was killed by ${signal}`;
 }
 
 /** Parses the output of ps for the columns above. Pure. */

@@ -24,7 +24,8 @@ export async function readAtMost(
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk as Uint8Array);
     size += bytes.length;
-    if (size > maxBytes) throw new ZkdError('usage', `${label} cannot be read: more than ${formatSize(maxBytes)}`);
+    if (size > maxBytes)
+      throw new ZkdError('usage', `${label} cannot be read: the size limit is ${formatSize(maxBytes)}`);
     buffers.push(bytes);
   }
   return Buffer.concat(buffers);

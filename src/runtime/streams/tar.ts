@@ -83,5 +83,5 @@ async function headerBlock(header: TarHeader): Promise<Uint8Array> {
   // This entry is never written to, so it fails when the archive is destroyed. Only its header is needed.
   entry.on('error', () => undefined);
   for await (const block of archive as Bytes) return block;
-  throw new Error(`${header.name} cannot be put into an archive`);
+  throw new Error(`${header.name} cannot be added to the archive`);
 }

@@ -16,10 +16,10 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
  */
 export function parseDurationMs(input: string, label = 'Duration'): number {
   const text = input.trim();
-  if (/^[1-9]\d*$/.test(text)) throw invalidValue(label, input, `its unit, such as ${text}s or ${text}ms`);
+  if (/^[1-9]\d*$/.test(text)) throw invalidValue(label, input, `a unit, such as ${text}s or ${text}ms`);
   const milliseconds = sumMs(text);
   if (milliseconds > MAX_TIMER_MS)
-    throw invalidValue(label, input, 'a duration such as 500ms, 30s or 2m, of at most 24 days');
+    throw invalidValue(label, input, 'a duration of at most 24 days, such as 500ms, 30s or 2m');
   if (milliseconds < 1) throw invalidValue(label, input, 'a duration such as 500ms, 30s or 2m');
   return milliseconds;
 }
@@ -29,7 +29,7 @@ export function parseLifetimeMs(input: string, label: string): number {
   const withoutYears = input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`);
   const milliseconds = sumMs(withoutYears);
   if (milliseconds < 1000 || milliseconds > sumMs(`${30 * 365}d`))
-    throw invalidValue(label, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
+    throw invalidValue(label, input, 'a duration of at most 30 years, such as 12h, 90d or 10y');
   return milliseconds;
 }
 
@@ -78,7 +78,7 @@ export function parseBytes(input: string, label: string, minimum: number, maximu
     throw invalidValue(
       label,
       input,
-      `a size from ${formatBytes(minimum)} to ${formatBytes(maximum)} such as 256m or 1g`,
+      `a size from ${formatBytes(minimum)} to ${formatBytes(maximum)}, such as 256m or 1g`,
     );
   }
   return bytes;

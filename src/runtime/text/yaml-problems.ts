@@ -55,7 +55,7 @@ export function checkStructure(
     },
     Alias(_, { source, range }) {
       const offset = range?.[0] ?? 0;
-      if (!anchors.has(source)) report(offset, 'unknown alias: put a value that begins with * in quotes');
+      if (!anchors.has(source)) report(offset, 'unknown alias: quote a value that starts with *');
       aliases += 1;
       return aliases > MAX_ALIASES ? stop(offset, `it has more than ${MAX_ALIASES} aliases`) : undefined;
     },
@@ -66,13 +66,13 @@ export function checkStructure(
 /** Replacements for those messages of the library that only programmers would understand. */
 const MESSAGES: readonly (readonly [RegExp, string])[] = [
   [/^Source contains multiple documents/, 'a second document starts here, but only one is allowed'],
-  [/must start at the same column/, 'it has another indentation than the lines above'],
+  [/must start at the same column/, 'the indentation differs from that of the lines above'],
   [/^Nested mappings/, 'the value contains ": ", or the next line has too much indentation'],
-  [/^Implicit (map )?keys need/, 'a key needs a colon, and a space after it'],
-  [/^Missing closing/, 'the text that begins here has no quote at its end'],
+  [/^Implicit (map )?keys need/, 'a key must be followed by a colon and a space'],
+  [/^Missing closing/, 'the quoted text that starts here has no closing quote'],
   [/^Unexpected scalar at node end/, 'there is more text after the closing quote'],
-  [/^Plain value cannot start/, 'a value that begins with this character has to be in quotes'],
-  [/^A block sequence/, 'a list cannot stand beside keys'],
+  [/^Plain value cannot start/, 'a value that starts with this character must be quoted'],
+  [/^A block sequence/, 'list items cannot be at the same level as keys'],
   [/^Flow /, 'a bracket or brace is not closed before this line'],
 ];
 
@@ -106,17 +106,17 @@ export const withoutQuotedText = (message: string): string => message.replace(/(
  * keys.
  */
 export const KEY_WITHOUT_SPACE = /^\s*(?:- +)?[\p{L}\p{N}_./[\]-]+:(?!\S*(?:\/\/|,))\S/u;
-export const NO_SPACE_AFTER_COLON = 'this is text, not a key: put a space after the colon, or the text in quotes';
-export const NO_SPACE_AFTER_DASH = 'this is text, not a list: put a space after the dash, or the text in quotes';
+export const NO_SPACE_AFTER_COLON = 'this is text, not a key: add a space after the colon, or quote the text';
+export const NO_SPACE_AFTER_DASH = 'this is text, not a list: add a space after the dash, or quote the text';
 
 /** Mistakes that are hard to see, and that the YAML library describes badly or not at all. */
 const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
-  [/^(<{7}|={7}|>{7})( |$)/, 'this line marks a conflict of git: choose one of the versions'],
+  [/^(<{7}|={7}|>{7})( |$)/, 'this line is a git conflict marker: choose one of the versions'],
   [/^\s*(```|~~~)/, 'this line is Markdown, not YAML: remove it'],
   [/^ *[\t\u00a0]/, 'it is indented with a tab or a non-breaking space: use normal spaces'],
   [
     /^[\s-]*[^\s:：]+(?:\s*：|:\u00a0)/,
-    'the colon is a full-width one, or has a non-breaking space after it: type ": " again',
+    'the colon is full-width, or is followed by a non-breaking space: retype it as ": "',
   ],
   [KEY_WITHOUT_SPACE, NO_SPACE_AFTER_COLON],
   [/^\s*-[^\s-]/, NO_SPACE_AFTER_DASH],

@@ -35,7 +35,7 @@ describe('durations', () => {
   );
 
   it('asks for the unit of a number', () => {
-    expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: use its unit, such as 90s or 90ms');
+    expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: use a unit, such as 90s or 90ms');
   });
 
   it('never answers what a timer cannot wait for', () => {

@@ -69,7 +69,7 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
       this.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
     for (const name of renew ? names : []) {
       const removal = cmd`zkd cluster user rm ${name} --old --cluster ${cluster}`;
-      this.suggestNext(advice`when all its clients have the new files: ${removal}`);
+      this.suggestNext(advice`when all of the user's clients have the new files: ${removal}`);
     }
     return result;
   }
