@@ -18,7 +18,7 @@ const variables = [...(await loadCommands())].flatMap(([id, command]) =>
   ),
 );
 
-it.each(variables)('%s refuses %s=maybe, and names it', async (id, variable) => {
+it.each(variables)('%s rejects %s=maybe, and names the variable', async (id, variable) => {
   const { exitCode, stderr, openings } = await runCommand(id, [], world, { env: { [variable]: 'maybe' } });
   expect({ exitCode, openings }).toEqual({ exitCode: 2, openings: [] });
   expect(stderr).toMatch(new RegExp(`^Error: ${variable}="maybe"`));
@@ -29,7 +29,7 @@ it.each(variables)('%s refuses %s=maybe, and names it', async (id, variable) => 
 });
 
 describe.each(['1', 'true', 'Yes', 'ON'])('%s', (word) => {
-  it('makes a dry run, and silence', async () => {
+  it('enables --dry-run and --quiet', async () => {
     const { exitCode, stderr } = await runCommand('cluster:up', [], world, {
       env: { ZKD_DRY_RUN: word, ZKD_QUIET: word },
     });
@@ -37,10 +37,13 @@ describe.each(['1', 'true', 'Yes', 'ON'])('%s', (word) => {
   });
 });
 
-it.each(['0', 'false', 'No', 'OFF'])('%s makes neither, and switches off what is on', async (word) => {
-  const env = { ZKD_DRY_RUN: word, ZKD_QUIET: word, ZKD_WAIT: word };
-  const { exitCode, stderr } = await runCommand('cluster:up', ['--size', '1'], world, { env });
-  expect(exitCode).toBe(0);
-  expect(stderr).toContain('next: ');
-  expect(await world.inventory()).not.toEqual([]);
-});
+it.each(['0', 'false', 'No', 'OFF'])(
+  '%s enables neither --dry-run nor --quiet, and disables a flag that is on by default',
+  async (word) => {
+    const env = { ZKD_DRY_RUN: word, ZKD_QUIET: word, ZKD_WAIT: word };
+    const { exitCode, stderr } = await runCommand('cluster:up', ['--size', '1'], world, { env });
+    expect(exitCode).toBe(0);
+    expect(stderr).toContain('next: ');
+    expect(await world.inventory()).not.toEqual([]);
+  },
+);

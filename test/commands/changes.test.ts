@@ -20,7 +20,7 @@ const READING = [
   'znode:watch',
 ].flatMap((line) => line.split(' '));
 
-/** They add, start or stop something, or run the user's own command. The arguments only have to parse. */
+/** These commands add, start or stop something, or run the user's own command. The arguments only have to parse. */
 const WITHOUT_DRY_RUN: Readonly<Record<string, string>> = {
   'cluster:exec': '--member 9 -- true',
   'cluster:fault': 'kill 9',
@@ -38,7 +38,7 @@ const WITHOUT_DRY_RUN: Readonly<Record<string, string>> = {
 interface Scenario {
   /** Arguments with which the command changes something. */
   readonly line: string;
-  /** Arguments that it rejects after they were parsed. */
+  /** Arguments that the command rejects after they were parsed. */
   readonly rejected?: string;
   readonly asks?: true;
   /** No agent and no client runs here, so the command fails after its first changes. */
@@ -168,7 +168,10 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
   'znode:set': { line: '/app/config green', rejected: '/app/config green --create --version 1' },
 };
 
-/** A four-letter word is no mutation here: cluster/query.test.ts. The UI needs a socket: test/e2e/ui.test.ts. */
+/**
+ * Four-letter words do not count as mutations here (see cluster/query.test.ts). The UI needs a socket, so
+ * test/e2e/ui.test.ts covers it.
+ */
 const TESTED_ELSEWHERE = ['cluster:query', 'ui'];
 
 interface ManifestCommand {
@@ -181,7 +184,7 @@ const manifest = JSON.parse(await readFile(new URL('../../oclif.manifest.json', 
 const idsWhere = (test: (command: ManifestCommand) => boolean): string[] =>
   Object.entries(manifest.commands).flatMap(([id, command]) => (test(command) ? [id] : []));
 
-/** `ensemble "zk"`, a summary that starts with the name, or its members' addresses. */
+/** How the output may name the target: `ensemble "zk"`, a summary that starts with the name, or the addresses. */
 const TARGET = /ensemble "zk"|^zk: |127\.0\.0\.1:2181|zkd-zk-1:2181/m;
 const REJECTIONS = [2, 3, 4, 5, 12];
 
@@ -191,7 +194,7 @@ async function worldFor(id: string): Promise<ChangeWorld> {
   return world;
 }
 
-it('every command of the manifest is listed as what it declares', () => {
+it('every command of the manifest is listed as read-only or changing, as it declares', () => {
   const hasDryRun = ({ flags }: ManifestCommand) => flags['dry-run'] !== undefined;
   expect(idsWhere((one) => !one.changes && !hasDryRun(one)).sort()).toEqual(READING.toSorted());
   expect(idsWhere((one) => Boolean(one.changes) && !hasDryRun(one)).sort()).toEqual(
@@ -258,9 +261,9 @@ async function expectRejection(id: string, line: string): Promise<void> {
   expect(mutations).toEqual([]);
 }
 
-describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
+describe('if ZKD_CONNECT and ZKD_CLUSTER point to different ensembles', () => {
   const readsBoth = idsWhere(({ changes, flags }) => Boolean(changes) && flags['connect']?.env !== undefined);
-  /** Without it, they take the ensemble from ZKD_CLUSTER, because they need its network. */
+  /** Without --network, these commands take the ensemble from ZKD_CLUSTER, because they need its network. */
   const network = '--network zkd-zk';
   const lines: Readonly<Record<string, string>> = {
     'cluster:query': 'srst',
@@ -284,7 +287,7 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     expect(stderr).toContain('ZKD_CONNECT, which points to "staging"');
   });
 
-  it.each(readsBoth)('%s refuses', async (id) => {
+  it.each(readsBoth)('%s fails', async (id) => {
     const world = await worldFor(id);
     const scenario = WITH_DRY_RUN[id];
     const env = { ...scenario?.env, ZKD_CONNECT: '127.0.0.1:2181', ZKD_CLUSTER: 'staging' };

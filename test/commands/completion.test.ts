@@ -18,7 +18,7 @@ beforeEach(async () => {
 const NOBODY = new Error('nobody may open the engine');
 const complete = (words: readonly string[], on: RunWorld | Error = world, options: RunOptions = {}) =>
   runCommand('completion:candidates', ['--', ...words], on, options);
-/** The words offered, after the line that says that they are words. */
+/** Returns the candidates, which follow the first line `words`. */
 const offered = async (...args: Parameters<typeof complete>): Promise<string[]> => {
   const { stdout, stderr, exitCode } = await complete(...args);
   const [kind, ...lines] = stdout.trimEnd().split('\n');
@@ -27,7 +27,7 @@ const offered = async (...args: Parameters<typeof complete>): Promise<string[]> 
 };
 
 describe('the script', () => {
-  it.each(['bash', 'zsh'])('for %s is one the shell can read', { tags: ['zsh'] }, async (shell) => {
+  it.each(['bash', 'zsh'])('for %s has valid syntax', { tags: ['zsh'] }, async (shell) => {
     const { stdout, stderr, exitCode } = await runCommand('completion', [shell], NOBODY);
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
     expect(stdout).toBe(await readFile(new URL(`../../bin/completion/zkd.${shell}`, import.meta.url), 'utf8'));
@@ -35,7 +35,7 @@ describe('the script', () => {
     expect((await runJson('completion', [shell], NOBODY)).document).toEqual({ shell, script: stdout });
   });
 
-  it('for another shell is a usage error that names those there are', async () => {
+  it('for another shell is a usage error that lists the supported ones', async () => {
     const { stderr, exitCode } = await runCommand('completion', ['fish'], NOBODY);
     expect({ stderr, exitCode }).toEqual({
       stderr: 'Error: Expected fish to be one of: bash, zsh\nTry:   zkd completion --help\n',
@@ -47,7 +47,7 @@ describe('the script', () => {
   });
 });
 
-describe('what zkd itself knows', () => {
+describe('a command or flag', () => {
   it('is completed without an engine', async () => {
     expect(await offered(['cluster', 'stat'], NOBODY)).toEqual(['status']);
     expect(await offered(['cluster', 'up', '--pull=m'], NOBODY)).toEqual(['--pull=missing']);
@@ -57,7 +57,7 @@ describe('what zkd itself knows', () => {
     expect(openings).toEqual([]);
   });
 
-  it('has a meaning beside each word, on one line', async () => {
+  it('has a description on the same line', async () => {
     const { stdout } = await complete(['cluster', 'ls', '--']);
     expect(stdout).toContain('--quiet\tPrint only errors on stderr.\n');
     for (const line of stdout.trimEnd().split('\n').slice(1)) expect(line).toMatch(/^--[a-z-]+\t\S.*$/);
@@ -65,7 +65,7 @@ describe('what zkd itself knows', () => {
 });
 
 describe('names of ensembles', () => {
-  it('are those on the engine that begin as typed, with their state', async () => {
+  it('are those on the engine that match the prefix, with their state', async () => {
     expect((await complete(['cluster', 'status', ''])).stdout).toBe(
       'words\ndev\trunning, size 1\nzk\trunning, size 3\n',
     );
@@ -74,7 +74,7 @@ describe('names of ensembles', () => {
     expect(await offered(['cluster', 'down', 'x'])).toEqual([]);
   });
 
-  it('that are no names are kept from the shell', async () => {
+  it('are not passed to the shell if they contain unsafe characters', async () => {
     const [volume] = await world.engine.listVolumes({ labels: { 'zkd.cluster': 'zk' } });
     for (const name of ['$(touch evil)', '`x`', 'a b', 'a;b', "a'b", 'a\nb', 'a\tb', '*', '~root', '']) {
       await world.engine.createVolume(`v${Buffer.from(name).toString('hex')}`, {
@@ -96,7 +96,7 @@ describe('ids of members', () => {
     [['cluster', 'rm', 'zk', '--member', '']],
     [['cluster', 'rm', '--cluster', 'zk', '--member=']],
     [['cluster', 'rm', '--member', '']],
-  ])('are those of the ensemble that is named, on the line or by its variable: %j', async (words) => {
+  ])('are those of the ensemble that the line or its variable names: %j', async (words) => {
     const env = { ZKD_CLUSTER: words.includes('zk') ? 'dev' : 'zk' };
     expect((await offered(words, world, { env })).map((word) => word.replace('--member=', ''))).toEqual([
       '1',
@@ -105,13 +105,13 @@ describe('ids of members', () => {
     ]);
   });
 
-  it('are those of the one ensemble there is, and none where there are several', async () => {
+  it('are those of the only ensemble, and none if there are several', async () => {
     expect(await offered(['cluster', 'rm', '--member', ''])).toEqual([]);
     await world.down({ name: 'dev', volumes: true });
     expect(await offered(['cluster', 'rm', '--member', ''])).toEqual(['1', '2', '3']);
   });
 
-  it('leave out those already given, and say what each is', async () => {
+  it('exclude those already on the line, and have a description', async () => {
     await world.engine.stopContainer('zkd-dev-2', { timeoutMs: 1 });
     expect((await complete(['cluster', 'rm', 'dev', '--member', ''])).stdout).toBe(
       'words\n1\tparticipant, running\n2\tobserver, exited\n',
@@ -122,7 +122,7 @@ describe('ids of members', () => {
 });
 
 describe('the engine', () => {
-  it('is the one the line names, else the one of the variables', async () => {
+  it('is selected by the line, or else by the variables', async () => {
     const openings = async (words: readonly string[], env = {}) =>
       (await complete(['cluster', 'ps', ...words, ''], world, { env })).openings;
     expect(await openings([])).toEqual([{}]);
@@ -133,7 +133,7 @@ describe('the engine', () => {
     ]);
   });
 
-  it('that is not there is no error', async () => {
+  it('may be missing without an error', async () => {
     expect(await offered(['cluster', 'status', ''], NOBODY)).toEqual([]);
     const broken = interceptEngine(world.engine, () => {
       throw new Error('gone in the middle');
@@ -141,7 +141,7 @@ describe('the engine', () => {
     expect(await offered(['cluster', 'status', ''], { ...world, engine: broken })).toEqual([]);
   });
 
-  it('that does not answer is waited for a second, not longer', async () => {
+  it('that does not respond delays completion by at most a second', async () => {
     const silent = interceptEngine(world.engine, () => new Promise(() => undefined));
     const began = performance.now();
     expect(await offered(['cluster', 'status', ''], { ...world, engine: silent })).toEqual([]);

@@ -34,11 +34,11 @@ async function createTwoEnsembles() {
   return { ...world, run };
 }
 
-describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
+describe('a ZKD_CONNECT that points to another ensemble than ZKD_CLUSTER', () => {
   const env = { ZKD_CONNECT: LIVE, ZKD_CLUSTER: 'staging' };
 
   it.each([LIVE, 'localhost:2181', '0.0.0.0:2181', 'zkd-live-1:2181', `${LIVE}/app`, `${STAGING},${LIVE}`])(
-    'stops a change, given as %s',
+    'prevents a change when written as %s',
     async (ZKD_CONNECT) => {
       const { run } = await createTwoEnsembles();
       const { exitCode, stderr, sessions } = await run('znode set /app new', { ...env, ZKD_CONNECT });
@@ -53,14 +53,14 @@ describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
     expect(stderr).toMatch(/followed by the chroot \/kafka\n.*unset ZKD_CLUSTER\n$/);
   });
 
-  it('stops a copy to the second side', async () => {
+  it('prevents a copy to the second side', async () => {
     const { run } = await createTwoEnsembles();
     const sides = { ZKD_CONNECT: STAGING, ZKD_TO_CONNECT: LIVE, ZKD_TO_CLUSTER: 'staging' };
     const { exitCode, stderr } = await run('znode cp /app /copy', sides);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('ZKD_TO_CONNECT points to ensemble "live"')]);
   });
 
-  it('is a warning for a reading command', async () => {
+  it('causes a warning in a read-only command', async () => {
     const { run } = await createTwoEnsembles();
     const { exitCode, stdout, stderr } = await run('znode get /app', env);
     expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: 'old' });
@@ -78,7 +78,7 @@ describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
     });
   });
 
-  it('does not count while that ensemble is stopped, because its port may lead elsewhere', async () => {
+  it('is ignored while that ensemble is stopped, because something else may use its port', async () => {
     const { run, engine } = await createTwoEnsembles();
     await engine.stopContainer('zkd-live-1', { timeoutMs: 0 });
     expect(await run('znode set /app new', env)).toMatchObject({ exitCode: 0 });
@@ -95,7 +95,7 @@ describe('both variables keep working', () => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: `Dry run on ${target}: nothing was changed.\n` });
   });
 
-  it('with an engine that never answers', async () => {
+  it('with an engine that never responds', async () => {
     const world = createWorld();
     const engine = interceptEngine(world.engine, () => new Promise(() => undefined));
     const env = { ZKD_CONNECT: LIVE, ZKD_CLUSTER: 'staging' };
@@ -140,7 +140,7 @@ describe('ZKD_FILE', () => {
     expect(stderr).toMatch(/Using --file from ZKD_FILE=.*ZKD_ZNODE_FILE/);
   });
 
-  it('is neither checked nor reported if an argument, the flag or the name with the topic decides', async () => {
+  it('is neither checked nor reported if an argument, the flag or the topic variable overrides it', async () => {
     const { run, znodes } = await createTwoEnsembles();
     const file = await fileWith('size: 1');
     const env = { ZKD_CONNECT: LIVE, ZKD_FILE: file };
@@ -168,7 +168,7 @@ describe('ZKD_EPHEMERAL', () => {
   it.each<[Record<string, string>, boolean]>([
     [{ ZKD_CLUSTER: 'live', ZKD_EPHEMERAL: 'true' }, true],
     [{ ZKD_CLUSTER: 'staging', ZKD_ZNODE_EPHEMERAL: 'true' }, false],
-  ])('with %j makes an ephemeral znode', async (env, isReported) => {
+  ])('with %j creates an ephemeral znode', async (env, isReported) => {
     const { run, znodes } = await createTwoEnsembles();
     const send = signalsFromNow();
     const interrupt = stepByStep(() => send('SIGINT'));
@@ -184,7 +184,7 @@ describe('a variable that several topics read', () => {
   const GENERAL =
     /^ZKD_(ADMIN_URL|AUTH_FILE|CLUSTER|CONNECT|CONTEXT|DOCKER_HOST|DRY_RUN|GRACE|NO_WAIT|ON_SUSPEND|ONCE|OUTPUT|OWN_EXIT_BASE|PULL|QUIET|RESULT|TLS_\w+|\w*TIMEOUT)$/;
 
-  it('is general, or is reported when it decides', async () => {
+  it('either means the same to every topic, or is reported when it takes effect', async () => {
     const topics = new Map<string, Set<string>>();
     for (const [id, command] of await loadCommands()) {
       for (const { env } of Object.values(flagsOf(command)))
@@ -194,7 +194,7 @@ describe('a variable that several topics read', () => {
     expect(shared.map(([name]) => name).sort()).toEqual([...SHARED_VARIABLES, ...SHARED_WITHOUT_TOPIC].sort());
   });
 
-  it('is reported by a changing command, but not by a reading one', async () => {
+  it('is reported by a changing command, but not by a read-only one', async () => {
     const { run } = await createTwoEnsembles();
     const env = { ZKD_CLUSTER: 'live', ZKD_MEMORY: '1g', ZKD_ROOT: '/keys' };
     expect((await run('cluster up --dry-run', env)).stderr).toContain('Using --memory from ZKD_MEMORY=1g');

@@ -1,6 +1,6 @@
 /**
- * Every example of every command is typed here as it stands, with what its flags need, on an engine that has what it
- * names; those of `znode`, `config`, `containers`, `lb`, `lock`, `leader` and `session` elsewhere, like faults.
+ * Runs every example of the help as written, on a fake engine that has everything it refers to. The examples of
+ * `znode`, `config`, `containers`, `lb`, `lock`, `leader`, `session` and faults are tested elsewhere.
  */
 import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** What people type by habit. */
+/** Commands and flags that people enter by habit. */
 import { expect, it } from 'vitest';
 import { findSimilarCommands } from '../../src/runtime/text/similar-words.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
@@ -26,7 +26,7 @@ it.each([
   ['up', 'cluster up'],
   ['get /a', 'znode get'],
   ['ls /', 'znode ls'],
-])('zkd %s suggests zkd %s', (typed, meant) => expect(findSimilarCommands(typed, commands)[0]).toBe(meant));
+])('zkd %s suggests zkd %s', (input, expected) => expect(findSimilarCommands(input, commands)[0]).toBe(expected));
 
 it.each([
   'cluster down zk',
@@ -36,7 +36,7 @@ it.each([
   'znode rm /config/a/b',
   'config rm a -r',
   'config rm a/b',
-])('%s --dry-run changes nothing, and says what the command then does', async (line) => {
+])('%s --dry-run changes nothing, and prints what the real command then does', async (line) => {
   const place = await createPlace();
   place.znodes.put('/config/a/b', { data: 'x' });
   const state = async () => [await place.inventory(), place.znodes.text('/config/a/b')];
@@ -53,7 +53,7 @@ it.each([
   expect(await state()).not.toEqual(before);
 });
 
-it('--yes stands in for neither --force nor --volumes', async () => {
+it('--yes implies neither --force nor --volumes', async () => {
   const place = await createPlace();
   expect(await place.run('cluster rm zk --yes')).toMatchObject({ exitCode: 12 });
   await place.run('cluster down zk --yes');
@@ -69,7 +69,7 @@ it.each([
   'lock inspect',
   'leader ls',
   'leader inspect',
-])('an empty %s says why, and what comes next', async (line) => {
+])('an empty %s prints a reason and suggests a command', async (line) => {
   expect(await (await createPlace()).run(line)).toMatchObject({
     exitCode: 0,
     stderr: expect.stringMatching(/^\w.*\nnext: zkd /) as string,

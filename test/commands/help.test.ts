@@ -1,4 +1,4 @@
-/** Help keeps the contract as every other command does. */
+/** Help follows the same output contract as every other command. */
 import { fileURLToPath } from 'node:url';
 import { Config } from '@oclif/core/config';
 import { expect, it } from 'vitest';
@@ -9,7 +9,7 @@ import { fakePorts } from '../support/run-command.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A program that has shown no help yet: oclif changes the ids in its configuration when it does. */
+/** Loads a fresh configuration, because oclif changes the command ids in it when it shows help. */
 async function fresh() {
   const { ports, stdout, stderr } = fakePorts(new Error('nobody may open the engine'));
   const config = replaceContext(await Config.load({ root: ROOT }), ports);
@@ -21,14 +21,14 @@ async function fresh() {
   return { config, outcome };
 }
 
-/** `zkd help ...` */
+/** Runs `zkd help ...`. */
 async function helped(...argv: string[]) {
   const { config, outcome } = await fresh();
   await (await loadCommand('help')).run(argv, config);
   return outcome();
 }
 
-/** What oclif does for `--help`, and for a topic. */
+/** Shows the help as oclif does for `--help`, and for a topic. */
 async function shown(...argv: string[]) {
   const { config, outcome } = await fresh();
   await new ZkdHelp(config, config.pjson.oclif.helpOptions).showHelp(argv);
@@ -39,7 +39,7 @@ it.each([
   [[], '$ zkd [COMMAND]'],
   [['cluster'], '$ zkd cluster COMMAND'],
   [['cluster', 'up'], '$ zkd cluster up [NAME]'],
-])('of %j is the same by command and by flag, in words and as one document', async (words, usage) => {
+])('of %j is the same for the help command and --help, in text and in JSON', async (words, usage) => {
   const text = await helped(...words);
   expect(text).toEqual({ stdout: expect.stringContaining(usage) as string, stderr: '', exitCode: 0 });
   expect(await shown(...words, '--help')).toEqual(text);
@@ -49,7 +49,7 @@ it.each([
   expect(await shown(...words, '--help', '--json')).toEqual(json);
 });
 
-it('of zkd begins with commands to try', async () => {
+it('of zkd starts with commands to try', async () => {
   expect((await helped()).stdout).toMatch(/^.*\n\nTRY FIRST\n {2}zkd cluster up /);
 });
 
@@ -67,7 +67,7 @@ it('of a command has its description and examples before its flags, whose names 
   expect(new Set(stdout.match(/^ +(-\w, )?--(?=\S+ {2})/gm)?.map(({ length }) => length))).toEqual(new Set([8]));
 });
 
-it('of a command that does not exist is the failure for unknown ones', async () => {
+it('of a command that does not exist fails like an unknown command', async () => {
   const words = 'Error: Unknown command: zkd cluster statuss\nTry:   zkd cluster status\n       zkd cluster --help\n';
   expect(await helped('cluster', 'statuss')).toEqual({ stdout: '', stderr: words, exitCode: 2 });
   const { stdout, exitCode } = await helped('bogus', '--json');

@@ -72,7 +72,7 @@ describe('a rejected flag or argument', () => {
     ['doctor zoo', '--connect HOST:PORT'],
     ['znode get -s /a', 'zkd znode stat PATH'],
     ['containers run --size 3 web', '--replicas N'],
-  ])('in "%s" gets exactly one pointer, with %s', async (line, pointer) => {
+  ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);
     expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });
     expect(suggestionsOf(result)).toEqual([expect.stringContaining(pointer), expect.stringMatching(/ --help$/)]);
@@ -97,13 +97,13 @@ Try:   Omit -d: members always run in the background
     'znode create /q -server 127.0.0.1:2181',
     'znode create /q -server=127.0.0.1:2181',
     'znode ls -server 127.0.0.1:2181 /',
-  ])('in "%s" is reported as -server, wherever it stands', async (line) => {
+  ])('in "%s" is reported as -server, at any position', async (line) => {
     const { exitCode, stderr } = await run(line);
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(/^Error: Unknown flag: -server\nTry: {3}Instead of -server, use --connect HOST:PORT\n/);
   });
 
-  it('gets a pointer for each of its combined short flags', async () => {
+  it('gets a hint for each of its combined short flags', async () => {
     expect(suggestionsOf(await run('cluster up -dp 2181:2181'))).toEqual([
       expect.stringContaining('Omit -d'),
       expect.stringContaining('--client-port PORT'),
@@ -235,7 +235,7 @@ async function expectCommandToParse(suggestion: string): Promise<void> {
   await expectToParse(argv, command.definition);
 }
 
-describe('the pointers', () => {
+describe('the hints', () => {
   const scoped = [
     ...FLAG_HINTS.map(({ appliesTo, suggest }) => ({ appliesTo, suggestion: suggest('-x') })),
     ...ARGUMENT_HINTS,

@@ -1,4 +1,4 @@
-/** The manual names only commands, flags, pages and files that exist. Other tests type its examples. */
+/** The manual names only commands, flags, pages and files that exist. Other tests run its examples. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,7 +22,7 @@ const flagsByCommand = new Map(
 const commands = [...flagsByCommand.keys()].sort((a, b) => b.length - a.length);
 const topics = new Set(commands.map((command) => command.replace(/ .*/, '')));
 
-/** What is unknown in the words after `zkd`. */
+/** Returns the unknown commands and flags in the words after `zkd`. */
 function unknownIn(line: string): string[] {
   if (!topics.has(line.replace(/ .*/, '')) || !line.includes(' ')) return [];
   const command = commands.find((one) => `${line} `.startsWith(`${one} `));
@@ -43,7 +43,7 @@ const anchorsOf = (page: string): string[] =>
 describe.each(pages)('%s', (page) => {
   const text = read(page);
 
-  it('names commands with flags that they have', () => {
+  it('uses only commands and flags that exist', () => {
     const lines = found(text, /(?:^ *(?:\$ )?|`|\$\(|sudo |npx | -- )zkd ([^`#|;)\n]*)/gm);
     expect(lines.map((line) => line.trim()).flatMap(unknownIn)).toEqual([]);
   });
@@ -59,7 +59,7 @@ describe.each(pages)('%s', (page) => {
     expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
   });
 
-  it('has prose that is wrapped', () => {
+  it('has wrapped lines of prose', () => {
     const prose = withoutCode(text)
       .split('\n')
       .filter((line) => !line.startsWith('|'));

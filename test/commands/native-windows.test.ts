@@ -1,4 +1,4 @@
-/** What zkd refuses on Windows outside of WSL2, and what it warns about there. */
+/** What zkd rejects on Windows outside of WSL2, and what it warns about there. */
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
@@ -23,7 +23,7 @@ describe('on native Windows,', () => {
     ['cluster:run', '-- true'],
     ['cluster:drill', 'zk --yes -- true'],
     ['znode:edit', '/app'],
-  ])('%s %s refuses before it connects, and names WSL2', async (id, line) => {
+  ])('%s %s fails before it connects, and suggests WSL2', async (id, line) => {
     const { exitCode, stderr, openings, sessions } = await runCommand(id, line.split(' '), createWorld(), WINDOWS);
     expect({ exitCode, openings, sessions }).toEqual({ exitCode: 12, openings: [], sessions: [] });
     expect(stderr).toMatch(/is not supported on native Windows[^]*WSL2/);
@@ -32,7 +32,7 @@ describe('on native Windows,', () => {
   it.each([
     ['cluster:run', '-- true', 'zkd cluster run'],
     ['cluster:drill', 'zk --yes -- true', 'zkd cluster drill'],
-  ])('the refusal of %s %s names the command', async (id, line, name) => {
+  ])('the error of %s %s names the command', async (id, line, name) => {
     const { stderr } = await runCommand(id, line.split(' '), createWorld(), WINDOWS);
     expect(stderr).toContain(`Error: "${name}" with a command after "--" is not supported`);
   });

@@ -1,4 +1,4 @@
-/** Commands on what a newer zkd has stored: it is named, and left alone. */
+/** Commands report data that a newer zkd has stored, and leave it unchanged. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createBalancerWorld, type BalancerWorld } from '../support/worlds/balancer-world.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
@@ -22,7 +22,7 @@ describe('a balancer of a newer zkd', () => {
     ['up', ['web']],
     ['rm', ['zkd-lb-web', '--force']],
     ['sync', ['zkd-lb-web']],
-  ])('is refused by lb %s, and stays', async (id, argv) => {
+  ])('is rejected by lb %s, and left unchanged', async (id, argv) => {
     const { id: container } = world.container();
     const { exitCode, document } = await world.json(id, argv);
     expect(exitCode).toBe(12);
@@ -33,7 +33,7 @@ describe('a balancer of a newer zkd', () => {
     expect(world.container().id).toBe(container);
   });
 
-  it('is named by lb ls beside the others', async () => {
+  it('is reported by lb ls, which still lists the others', async () => {
     await world.serve('api', 'api-1');
     await world.run('up', ['api']);
     const { stdout, stderr, exitCode } = await world.run('ls', ['--output', 'name']);
@@ -61,7 +61,7 @@ describe('a balancer that is replaced', () => {
 });
 
 describe('records of a newer zkd', () => {
-  it('are named by config status, which shows the other targets and ends with 9', async () => {
+  it('are reported by config status, which shows the other targets and exits with 9', async () => {
     const world = await createBalancerWorld();
     world.znodes.put('/zkd/config/targets/web-1:%2Fapp.env@E', { data: '{"version":2}' });
     const options = { env: { ZKD_CONNECT: CONNECT } };
@@ -75,7 +75,7 @@ describe('records of a newer zkd', () => {
     expect(stderr).toContain(`The record of target "web-1:/app.env" ${SAYS}`);
   });
 
-  it('are named by containers ls, and their instances go on to be used', async () => {
+  it('are reported by containers ls, and their instances stay in use', async () => {
     const world = await createBalancerWorld();
     await world.serve('web', 'web-1');
     const path = '/docker/web/web-1';
@@ -95,7 +95,7 @@ describe('records of a newer zkd', () => {
 });
 
 describe('a container of a newer containers run', () => {
-  it('is refused, and nobody is told to remove it', async () => {
+  it('is rejected without a suggestion to remove it', async () => {
     const world = createWorld();
     world.engine.addImage('web:1');
     await world.up({ explicitSettings: { size: 1 } });

@@ -58,7 +58,7 @@ it.each(RELEASES)(
   (release) => {
     const results = readResults(release);
     expect(Object.keys(results).sort()).toEqual(CALLS.map(({ title }) => title).sort());
-    // A meaning for a call that was a usage error breaks no script.
+    // Accepting a call that used to be a usage error breaks no script.
     const accepted = Object.keys(results).filter((title) => results[title]?.exitCode === 0);
     const different = accepted.filter((title) => !isDeepStrictEqual(results[title], latest[title]));
     const known = KNOWN_DIFFERENCES.filter(({ releases }) => releases.includes(release)).map(({ title }) => title);

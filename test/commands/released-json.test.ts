@@ -1,6 +1,6 @@
 /**
- * JSON documents of all releases keep their fields. Those that tests really print are looked at in
- * `test/support/run-command.ts`.
+ * JSON documents of all releases keep their fields. `test/support/run-command.ts` checks the documents that tests
+ * really print.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ useFakeHostPorts();
 
 const shapes = readJsonShapes(fileURLToPath(new URL('../../src/', import.meta.url)));
 
-it.each(RELEASED_JSON)('every field of $release is there, with its type and its values', (released) => {
+it.each(RELEASED_JSON)('every field of $release still exists, with its type and its values', (released) => {
   expect(Object.keys(released.shapes.results)).toContain('cluster up');
   expectNoBreaks(findJsonBreaks(released.shapes, shapes), released.file);
 });
@@ -34,7 +34,7 @@ it('docs/json.md describes the documents as they are', async () => {
   await expect(jsonPage(shapes)).toMatchFileSnapshot('../../docs/json.md');
 });
 
-it('the file of --result has the fields of the first release where zkd itself fails', async () => {
+it('the --result file has the fields of the first release if zkd itself fails', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const world = await createLockWorld();

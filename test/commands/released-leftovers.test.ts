@@ -34,7 +34,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
     return (await listClusters(world.engine)).map(({ name }) => name);
   }
 
-  it('is removed by the next run when its owner has ended', async () => {
+  it('is removed by the next run once its owner has exited', async () => {
     expect(await runBeside({})).toEqual([]);
   });
 
@@ -47,7 +47,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
   });
 });
 
-it('the owner of a killed drill of v3 counts as ended', async () => {
+it('the owner of a killed drill of v3 counts as exited', async () => {
   const { engine } = createWorld();
   const { labels } = JSON.parse(readSample('v3/drill.json', await ownerWords(engine))) as Labelled;
   expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);

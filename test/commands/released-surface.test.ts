@@ -1,4 +1,4 @@
-/** Commands, arguments, flags, variables and exit codes of all releases go on working. */
+/** Commands, arguments, flags, variables and exit codes of all releases keep working. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ useFakeHostPorts();
 const SOURCES = fileURLToPath(new URL('../../src/', import.meta.url));
 const current = await describeSurface(await loadCommands(), EXIT_CODES, [...variablesIn(SOURCES).used]);
 
-it.each(RELEASES)('whatever could be typed in %s can still be typed, and means the same', (release) => {
+it.each(RELEASES)('every command line of %s is still accepted, and has the same meaning', (release) => {
   const released = readReleasedSurface(release);
   expect(Object.keys(released.commands).length).toBeGreaterThanOrEqual(74);
   expectNoBreaks(findSurfaceBreaks(released, current), `${release}/surface.json`);
@@ -56,7 +56,7 @@ describe('a new flag', () => {
   });
 });
 
-it('an ensemble that nothing is said of is the one that the first release made', async () => {
+it('an ensemble with default settings is the same as in the first release', async () => {
   const world = createWorld();
   const { document } = await runJson('cluster:up', ['--no-wait'], world);
   const addresses = ['127.0.0.1:2181', '127.0.0.1:2182', '127.0.0.1:2183'];
@@ -95,7 +95,7 @@ it('a zkd.yaml with every key of the first release is still read', async () => {
     members: [{ role: 'participant' }, { role: 'observer' }],
   };
   expect({ document, exitCode }).toMatchObject({ exitCode: 0, document: { cluster } });
-  // No subnet can be chosen for a network that is there.
+  // No subnet can be chosen for an existing network.
   await writeFile(file, 'subnet: 10.9.0.0/24\n');
   expect(await runJson('cluster:up', ['--file', file, '--dry-run'], world)).toMatchObject({ exitCode: 0 });
 });

@@ -1,4 +1,4 @@
-/** A suggested command works where the command that suggests it has worked. */
+/** A suggested command has the same target as the command that suggests it. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
@@ -111,7 +111,7 @@ it('a suggestion to repeat a dry run is a dry run, and other commands are not', 
 });
 
 it('no source file builds a command as a string, which would not get the target', () => {
-  /** Their commands have no values, and are shown before a target is known. */
+  /** The commands in these files have no values, and are shown before a target is known. */
   const FIXED_TEXTS = ['cli/help.ts', 'cli/hints/table.ts', 'ui/server.ts'];
   const COMMAND =
     /(?<!cmd|\* .*|\/\/ .*)(['`]|: )zkd (cluster|config|containers|doctor|lb|leader|lock|session|znode)\b/;

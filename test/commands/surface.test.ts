@@ -1,4 +1,4 @@
-/** All there is to type, as a committed file: what scripts rely on changes on purpose or not at all. */
+/** The command surface is a committed file, so that what scripts rely on changes only on purpose. */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
@@ -46,10 +46,10 @@ function describeCommand(id: string, command: CommandClass): string {
   return [['zkd', ...id.split(':'), ...args, ...facts].join(' '), ...exits, ...json, ...flags.map(flagLine)].join('\n');
 }
 
-it('is the committed one', async () => {
+it('the command surface matches the committed file', async () => {
   const commands = [...(await loadCommands())].sort(([a], [b]) => a.localeCompare(b));
   const surface = `${commands.map(([id, command]) => describeCommand(id, command)).join('\n\n')}\n`;
-  // Vitest would write a file that is missing, and call it a success.
+  // Vitest would create a missing file, and report success.
   expect(await readFile(FILE, 'utf8'), HOW).toContain('zkd cluster up');
   await expect(surface, HOW).toMatchFileSnapshot(FILE);
 });

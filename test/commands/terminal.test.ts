@@ -1,4 +1,4 @@
-/** What a person at a terminal sees; live drawing goes to a screen of the test's own. */
+/** What a user sees at a terminal. Live output is drawn on a simulated screen. */
 import { beforeEach, expect, it } from 'vitest';
 import { ZkdCommand } from '../../src/cli/base/base-command.js';
 import { replaceContext } from '../../src/cli/command-context.js';
@@ -9,7 +9,7 @@ import { linesOnScreen } from '../support/screen.js';
 
 useFakeHostPorts();
 
-/** A terminal that is no CI. */
+/** A terminal outside of CI. */
 const LIVE = { tty: true, env: { CI: '', NO_COLOR: '', FORCE_COLOR: '0' } };
 let world: World;
 beforeEach(() => {
@@ -28,10 +28,10 @@ it('keeps warnings on the screen while the list of steps is redrawn, and shows t
   expect(new Set(steps).size).toBe(steps.length);
 });
 
-it('keeps what is said in the middle of the work, and shows what did not end as stopped', async () => {
-  class Talking extends ZkdCommand<object> {
+it('keeps messages that are printed during the work, and shows unfinished steps as stopped', async () => {
+  class Reporting extends ZkdCommand<object> {
     override async run(): Promise<object> {
-      await this.parse(Talking);
+      await this.parse(Reporting);
       const progress = await this.progress();
       progress.start('pull');
       this.printWarning('the first');
@@ -44,13 +44,13 @@ it('keeps what is said in the middle of the work, and shows what did not end as 
     }
   }
   const { ports, stdout, stderr } = fakePorts(world, { tty: true });
-  await Talking.run([], replaceContext(await loadConfig(), { ...ports, env: { FORCE_COLOR: '0' } }));
+  await Reporting.run([], replaceContext(await loadConfig(), { ...ports, env: { FORCE_COLOR: '0' } }));
   const lines = linesOnScreen(stderr()).map((line) => line.replace(/ \d+ ms/, ''));
   expect(lines).toEqual(['Warning: the first', 'the second', '✓ pull', '- wait', 'next: zkd x']);
   expect(stdout()).toBe('result\n');
 });
 
-it('shows the list once where the work fails, above the error', async () => {
+it('shows the list once, above the error, if the work fails', async () => {
   world.engine.failNext('startContainer', new Error('boom'));
   const { stderr } = await runCommand('cluster:up', ['--size', '1'], world, LIVE);
   const lines = linesOnScreen(stderr);
@@ -59,7 +59,7 @@ it('shows the list once where the work fails, above the error', async () => {
   expect(lines.slice(error).filter((line) => /^[✓✗-] /.test(line))).toEqual([]);
 });
 
-it('asks nobody with --quiet or --json', async () => {
+it('never prompts with --quiet or --json', async () => {
   await world.up({ name: 'one', explicitSettings: { size: 1, clientPort: 'auto' } });
   await world.up({ name: 'two', explicitSettings: { size: 1, clientPort: 'auto' } });
   for (const flag of ['--quiet', '--json']) {

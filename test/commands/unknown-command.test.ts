@@ -25,7 +25,7 @@ async function unknown(id: string, argv: string[] = [], tty = false) {
 }
 
 describe('an unknown command', () => {
-  it('is exit 2 with what may have been meant on stderr; the guess is never run', async () => {
+  it('exits with 2 and suggests a similar command on stderr, without running it', async () => {
     for (const tty of [false, true]) {
       const { stdout, stderr, exitCode, run, openings } = await unknown('cluster:stauts', [], tty);
       expect({ stdout, exitCode, run, openings }).toEqual({ stdout: '', exitCode: 2, run: [], openings: [] });
@@ -49,7 +49,7 @@ describe('an unknown command', () => {
     });
   });
 
-  it('takes --json before -- only', async () => {
+  it('is affected by --json only before --', async () => {
     expect((await unknown('cluster:doen', ['--', '--json'])).stdout).toBe('');
   });
 
@@ -59,7 +59,7 @@ describe('an unknown command', () => {
     );
   });
 
-  it('is told from the arguments after it, which oclif hands on as words of it', async () => {
+  it('is separated from the following arguments, which oclif passes as part of its name', async () => {
     const { stderr, exitCode } = await unknown('znode:gett:/app');
     expect(exitCode).toBe(2);
     expect(stderr).toBe('Error: Unknown command: zkd znode gett /app\nTry:   zkd znode get\n       zkd znode --help\n');
@@ -83,7 +83,7 @@ describe('an unknown command', () => {
     ['cluster:stats', 'zkd cluster top'],
     ['cluster:config', 'zkd cluster inspect'],
     ['cluster:delete:zk', 'zkd cluster down NAME'],
-  ])('of another tool, %s, first points to %s', async (id, pointer) => {
+  ])('of another tool, %s, first suggests %s', async (id, pointer) => {
     const { stderr, exitCode, run } = await unknown(id);
     expect({ exitCode, run }).toEqual({ exitCode: 2, run: [] });
     expect(stderr.split('\n')[1]).toBe(`Try:   ${pointer}`);
@@ -100,7 +100,7 @@ describe('an unknown command', () => {
     },
   );
 
-  it('far from all known ones only shows the help', async () => {
+  it('that resembles no known command only suggests the help', async () => {
     const { stderr } = await unknown('frobnicate');
     expect(stderr).toBe('Error: Unknown command: zkd frobnicate\nTry:   zkd --help\n');
   });

@@ -1,7 +1,7 @@
 /**
- * Every command on a terminal, where all that others can write is hostile: names, data, records, labels, logs, errors.
- * Nothing of it may drive the terminal or stand on a line of its own, there or in a file that is made. A new command
- * has to be named here.
+ * Runs every command on a terminal, with hostile text in everything that others can write: names, data, records,
+ * labels, logs and errors. That text must not control the terminal or get a line of its own, on the screen or in a
+ * written file. A new command has to be listed here.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Begins what would be a line of its own. */
+/** The start of text that would get a line of its own. */
 const FORGED = 'FORGED';
 const PARTS = [
   ...[
@@ -43,31 +43,31 @@ const PARTS = [
   ],
   ...['"', "'", '\\', '`', '$(id)', ' ', '#', ': ', '{{x}}', '%', '日本'],
 ];
-/** All of them, in any order. */
+/** All kinds of hostile text, in any order. */
 const hostile = fc
   .shuffledSubarray(PARTS, { minLength: PARTS.length })
   .map((parts) => `x\n${FORGED} \u001b[7m${parts.join('')}`);
 
 interface Scenario {
   readonly argv: readonly string[];
-  /** Of a command without an end: what happens each time it has said something. It is interrupted after that. */
+  /** For a command that runs until it is interrupted: what to do each time it prints. It is interrupted after that. */
   readonly changes?: readonly (() => unknown)[];
-  /** A file that it makes. */
+  /** A file that the command writes. */
   readonly file?: () => unknown;
 }
 
 type Files = [string, string, string, string];
 
-/** What ZooKeeper takes of it for a name. */
+/** Returns the part of the text that ZooKeeper accepts in a name. */
 const nodeNameOf = (text: string): string => text.replaceAll(/[\p{Cc}/]/gu, '');
 
-/** Everything there is, with this text wherever anybody may write. */
+/** Creates every kind of resource, with this text wherever anybody may write. */
 async function createForeignWorld(text: string): Promise<LockWorld> {
   const world = await createLockWorld();
   const { engine, znodes } = world;
   const data = Buffer.from(text);
   new FakeHaproxy(engine);
-  // What a command in a container says is its own.
+  // The output of a command in a container is passed on unchanged.
   engine.onAttach = () => () => 0;
   engine.addImage('haproxy:2.6', {});
   engine.addImage('api:1', { exposes: [8080] });
@@ -104,7 +104,7 @@ async function createForeignWorld(text: string): Promise<LockWorld> {
   return world;
 }
 
-/** How each command comes to show what is there; those at the end take it away. */
+/** How to make each command show the resources. The commands at the end remove them. */
 async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise<Readonly<Record<string, Scenario>>> {
   const [tree, yaml, template, rendered] = ['tree.jsonl', 'keys.yaml', 'template.hbs', 'rendered'].map((file) =>
     join(folder, file),
@@ -224,7 +224,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
   };
 }
 
-/** Of zkd itself, which has one number in each code. */
+/** Matches zkd's own colour codes, which have one number each. */
 const OWN_COLOUR = new RegExp(`${String.fromCharCode(27)}\\[\\d{1,2}m`, 'g');
 
 function expectHarmless(said: string, where: string): void {
@@ -235,8 +235,8 @@ function expectHarmless(said: string, where: string): void {
   ).toEqual([]);
 }
 
-it('whatever others have written, a command shows it and nothing more', { timeout: 60_000 }, async () => {
-  // The page needs a socket and a browser: test/e2e/ui.test.ts.
+it('every command escapes the text that others have written', { timeout: 60_000 }, async () => {
+  // The web UI needs a socket and a browser, so test/e2e/ui.test.ts covers it.
   const all = [...(await loadCommands()).keys()].filter((id) => id !== 'ui').sort();
   const check = async (text: string): Promise<void> => {
     const world = await createForeignWorld(text);

@@ -1,4 +1,4 @@
-/** What is typed wrong: exit 2 in both forms, one small document, and the engine is never asked. */
+/** Invalid input exits with 2 in text and in JSON, prints one small document, and never queries the engine. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,19 +21,19 @@ beforeEach(() => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Commands that run a child say last that the exit code is zkd's own. */
+/** Commands that run a child report in their last line that the exit code is zkd's own. */
 const CHILD_COMMANDS = ['cluster:exec', 'cluster:shell'];
 const OWN_CODE = "zkd: exit code 2 is zkd's own, not the command's\n";
 const NAMELESS = ['cluster:ls', 'cluster:backup:inspect'];
-/** What stands before the name of the ensemble. */
+/** The arguments before the name of the ensemble. */
 const FIRST: Readonly<Record<string, readonly string[]>> = {
   'cluster:restore': ['zk.tar.gz'],
   'cluster:fault': ['kill', '1'],
 };
-/** What a command cannot do without. */
+/** The required arguments of a command. */
 const NEEDED: Readonly<Record<string, readonly string[]>> = { 'cluster:exec': ['--member', '1', '--', 'true'] };
 
-/** Runs both forms; answers the words on stderr. The engine must not have been asked anything. */
+/** Runs the command with and without `--json`, and returns stderr. The engine must not have been queried. */
 async function refused(
   id: string,
   wrong: readonly string[],
@@ -76,23 +76,23 @@ async function refused(
 }
 
 describe.each(ids)('%s', (id) => {
-  it('refuses an unknown flag and names the way to the help', async () => {
+  it('rejects an unknown flag and suggests the help', async () => {
     const words = await refused(id, ['--frobnicate']);
     expect(words).toContain('--frobnicate');
     expect(words).toContain(`zkd ${id.replaceAll(':', ' ')} --help`);
   });
 
-  it('refuses more arguments than it takes', async () => {
+  it('rejects additional arguments', async () => {
     await refused(id, ['one', 'two', 'three']);
   });
 
-  it('refuses two engines', async () => {
+  it('rejects two engines', async () => {
     await refused(id, ['--docker-host', 'tcp://x', '--context', 'y']);
   });
 });
 
 describe.each(ids.filter((id) => !['cluster:exec', 'cluster:run', 'cluster:drill'].includes(id)))('%s', (id) => {
-  it('refuses what stands after --, and takes --json before it only', async () => {
+  it('rejects arguments after --, and recognizes --json only before it', async () => {
     expect(await refused(id, ['--', 'ls', '-la'])).toContain('"--" cannot be used here');
     const { stdout, stderr, exitCode } = await runCommand(id, ['--', '--json'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 2 });
@@ -111,7 +111,7 @@ const MORE_INVALID_NAMES = ['No', 'dash-', 'a_b', 'x'.repeat(33), 'dot.dot', 'ä
 
 describe.each(named)('%s', (id) => {
   it.each(id === 'cluster:up' ? [...INVALID_NAMES, ...MORE_INVALID_NAMES] : INVALID_NAMES)(
-    'refuses %j for a name',
+    'rejects %j as a name',
     async (name) => {
       await refused(id, [...(FIRST[id] ?? []), '--cluster', name]);
       if (!name.startsWith('-') && id !== 'cluster:backup') await refused(id, [...(FIRST[id] ?? []), name]);
@@ -121,14 +121,14 @@ describe.each(named)('%s', (id) => {
 
 // The argument of `backup` is a file.
 describe.each(named.filter((id) => id !== 'cluster:backup'))('%s', (id) => {
-  it('refuses an argument and a typed flag that differ', async () => {
+  it('rejects a name argument that differs from an explicit --cluster', async () => {
     await refused(id, [...(FIRST[id] ?? []), 'one', '--cluster', 'two']);
   });
 });
 
 describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
   it.each(['0', '-1', '1.5', '1000', '10', '', ' ', 'three', '03', '1e0', '0x3'])(
-    'refuses size %j, by flag, variable and file',
+    'rejects size %j from a flag, a variable and a file',
     async (size) => {
       const file = join(folder, 'size.yaml');
       await writeFile(file, `name: zk\nsize: "${size}"\n`);
@@ -159,7 +159,7 @@ describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
     ['--timeout', '0s'],
     ['--file', '/nowhere/zkd.yaml'],
     ['--file', ''],
-  ])('refuses %s %s', async (flag, value) => {
+  ])('rejects %s %s', async (flag, value) => {
     await refused(id, [flag, value]);
   });
 
@@ -180,12 +180,12 @@ describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
     },
   );
 
-  it('suggests the flag that may have been meant', async () => {
+  it('suggests a similar flag', async () => {
     expect(await refused(id, ['--obsrevers', '2'])).toContain('Did you mean --observers?');
     expect(await refused(id, ['--siz=2'])).toContain('Did you mean --size');
   });
 
-  it('names every wrong field of a file with its line', async () => {
+  it('lists every invalid field of a file with its line', async () => {
     const file = join(folder, 'wrong.yaml');
     await writeFile(file, 'sise: 3\nheap: 1\nset:\n  clientPort: 1\n');
     const words = await refused(id, ['--file', file]);
@@ -194,13 +194,13 @@ describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
     expect(words).toMatch(/line [34]: "set.*use --client-port/);
   });
 
-  it('refuses a name that differs from the file’s', async () => {
+  it('rejects a name that differs from the one in the file', async () => {
     const file = join(folder, 'named.yaml');
     await writeFile(file, 'name: one\n');
     expect(await refused(id, ['two', '--file', file])).toContain('"one"');
   });
 
-  it('refuses settings that contradict one another', async () => {
+  it('rejects settings that contradict one another', async () => {
     const { exitCode } = await runCommand(id, ['--heap', '1g', '--memory', '1g'], world);
     expect(exitCode).toBe(2);
     expect(await world.inventory()).toEqual([]);
@@ -223,18 +223,18 @@ it.each([
   ['cluster:exec', '--own-exit-base', '113'],
   ['cluster:exec', '--result', '/nowhere/result.json'],
   ['cluster:shell', '--member', '256'],
-])('%s refuses %s %s', async (id, flag, value) => {
+])('%s rejects %s %s', async (id, flag, value) => {
   await refused(id, [flag, value]);
 });
 
-it('cluster:logs refuses to export and to follow', async () => {
+it('cluster:logs rejects --export with --follow', async () => {
   await refused('cluster:logs', ['--export', 'x', '--follow']);
 });
 
 it.each([
   [['--member', '1'], 'after "--"'],
   [['--member', '1', '--'], 'after "--"'],
-])('cluster:exec %j is told what it lacks', async (argv, words) => {
+])('cluster:exec %j reports what is missing', async (argv, words) => {
   const { exitCode, stdout, stderr, openings } = await runCommand('cluster:exec', argv, world);
   expect({ exitCode, stdout, openings }).toEqual({ exitCode: 2, stdout: '', openings: [] });
   expect(stderr).toContain(words);

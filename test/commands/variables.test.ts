@@ -1,4 +1,4 @@
-/** Flag beats variable beats file beats default. */
+/** A flag overrides a variable, which overrides the file, which overrides the default. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const settingsOf = (container: string) =>
   JSON.parse(world.engine.container(container).spec.labels?.['zkd.settings'] ?? '{}') as Record<string, unknown>;
 
 describe('a setting', () => {
-  it('comes from the flag before the variable before the file before the default', async () => {
+  it('comes from the flag, the variable, the file or the default, in this order', async () => {
     const argv = ['--file', file, '--size', '1', '--no-wait'];
     const { exitCode } = await runCommand('cluster:up', argv, world, { env: { ZKD_SIZE: '3', ZKD_OBSERVERS: '0' } });
     expect(exitCode).toBe(0);
@@ -38,7 +38,7 @@ describe('a setting', () => {
     });
   });
 
-  it('can be given by its variable alone, except for the alias', async () => {
+  it('can be set by its variable alone, except for the alias', async () => {
     await world.engine.createNetwork({ name: 'shared' });
     world.engine.addImage('other:1', { env: { ZOO_CONF_DIR: '/conf' } });
     const env = {
@@ -91,13 +91,13 @@ describe('a setting', () => {
     });
   });
 
-  it('ignores a variable whose value is meant for another topic', async () => {
+  it('ignores a variable whose value is for another topic', async () => {
     const env = { ZKD_WAIT: '30s', ZKD_MODE: 'read', ZKD_IMAGE: 'haproxy:2.6' };
     expect(await runCommand('cluster:up', ['--size', '1'], world, { env })).toMatchObject({ exitCode: 0 });
     expect(await runCommand('cluster:up', [], world, { env: { ZKD_WAIT: 'soon' } })).toMatchObject({ exitCode: 2 });
   });
 
-  it('may come from a file with the line ends of Windows', async () => {
+  it('may come from a file with Windows line endings', async () => {
     const env = { ZKD_CLUSTER: 'dev\r', ZKD_SIZE: '1\r', ZKD_IMAGE: 'zookeeper:3.9\r', ZKD_QUIET: 'yes\r' };
     expect(await runCommand('cluster:up', ['--json'], world, { env })).toMatchObject({
       exitCode: 0,
@@ -105,12 +105,12 @@ describe('a setting', () => {
     });
   });
 
-  it('that can be repeated takes all that was given', async () => {
+  it('that can be repeated gets all its values', async () => {
     await runCommand('cluster:up', ['one', '--size', '1', '--set', 'a=1', '--set', 'b=x y=z'], world);
     expect(settingsOf('zkd-one-1')).toMatchObject({ set: { a: '1', b: 'x y=z' } });
   });
 
-  it('of zoo.cfg wins over the same key of the file and leaves the others, at creation and afterwards', async () => {
+  it('of zoo.cfg overrides the same key of the file and keeps the others, at creation and afterwards', async () => {
     const sets = join(file, '..', 'sets.yaml');
     await writeFile(sets, 'name: sets\nsize: 1\nset:\n  snapCount: 1000\n  initLimit: 10\n');
     const argv = ['--file', sets, '--set', 'snapCount=2000', '--set', 'syncLimit=5'];
@@ -123,7 +123,7 @@ describe('a setting', () => {
     });
   });
 
-  it('that can be repeated says how its variable is written', async () => {
+  it('that can be repeated explains the format of its variable', async () => {
     const { set } = flagsOf(await loadCommand('cluster:up'));
     expect(set?.summary).toContain('ZKD_SET takes one per line');
     await runCommand('cluster:up', ['one', '--size', '1'], world, { env: { ZKD_SET: 'a=1 b=2\nc=3\n' } });
@@ -135,7 +135,7 @@ describe('a setting', () => {
     expect(settingsOf('zkd-zk-1')).toMatchObject({ ephemeral: false });
   });
 
-  it('counts as given only where it was: a living ensemble keeps what nobody names', async () => {
+  it('that is omitted keeps its value in an existing ensemble', async () => {
     await runCommand('cluster:up', ['--size', '1', '--heap', '128m'], world);
     expect(await runJson('cluster:up', [], world)).toMatchObject({ exitCode: 0, document: { changed: false } });
     expect(await runJson('cluster:up', ['--dry-run'], world, { env: { ZKD_HEAP: '256m' } })).toMatchObject({
@@ -145,7 +145,7 @@ describe('a setting', () => {
 });
 
 describe('the ensemble', () => {
-  it('comes from the argument before the variable, and from --cluster', async () => {
+  it('comes from the argument or --cluster before the variable', async () => {
     const name = async (argv: readonly string[], env = {}) =>
       (await runJson('cluster:up', [...argv, '--size', '1', '--client-port', 'auto'], world, { env })).document[
         'cluster'
@@ -174,7 +174,7 @@ describe('the engine', () => {
     ]);
   });
 
-  it('that is typed beats a variable of the other kind', async () => {
+  it('of an explicit flag overrides the variable of the other flag', async () => {
     const { openings, exitCode } = await runCommand('cluster:ls', ['--docker-host', 'tcp://a:1'], world, {
       env: { ZKD_CONTEXT: 'd' },
     });
@@ -186,7 +186,7 @@ it('has no variable for --json', async () => {
   expect((await runCommand('cluster:ls', [], world, { env: { ZKD_JSON: '1' } })).stdout).toMatch(/^NAME/);
 });
 
-it('lets ZKD_OUTPUT choose the form of lists', async () => {
+it('lets ZKD_OUTPUT choose the format of lists', async () => {
   await world.up({ explicitSettings: { size: 1 } });
   expect((await runCommand('cluster:ls', [], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toBe('zk\n');
   expect((await runCommand('cluster:ls', ['-o', 'table'], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toMatch(

@@ -12,7 +12,7 @@ beforeAll(async () => {
 
 const read = async () => (await zkd(['znode', 'get', '/kept', '--cluster', cluster.name])).stdout;
 
-it('a ZKD_CONNECT that was left from another ensemble stops a removal, and is a warning for a read', async () => {
+it('a leftover ZKD_CONNECT of another ensemble prevents a removal, and causes a warning for a read', async () => {
   const exported = await succeed<Record<string, string>>(['cluster', 'env', cluster.name]);
   const env = { ...exported, ZKD_CLUSTER: 'zkdtest-staging' };
   const conflict = `ZKD_CONNECT points to ensemble "${cluster.name}"`;
@@ -24,7 +24,7 @@ it('a ZKD_CONNECT that was left from another ensemble stops a removal, and is a 
   });
 });
 
-it('a rehearsal with ZKD_DRY_RUN leaves the data and the ensemble as they are', async () => {
+it('ZKD_DRY_RUN leaves the data and the ensemble unchanged', async () => {
   const before = await belongingsOf(cluster.name);
   const env = { ZKD_CLUSTER: cluster.name, ZKD_DRY_RUN: 'true' };
   for (const line of [

@@ -1,7 +1,7 @@
 /**
- * Completion in real shells: keys sent to their line editors, with the built zkd and a real engine behind them. Each
- * key that asks the real zkd costs a process: which words are offered where is proven in
- * test/commands/completion.test.ts and test/unit/cli/completion.
+ * Tests completion by sending keys to the line editors of real shells, with the built zkd and a real engine. Each
+ * completion costs a process, so the candidates themselves are tested in test/commands/completion.test.ts and
+ * test/unit/cli/completion.
  */
 // @module-tag script
 // @module-tag zsh
@@ -21,9 +21,9 @@ const SHELLS = ['bash', 'zsh'] as const satisfies readonly ShellName[];
 const RUN = `#!/bin/sh\nexec ${ZKD} "$@"\n`;
 
 let folder: string;
-/** The folder the shells are in. */
+/** The working directory of the shells. */
 let cwd: string;
-/** An ensemble of three. */
+/** The name of an ensemble with three members. */
 let cluster: string;
 
 beforeAll(async () => {
@@ -84,7 +84,7 @@ describe.each(SHELLS)('%s', (name) => {
     await expectNothingRun();
   });
 
-  it('completes names of ensembles and ids of members, and never runs what an engine’s labels say', async () => {
+  it('completes names of ensembles and ids of members, and never executes the content of labels', async () => {
     const names = await shell.candidates('zkd cluster status ');
     expect(names).toContain(cluster);
     expect(names.filter((word) => !/^[a-z0-9-]+$/.test(word))).toEqual([]);
@@ -100,7 +100,7 @@ describe.each(SHELLS)('%s', (name) => {
     expect(shell.screen).not.toMatch(/error|not found/i);
   });
 
-  it('never runs what it is answered, whatever that is', async () => {
+  it('never executes the candidates, whatever they contain', async () => {
     const answer = String.raw`words
 x$(touch ran)${'\t'}$(touch ran)
 x${'`'}touch ran${'`'}${'\t'}%d:\e[31m
@@ -113,11 +113,11 @@ x"$(touch ran)'`;
     await expectNothingRun();
   });
 
-  it('hands on what was typed without running it', async () => {
+  it('passes the command line to zkd without executing it', async () => {
     await answerBy(`#!/bin/sh\nprintf '%s\\n' "$*" >>'${command}.asked'\n`);
     await shell.completed('zkd cluster status $(touch ran) `touch ran` --cluster=');
     await shell.completed('zkd cluster status "$(touch ran)');
-    // zsh takes quotes off itself.
+    // zsh removes the quotes itself.
     expect((await readFile(`${command}.asked`, 'utf8')).replaceAll('"', '').split('\n')).toEqual([
       'completion candidates -- cluster status $(touch ran) `touch ran` --cluster=',
       'completion candidates -- cluster status $(touch ran)',
@@ -126,23 +126,23 @@ x"$(touch ran)'`;
     await expectNothingRun();
   });
 
-  it('is silent where zkd is gone', async () => {
+  it('is silent if zkd is missing', async () => {
     await rm(command);
     expect(await shell.completed('zkd cluster st')).toBe('zkd cluster st');
     expect(shell.screen).not.toMatch(/error|not found|no such file/i);
   });
 });
 
-describe('an engine that takes a connection and never answers', () => {
+describe('an engine that accepts a connection and never responds', () => {
   let server: Server;
   beforeAll(async () => {
-    // It reads what it is asked.
+    // The server reads the request, but never responds.
     server = createServer((socket) => socket.resume().on('error', () => undefined));
     await new Promise<void>((resolve) => server.listen(join(folder, 'silent.sock'), resolve));
   });
   afterAll(() => new Promise((resolve) => server.close(resolve)));
 
-  it('keeps nobody waiting: the process ends, with what is known', async () => {
+  it('does not block completion, which exits with the known candidates', async () => {
     const began = performance.now();
     const env = { DOCKER_HOST: `unix://${join(folder, 'silent.sock')}` };
     const result = endOf(await startZkd(['completion', 'candidates', '--', 'cluster', 'status', ''], { env }));

@@ -1,6 +1,6 @@
 /**
- * Every example in the help that looks at an ensemble or uses it works as it stands. Those that make, change and end
- * one do so on a fake engine (test/commands/examples.test.ts), and on a real one in test/soak/examples.test.ts.
+ * Every help example that inspects or uses an ensemble works as written. Those that create, change or remove one run on
+ * a fake engine in test/commands/examples.test.ts, and on a real one in test/soak/examples.test.ts.
  */
 import { beforeAll, expect, it } from 'vitest';
 import { commandsWithExamples, examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
@@ -18,7 +18,7 @@ const ids = commandsWithExamples(/^(cluster|completion|help)\b/).filter(
   (id) => !/^cluster:(up|run|stop|start|wait|restart|rescue|restore|rm|down|fault|heal|drill|user:.*)$/.test(id),
 );
 
-it.each(ids)('%s: work as they stand', async (id) => {
+it.each(ids)('the examples of %s work as written', async (id) => {
   // Each backup starts a server to check itself. The soak run has all of their examples.
   const examples = id === 'cluster:backup' ? examplesOf(id).slice(0, 1) : examplesOf(id);
   for (const example of examples) {

@@ -7,7 +7,7 @@ import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-it('a word after a command without arguments is named as an argument', async () => {
+it('a word after a command without arguments is reported as an unexpected argument', async () => {
   const { exitCode, stderr } = await zkd(['cluster', 'ls', 'foo']);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Unexpected argument: foo')]);
 });

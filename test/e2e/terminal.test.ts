@@ -1,4 +1,4 @@
-/** What only a real process shows: streams that nobody reads or that are full, and keys pressed at a real terminal. */
+/** Behaviour that needs a real process: closed or full streams, and keys pressed at a real terminal. */
 // @module-tag script
 import { spawn } from 'node:child_process';
 import { execa } from 'execa';
@@ -27,20 +27,20 @@ afterAll(async () => {
   await engine.close();
 });
 
-describe('a result nobody reads', () => {
+describe('a closed stdout', () => {
   it.each([
     [`cluster ls --json ${NO_ENGINE}`, 5],
     ['cluster bogus --json', 2],
     ['help', 0],
     ['--version', 0],
     ['--version --json', 0],
-  ])('%s ends with %i all the same, without a word', async (argv, code) => {
+  ])('%s still exits with %i, without a message', async (argv, code) => {
     const { stdout, stderr } = await bash(`${ZKD} ${argv} | true; echo \${PIPESTATUS[0]}`);
     expect({ stdout, stderr }).toEqual({ stdout: String(code), stderr: '' });
   });
 });
 
-describe('a result for which there is no room', () => {
+describe('a stdout on a full disk', () => {
   it.each([
     `cluster ls --json ${NO_ENGINE}`,
     'cluster ls --quiet',
@@ -48,7 +48,7 @@ describe('a result for which there is no room', () => {
     'cluster --help',
     '--version',
     '--version --json',
-  ])('%s is exit 1 and one line', { tags: ['linux'] }, async (argv) => {
+  ])('%s exits with 1 and prints one line', { tags: ['linux'] }, async (argv) => {
     const { exitCode, stderr } = await bash(`${ZKD} ${argv} > /dev/full`);
     expect({ exitCode, stderr }).toEqual({
       exitCode: 1,
@@ -57,8 +57,8 @@ describe('a result for which there is no room', () => {
   });
 });
 
-describe('talk nobody reads', () => {
-  it('does not change how a failure ends', async () => {
+describe('a closed stderr', () => {
+  it('does not change the exit code of a failure', async () => {
     const { stdout } = await bash(`${ZKD} cluster bogus 2>&1 >/dev/null | true; echo \${PIPESTATUS[0]}`);
     expect(stdout).toBe('2');
   });
@@ -91,10 +91,7 @@ it.each([
   expect(JSON.parse(stdout)).toEqual({ help: expect.stringContaining(usage) as string });
 });
 
-/**
- * Presses a key once the question stands on a terminal of its own; answers with the exit code and all that was to be
- * read.
- */
+/** Presses a key once the prompt appears in a pseudo-terminal. Returns the exit code and all output. */
 async function answerWith(key: string): Promise<{ exitCode: number | null; text: string }> {
   const child = spawn('script', ['-qec', `${ZKD} cluster status --no-color`, '/dev/null'], {
     env: { ...process.env, TERM: 'xterm', CI: '' },
@@ -111,9 +108,9 @@ async function answerWith(key: string): Promise<{ exitCode: number | null; text:
   return { exitCode, text };
 }
 
-describe('a question', () => {
+describe('a prompt', () => {
   beforeAll(async () => {
-    // Volumes make an ensemble that is asked about; nothing runs.
+    // Volumes are enough for an ensemble to appear in the prompt, so no container is needed.
     for (const name of [newName(), newName()]) {
       const up = ['cluster', 'up', name, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--no-wait'];
       for (const args of [up, ['cluster', 'down', name]]) expect(await zkd(args)).toMatchObject({ exitCode: 0 });
@@ -123,7 +120,7 @@ describe('a question', () => {
   it.each([
     ['Ctrl-C', '\u0003'],
     ['Ctrl-D', '\u0004'],
-  ])('that is answered with %s is exit 130', async (_, key) => {
+  ])('that is answered with %s exits with 130', async (_, key) => {
     const { exitCode, text } = await answerWith(key);
     expect(exitCode, text).toBe(130);
     expect(text).toContain('Error: Interrupted');

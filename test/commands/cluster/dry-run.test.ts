@@ -108,7 +108,7 @@ describe('a rejected command', () => {
     expect(existsSync(out)).toBe(false);
   });
 
-  it('restart starts no member if the container of another is gone', async () => {
+  it('restart starts no member if the container of another is missing', async () => {
     const world = await runningWorld();
     await world.stop();
     await world.rm({ members: [3] });
@@ -117,7 +117,7 @@ describe('a rejected command', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('heal ends no partition if the container of a member is gone', async () => {
+  it('heal ends no partition if the container of a member is missing', async () => {
     const world = await runningWorld();
     await world.rm({ members: [3], force: true });
     const labels = partitionLabels('zk', {

@@ -25,7 +25,7 @@ afterEach(() => rm(folder, { recursive: true }));
 
 const OWN = (code: number): string => `zkd: exit code ${code} is zkd's own, not the command's\n`;
 
-/** Runs `cluster exec zk --member 1 ... -- command`, the command played by the test. */
+/** Runs `cluster exec zk --member 1 ... -- command`, with a command that the test simulates. */
 async function exec(play: FakeCommand, argv: readonly string[] = [], options: RunOptions = {}) {
   world.engine.onAttach = () => play;
   const result = await runCommand(
@@ -66,7 +66,7 @@ describe('cluster exec without --member', () => {
 });
 
 describe('cluster exec', () => {
-  it('ends as the command does, streams apart, byte for byte, its words untouched', async () => {
+  it('passes on the exit code, the separate streams byte for byte, and the unchanged arguments', async () => {
     const bytes = Buffer.from([0, 255, 10, 13, 27, 128]);
     const {
       exitCode,
@@ -86,13 +86,13 @@ describe('cluster exec', () => {
     expect(attached?.calls.at(-1)).toBe('close');
   });
 
-  it('passes stdin on to its end where it is no terminal', async () => {
+  it('forwards all of stdin if it is not a terminal', async () => {
     const { bytes, attached, exitCode } = await exec(echo, [], { input: 'hello\0there\n' });
     expect({ exitCode, text: bytes.toString() }).toEqual({ exitCode: 0, text: 'hello\0there\n' });
     expect(attached?.calls).toContain('end of input');
   });
 
-  it('ends with the command though stdin goes on', async () => {
+  it('exits with the command although stdin stays open', async () => {
     const input = new PassThrough();
     input.write('first');
     const once: FakeCommand = async ({ input: lines, write }) => {
@@ -106,7 +106,7 @@ describe('cluster exec', () => {
     expect(input.listenerCount('data')).toBe(0);
   });
 
-  it('gives the command a terminal of this one’s size where there is one, and this one back', async () => {
+  it('gives the command a terminal of the same size, and restores the local terminal', async () => {
     const modes: boolean[] = [];
     const terminal: string[] = [];
     const run = await exec(
@@ -123,7 +123,7 @@ describe('cluster exec', () => {
     expect(modes).toEqual([true, false]);
   });
 
-  it('gives the terminal back where the engine goes away in the middle', async () => {
+  it('restores the terminal if the engine becomes unavailable', async () => {
     const modes: boolean[] = [];
     const run = await exec(
       async () => {
@@ -137,7 +137,7 @@ describe('cluster exec', () => {
     expect(modes).toEqual([true, false]);
   });
 
-  it('passes a change of size on', async () => {
+  it("forwards a change of the terminal's size", async () => {
     const { attached } = await exec(
       async () => {
         deliver('SIGWINCH');
@@ -163,7 +163,7 @@ describe('cluster exec', () => {
   });
 
   it.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const)(
-    'passes %s on, and ends as the command then does',
+    'forwards %s, and exits with the code of the command',
     async (signal) => {
       const seen: string[] = [];
       const { exitCode, stderr } = await exec(async ({ signalled }) => {
@@ -176,7 +176,7 @@ describe('cluster exec', () => {
     },
   );
 
-  it('leaves a command to itself at the third signal', async () => {
+  it('exits at the third signal, and leaves the command running', async () => {
     const stubborn: FakeCommand = ({ onSignal }) => {
       onSignal(() => undefined);
       for (let time = 0; time < 3; time++) deliver('SIGINT');
@@ -188,7 +188,7 @@ describe('cluster exec', () => {
     expect(stderr.endsWith(OWN(230))).toBe(true);
   });
 
-  it('tells the command that nobody reads any more, once', async () => {
+  it('signals the command once when the reader closes the output', async () => {
     const { exitCode, attached } = await exec(
       async ({ write, signalled }) => {
         const signal = signalled();
@@ -229,17 +229,17 @@ describe('cluster exec', () => {
   it.each([
     ['not found', 127],
     ['permission denied', 126],
-  ])('says why a command cannot run (%s), and ends with %i', async (why, code) => {
+  ])('reports why a command cannot run (%s), and exits with %i', async (why, code) => {
     const { exitCode, stdout, stderr } = await exec(() => `OCI runtime exec failed: ${why}`);
     expect({ exitCode, stdout }).toEqual({ exitCode: code, stdout: '' });
     expect(stderr).toBe(`Error: Cannot run "command" in member 1: OCI runtime exec failed: ${why}\n`);
   });
 });
 
-describe('what is zkd’s own', () => {
+describe('a failure of zkd itself', () => {
   const failing = async (argv: readonly string[], env = {}) => runCommand('cluster:exec', argv, world, { env });
 
-  it('is told by the last line on stderr: no such ensemble, member, or a member that does not run', async () => {
+  it('is marked by the last line on stderr: a missing ensemble, a missing member, or a stopped member', async () => {
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     for (const [name, member, code, words] of [
       ['other', '1', 3, 'Ensemble "other" does not exist'],
@@ -259,7 +259,7 @@ describe('what is zkd’s own', () => {
     [['--own-exit-base', '100'], {}],
     [['--own-exit-base=100'], {}],
     [[], { ZKD_OWN_EXIT_BASE: '100' }],
-  ])('is moved by %j %j, also where nothing could be parsed', async (argv, env) => {
+  ])('has its exit code shifted by %j %j, even if parsing fails', async (argv, env) => {
     expect((await failing(['other', '--member', '1', ...argv, '--', 'ls'], env)).exitCode).toBe(103);
     const { exitCode, stderr } = await failing(['zk', '--bogus', ...argv, '--', 'ls'], env);
     expect(exitCode).toBe(102);
@@ -290,7 +290,7 @@ describe('what is zkd’s own', () => {
 });
 
 describe('the result file', () => {
-  it('tells how the command ended, and nothing of what it was', async () => {
+  it('contains the outcome of the command, but not its arguments', async () => {
     const file = join(folder, 'result.json');
     expect((await exec(() => 7, ['--result', file])).exitCode).toBe(7);
     const text = await readFile(file, 'utf8');
@@ -307,7 +307,7 @@ describe('the result file', () => {
     expect((await stat(file)).mode & 0o777).toBe(0o600);
   });
 
-  it('tells a failure of zkd’s own', async () => {
+  it('contains a failure of zkd itself', async () => {
     const file = join(folder, 'result.json');
     await runCommand(
       'cluster:exec',

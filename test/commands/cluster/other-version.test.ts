@@ -1,7 +1,4 @@
-/**
- * What a zkd of another version made (an unknown `zkd.schema`): every command that would touch it refuses, and touches
- * nothing.
- */
+/** Every command rejects the resources of another zkd version (an unknown `zkd.schema`), and changes nothing. */
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { loadCommands } from '../../support/commands.js';
@@ -11,12 +8,12 @@ import { runJson } from '../../support/run-command.js';
 
 useFakeHostPorts();
 
-/** All commands of the topic, so that none that comes later is forgotten. */
+/** All commands of the topic, so that new ones are covered automatically. */
 const ids = [...(await loadCommands()).keys()].filter(
   (id) => id.startsWith('cluster:') && !['cluster:ls', 'cluster:backup:inspect'].includes(id),
 );
 
-/** What a command needs beside the name. */
+/** The arguments that a command needs in addition to the name. */
 const REST: Readonly<Record<string, readonly string[]>> = {
   'cluster:down': ['--volumes', '--force'],
   'cluster:rm': ['--volumes', '--force'],
@@ -24,7 +21,7 @@ const REST: Readonly<Record<string, readonly string[]>> = {
   'cluster:exec': ['--member', '1', '--', 'true'],
   'cluster:backup': ['--cluster', 'zk'],
 };
-/** What stands in the place of the name, or before it. */
+/** The arguments that replace or precede the name. */
 const FIRST: Readonly<Record<string, readonly string[]>> = {
   'cluster:user:add': ['alice', '--out', '/dev/null', '--cluster', 'zk'],
   'cluster:fault': ['kill', '1', '--cluster', 'zk'],
@@ -57,7 +54,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
   ['a volume that was kept', ({ engine }) => engine.createVolume('zkd-zk-1-data', LATER)],
   ['a network', ({ engine }) => engine.createNetwork({ name: 'zkd-zk', labels: LATER })],
 ])('%s of another version', (_, make) => {
-  it.each(ids)('%s: exit 12, and nothing is touched', async (id) => {
+  it.each(ids)('%s exits with 12 and changes nothing', async (id) => {
     const world = createWorld();
     await make(world);
     const before = await world.inventory();

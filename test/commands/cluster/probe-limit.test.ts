@@ -14,7 +14,7 @@ useQuickTime();
 
 const ADDRESS = { host: '127.0.0.1', port: 2181 };
 
-/** Answers each four-letter word after the delay that holds when it is sent. */
+/** Responds to each four-letter word after the delay that is set when it is sent. */
 function delayed(ask: ServerProbe, delayMs: () => number): ServerProbe {
   const askWord: FourLetterProbe = async (address, word, options) => {
     const neededMs = delayMs();
@@ -31,7 +31,7 @@ async function createEnsemble() {
   return world;
 }
 
-describe('a member that needs 6 s for an answer', () => {
+describe('a member that needs 6 s to respond', () => {
   async function run(line: string) {
     const world = await createEnsemble();
     const [verb, ...argv] = line.split(' ');
@@ -77,7 +77,7 @@ describe('a probe with a limit of five minutes', () => {
     expect(await probe()).toBe(20);
   });
 
-  it('notices that a member is back, although its first connection stays silent', async () => {
+  it('notices that a member is back, although its first connection never responds', async () => {
     const delays = [Infinity, Infinity];
     expect(await (await createProbe(() => delays.shift() ?? 0))()).toBe(4);
   });

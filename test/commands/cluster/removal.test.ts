@@ -15,7 +15,7 @@ beforeEach(async () => {
 const REMOVED = [1, 2, 3].map((id) => ({ id, container: `zkd-zk-${id}`, action: 'removed', error: null }));
 
 describe('cluster down', () => {
-  it('takes the default ensemble down without being told its name, and keeps the data', async () => {
+  it('takes down the default ensemble without its name, and keeps the data', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:down', [], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: down\n', exitCode: 0 });
     expect(stderr).toContain('Removing member 1 (zkd-zk-1) ...');
@@ -23,7 +23,7 @@ describe('cluster down', () => {
     expect(await world.inventory()).toHaveLength(9);
   });
 
-  it('prints the document of the contract', async () => {
+  it('prints the documented JSON fields', async () => {
     const { document } = await runJson('cluster:down', ['zk', '--volumes'], world);
     expect(document).toEqual({
       cluster: 'zk',
@@ -37,7 +37,7 @@ describe('cluster down', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('of one that is not there is exit 0, unchanged, and said on stderr', async () => {
+  it('exits with 0 if the ensemble does not exist, and reports that on stderr', async () => {
     expect(await runCommand('cluster:down', ['other'], world)).toMatchObject({
       exitCode: 0,
       stdout: '',
@@ -52,7 +52,7 @@ describe('cluster down', () => {
     });
   });
 
-  it('takes away nothing that was not named off a terminal', async () => {
+  it('removes no unnamed ensemble without a terminal', async () => {
     const other = createWorld();
     await other.up({ name: 'dev', explicitSettings: { size: 1 } });
     const before = await other.inventory();
@@ -66,7 +66,7 @@ describe('cluster down', () => {
     expect(await other.inventory()).toEqual([]);
   });
 
-  it('is exit 12 while others use the network, and names the flag that overrides', async () => {
+  it('exits with 12 while others use the network, and names the flag that overrides this', async () => {
     world.engine.addImage('app:1');
     await world.engine.startContainer(
       await world.engine.createContainer({ name: 'app', image: 'app:1', network: 'zkd-zk' }),
@@ -80,7 +80,7 @@ describe('cluster down', () => {
     expect(await world.inventory()).toEqual(['container app running']);
   });
 
-  it('is exit 9 where some could not be removed, and lists both', async () => {
+  it('exits with 9 if some resources could not be removed, and lists the removed and the failed ones', async () => {
     world.engine.failNext(
       'removeContainer',
       new ZkdError('failure', 'device is busy', { details: { reason: 'other' } }),
@@ -102,7 +102,7 @@ describe('cluster down', () => {
 });
 
 describe('cluster rm', () => {
-  it('is exit 12 for running members, and removes nothing', async () => {
+  it('exits with 12 for running members, and removes nothing', async () => {
     const { document, exitCode } = await runJson('cluster:rm', ['zk'], world);
     expect(exitCode).toBe(12);
     expect(document).toMatchObject({
@@ -111,7 +111,7 @@ describe('cluster rm', () => {
     expect(await world.engine.listContainers({})).toHaveLength(3);
   });
 
-  it('removes the chosen members, repeated or by variable', async () => {
+  it('removes the members that a repeated flag or a variable selects', async () => {
     const { stdout, exitCode } = await runCommand('cluster:rm', ['--member', '1', '--member', '3', '--force'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: removed zkd-zk-1, zkd-zk-3\n', exitCode: 0 });
     const { document } = await runJson('cluster:rm', ['zk', '--force', '--volumes'], world, {
@@ -125,7 +125,7 @@ describe('cluster rm', () => {
     });
   });
 
-  it('is exit 3 for a member or an ensemble that is not there, exit 2 for what is no member', async () => {
+  it('exits with 3 for a missing member or ensemble, and with 2 for an invalid member id', async () => {
     expect((await runCommand('cluster:rm', ['--member', '4', '--force'], world)).exitCode).toBe(3);
     expect((await runCommand('cluster:rm', ['other'], world)).exitCode).toBe(3);
     for (const wrong of ['0', '-1', 'one', '1.5'])

@@ -12,14 +12,14 @@ beforeEach(async () => {
   world.engine.onAttach =
     () =>
     async ({ options, input, write }) => {
-      // At a terminal it is its user who ends it.
+      // At a terminal, the shell runs until the user exits it.
       if (options.terminal) return 0;
       for await (const chunk of input) await write(`> ${chunk.toString()}`);
       return 6;
     };
 });
 
-/** Container and command of the one command that was run. */
+/** Returns the container and the arguments of the only command that was run. */
 const ran = () => {
   const [call, ...more] = world.engine.calls.filter(({ method }) => method === 'attachExec');
   expect(more).toEqual([]);
@@ -32,25 +32,25 @@ const ran = () => {
 };
 
 describe('cluster shell', () => {
-  it('runs zkCli.sh against the member’s own name, reads commands from stdin, ends as it does', async () => {
+  it("runs zkCli.sh against the member's own name, reads commands from stdin, and passes on the exit code", async () => {
     const { exitCode, stdout, stderr } = await runCommand('cluster:shell', ['zk'], world, { input: 'ls /\n' });
     expect({ exitCode, stdout, stderr }).toEqual({ exitCode: 6, stdout: '> ls /\n', stderr: '' });
     expect(ran()).toEqual({ container: 'zkd-zk-1', command: 'zkCli.sh -server zkd-zk-1:2181', isTerminal: false });
   });
 
-  it('takes the first member that serves', async () => {
+  it('uses the first member that serves clients', async () => {
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     await runCommand('cluster:shell', [], world, { tty: true });
     expect(ran()).toEqual({ container: 'zkd-zk-2', command: 'zkCli.sh -server zkd-zk-2:2182', isTerminal: true });
   });
 
-  it('takes the member that is named, serving or not', async () => {
+  it('uses the selected member, whether or not it serves clients', async () => {
     world.zooKeeper.setMisbehaviour('zkd-zk-3', { probeFailure: 'not-serving' });
     await runCommand('cluster:shell', ['zk', '--member', '3'], world);
     expect(ran()).toMatchObject({ container: 'zkd-zk-3' });
   });
 
-  it('is exit 6 where no member serves, and says so last', async () => {
+  it('exits with 6 if no member serves clients, and marks the code as its own in the last line', async () => {
     for (const id of [2, 3]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
     const { exitCode, stdout, stderr } = await runCommand('cluster:shell', ['zk'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 6, stdout: '' });

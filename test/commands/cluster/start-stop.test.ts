@@ -24,7 +24,7 @@ const running = async (): Promise<number> =>
   (await world.inventory()).filter((line) => line.endsWith(' running')).length;
 
 describe('cluster stop', () => {
-  it('says what it stopped, and what to do next', async () => {
+  it('prints what it stopped, and suggests the next command', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:stop', ['zk'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: stopped zkd-zk-1, zkd-zk-2, zkd-zk-3\n', exitCode: 0 });
     expect(stderr).toContain('Stopping member 1 (zkd-zk-1) ...');
@@ -36,12 +36,12 @@ describe('cluster stop', () => {
     });
   });
 
-  it('prints the document of the contract', async () => {
+  it('prints the documented JSON fields', async () => {
     expect((await runJson('cluster:stop', [], world)).document).toEqual(document('stopped', true));
     expect((await runJson('cluster:stop', [], world)).document).toEqual(document('unchanged', false));
   });
 
-  it('is exit 12 for members that take the quorum along, and --force overrides', async () => {
+  it('exits with 12 if stopping the members would lose the quorum, unless --force is set', async () => {
     const argv = ['zk', '--member', '1', '--member', '2'];
     const refused = await runJson('cluster:stop', argv, world);
     expect(refused).toMatchObject({
@@ -63,7 +63,7 @@ describe('cluster stop', () => {
     expect((await runCommand('cluster:stop', ['--member', '2'], world, { env })).exitCode).toBe(12);
   });
 
-  it('stops nothing that was not named off a terminal', async () => {
+  it('stops no unnamed ensemble without a terminal', async () => {
     const other = createWorld();
     await other.up({ name: 'dev', explicitSettings: { size: 1 } });
     const { exitCode, stderr } = await runCommand('cluster:stop', [], other);
@@ -73,7 +73,7 @@ describe('cluster stop', () => {
     expect((await runCommand('cluster:stop', [], other, { env: { ZKD_CLUSTER: 'dev' } })).exitCode).toBe(0);
   });
 
-  it('is exit 9 where some could not be stopped, and lists both', async () => {
+  it('exits with 9 if some members could not be stopped, and lists the stopped and the failed ones', async () => {
     world.engine.failNext('stopContainer', new ZkdError('failure', 'device is busy', { details: { reason: 'other' } }));
     const { exitCode, document: failed } = await runJson('cluster:stop', ['zk'], world);
     expect(exitCode).toBe(9);
@@ -85,7 +85,7 @@ describe('cluster stop', () => {
     });
   });
 
-  it('is exit 3 for what is not there, exit 2 for what is no member', async () => {
+  it('exits with 3 for a missing member or ensemble, and with 2 for an invalid member id', async () => {
     expect((await runCommand('cluster:stop', ['other'], world)).exitCode).toBe(3);
     expect((await runCommand('cluster:stop', ['--member', '4'], world)).exitCode).toBe(3);
     expect((await runCommand('cluster:stop', ['--member', 'one'], world)).exitCode).toBe(2);
@@ -94,7 +94,7 @@ describe('cluster stop', () => {
 });
 
 describe('cluster start', () => {
-  it('starts, waits, and says what to look at next', async () => {
+  it('starts the members, waits, and suggests the next command', async () => {
     await world.stop();
     const { stdout, stderr, exitCode } = await runCommand('cluster:start', [], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: started zkd-zk-1, zkd-zk-2, zkd-zk-3\n', exitCode: 0 });
@@ -104,13 +104,13 @@ describe('cluster start', () => {
     expect((await runCommand('cluster:start', [], world)).stdout).toBe('zk: nothing to start\n');
   });
 
-  it('prints the document of the contract, changed or not', async () => {
+  it('prints the documented JSON fields, with or without a change', async () => {
     await world.stop();
     expect((await runJson('cluster:start', ['zk'], world)).document).toEqual(document('started', true));
     expect((await runJson('cluster:start', ['zk'], world)).document).toEqual(document('unchanged', false));
   });
 
-  it('is exit 7 with the causes where it does not become ready, by flag or variable; --no-wait is not', async () => {
+  it('exits with 7 and the causes after a timeout from a flag or variable, except with --no-wait', async () => {
     await world.stop();
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect(await runJson('cluster:start', ['--timeout', '200ms'], world)).toMatchObject({
@@ -130,7 +130,7 @@ describe('cluster start', () => {
     expect((await runCommand('cluster:start', ['--no-wait'], world)).exitCode).toBe(0);
   });
 
-  it('is exit 3 that names up for a container that is gone, exit 12 for one that was never started', async () => {
+  it('exits with 3 and suggests up for a missing container, and with 12 for one that was never started', async () => {
     const { spec } = world.engine.container('zkd-zk-2');
     await world.engine.removeContainer('zkd-zk-2', { force: true });
     expect(await runJson('cluster:start', [], world)).toMatchObject({
@@ -146,7 +146,7 @@ describe('cluster start', () => {
 });
 
 describe('cluster rm --member', () => {
-  it('says that the quorum would go where it would, else that they run, and suggests what is about those members only', async () => {
+  it('reports a threatened quorum or else running members, and suggests commands for these members only', async () => {
     const lost = await runJson('cluster:rm', ['zk', '--member', '1', '--member', '2'], world);
     expect(lost).toMatchObject({
       exitCode: 12,

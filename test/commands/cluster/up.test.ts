@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 
 describe('cluster up', () => {
-  it('prints the result on stdout and all talk on stderr', async () => {
+  it('prints the result on stdout and all other messages on stderr', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:up', [], world);
     expect(exitCode).toBe(0);
     expect(stdout).toBe('zk: up, leader is member 3\nconnect: 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183\n');
@@ -28,7 +28,7 @@ describe('cluster up', () => {
     ]);
   });
 
-  it('prints which member it is at during a rolling change and a resize', async () => {
+  it('prints the current member during a rolling change and a resize', async () => {
     await runCommand('cluster:up', [], world);
     const rolled = await runCommand('cluster:up', ['--heap', '128m', '--yes'], world);
     expect(rolled.stderr.match(/^Replacing member \d/gm)).toEqual([1, 2, 3].map((id) => `Replacing member ${id}`));
@@ -44,7 +44,7 @@ describe('cluster up', () => {
     expect(stderr).toMatch(/wait until the ensemble is ready: done \([\d. ms]+\)\nnext: zkd cluster status zk\n$/);
   });
 
-  it('prints exactly one document with --json, with the fields of the contract', async () => {
+  it('prints exactly one document with --json, with the documented fields', async () => {
     const { document, exitCode } = await runJson('cluster:up', ['dev', '--size', '1'], world);
     expect(exitCode).toBe(0);
     expect(document).toEqual({
@@ -96,7 +96,7 @@ describe('cluster up', () => {
     });
   });
 
-  it('says that there was nothing to do the second time', async () => {
+  it('reports that there is nothing to do the second time', async () => {
     await runCommand('cluster:up', [], world);
     const again = await runCommand('cluster:up', [], world);
     expect(again).toMatchObject({ exitCode: 0, stderr: 'next: zkd cluster status zk\n' });
@@ -108,7 +108,7 @@ describe('cluster up', () => {
     });
   });
 
-  it('says nothing on stderr with --quiet, but errors', async () => {
+  it('prints only errors on stderr with --quiet', async () => {
     expect((await runCommand('cluster:up', ['--quiet', '--size', '2'], world)).stderr).toBe('');
     const failed = await runCommand('cluster:up', ['-q', '--ephemeral'], world);
     expect(failed.stderr).toMatch(/^Error: Some settings of ensemble "zk" cannot be changed after it has been created/);
@@ -132,7 +132,7 @@ describe('cluster up', () => {
     expect((await runCommand('cluster:up', ['--dry-run'], world)).stdout).toBe('zk: nothing to do\n');
   });
 
-  it('refuses to change what an ensemble keeps for life, in words and as a document', async () => {
+  it('rejects a change of an immutable setting, in text and in JSON', async () => {
     await world.up();
     const asked = ['--subnet', '172.30.0.0/24', '--ephemeral', '--tick-time', '500ms'];
     const { stdout, stderr, exitCode } = await runCommand('cluster:up', asked, world);
@@ -165,7 +165,7 @@ describe('cluster up', () => {
     expect((await runCommand('cluster:up', ['--heap', '512m', '--accept-data-loss'], world)).exitCode).toBe(0);
   });
 
-  it('tells why an ensemble does not become ready, and that what was made is gone: exit 7', async () => {
+  it('exits with 7, and reports why the ensemble did not become ready and that it was removed', async () => {
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'port-closed' });
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
@@ -194,7 +194,7 @@ describe('cluster up', () => {
     expect(document).toHaveProperty('cluster.size', 2);
   });
 
-  it('is exit 5 where there is no engine', async () => {
+  it('exits with 5 without an engine', async () => {
     const gone = new ZkdError('engine-unavailable', 'No container engine answers', {
       details: { reason: 'unreachable' },
     });
@@ -208,7 +208,7 @@ describe('cluster up', () => {
     });
   });
 
-  it('is exit 5 where the image cannot be had, with the engine’s reason', async () => {
+  it("exits with 5 and the engine's reason if the image cannot be pulled", async () => {
     const { exitCode, stderr } = await runCommand('cluster:up', ['--image', 'elsewhere:1'], world);
     expect(exitCode).toBe(5);
     expect(stderr).toContain('no such host');
@@ -217,9 +217,9 @@ describe('cluster up', () => {
   it.each([
     ['SIGINT', 130, 'interrupted'],
     ['SIGTERM', 143, 'terminated'],
-  ] as const)('cleans up at %s and ends with %i', async (name, exitCode, code) => {
+  ] as const)('cleans up at %s and exits with %i', async (name, exitCode, code) => {
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
-    // A listener stays a turn longer than it listens.
+    // A released listener stays registered for one more turn of the event loop.
     await setImmediate();
     const before = process.listeners(name);
     const deliver = (): void => {
@@ -248,7 +248,7 @@ describe('cluster run', () => {
     expect(document).toMatchObject({ changed: true, cluster: { name: 'ci', leader: 1 } });
   });
 
-  it('is a conflict with one of that name, with its volumes too: exit 4', async () => {
+  it('exits with 4 if an ensemble of that name exists, or only its volumes', async () => {
     await world.up({ explicitSettings: { size: 1 } });
     expect(await runCommand('cluster:run', [], world)).toMatchObject({ exitCode: 4, stdout: '' });
     await world.down();
@@ -260,7 +260,7 @@ describe('cluster run', () => {
   });
 });
 
-describe('cluster run with a command, beside an abandoned ensemble with the same name and port', () => {
+describe('cluster run with a command, given an abandoned ensemble with the same name and port', () => {
   const run = (...flags: string[]): ReturnType<typeof runCommand> =>
     runCommand('cluster:run', ['zk', '--client-port', '2181', ...flags, '--', 'true'], world);
 
@@ -273,7 +273,7 @@ describe('cluster run with a command, beside an abandoned ensemble with the same
     [['--allow-plain'], 2, 'only with --secure'],
     [['--network', 'missing'], 3, 'does not exist'],
     [['--image', 'missing:1', '--pull', 'never'], 5, 'is not available'],
-  ])('leaves it with %j', async (flags, exitCode, text) => {
+  ])('keeps the abandoned ensemble with %j', async (flags, exitCode, text) => {
     const before = await world.inventory();
     const result = await run(...flags);
     expect(result.stdout + result.stderr).toContain(text);
@@ -281,7 +281,7 @@ describe('cluster run with a command, beside an abandoned ensemble with the same
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('removes it, and takes its place', async () => {
+  it('replaces the abandoned ensemble', async () => {
     expect((await run()).exitCode).toBe(0);
     expect(await world.inventory()).toEqual([]);
   });

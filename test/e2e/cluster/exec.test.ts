@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 const argv = (...command: string[]): string[] => ['cluster', 'exec', name, '--member', '1', '--', ...command];
 const bash = (line: string) => execa('bash', ['-c', line], { reject: false, stdin: 'ignore', encoding: 'buffer' });
-/** How many processes inside have the word among their arguments; whoever counts has not. */
+/** Counts the processes in the container that have the word among their arguments, except for the counting one. */
 const inside = async (word: string): Promise<number> => {
   const script = 'for f in /proc/[0-9]*/cmdline; do tr "\\0" " " <$f; echo; done 2>/dev/null';
   const list = await docker('exec', container, 'sh', '-c', script);
@@ -34,7 +34,7 @@ const inside = async (word: string): Promise<number> => {
 };
 
 describe('a command in a member', () => {
-  it('ends with its own exit code, its streams apart', async () => {
+  it('passes on its exit code, and keeps stdout and stderr separate', async () => {
     expect(await zkd(argv('sh', '-c', 'echo out; echo err >&2; exit 42'))).toEqual({
       exitCode: 42,
       stdout: 'out',
@@ -43,13 +43,13 @@ describe('a command in a member', () => {
     expect(await zkd(argv('sh', '-c', 'kill -KILL $$'))).toMatchObject({ exitCode: 137 });
   });
 
-  it('gets its arguments as they are, --json and -- among them', async () => {
+  it('gets its arguments unchanged, including --json and --', async () => {
     const odd = ['--json', '--', '-x', 'a b', '$HOME', '"', ''];
     const { stdout } = await zkd(argv('sh', '-c', 'printf "<%s>" "$@"', 'sh', ...odd));
     expect(stdout).toBe(odd.map((word) => `<${word}>`).join(''));
   });
 
-  it('that is not there is 127, that cannot be run 126, each told on stderr', async () => {
+  it('exits with 127 if it is missing and 126 if it cannot be run, with a message on stderr', async () => {
     const missing = await zkd(argv('no-such-command'));
     expect(missing).toMatchObject({
       exitCode: 127,
@@ -59,21 +59,21 @@ describe('a command in a member', () => {
     expect(await zkd(argv('/etc/passwd'))).toMatchObject({ exitCode: 126, stdout: '' });
   });
 
-  it('is not run where it cannot be: zkd’s own code, moved and told', async () => {
+  it("that zkd cannot start gives zkd's own exit code, shifted and reported", async () => {
     const args = ['cluster', 'exec', name, '--member', '9', '--own-exit-base', '100', '--', 'true'];
     const { exitCode, stdout, stderr } = await zkd(args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 103, stdout: '' });
     expect(stderr.split('\n').at(-1)).toMatch(/^zkd: /);
   });
 
-  it('is run as the member’s user, or as whom one says', async () => {
+  it("runs as the member's user, or as the one in --user", async () => {
     expect((await zkd(argv('id', '-u'))).stdout).toBe('1000');
     expect((await zkd(['cluster', 'exec', name, '--member', '1', '--user', '0', '--', 'id', '-u'])).stdout).toBe('0');
   });
 });
 
 describe('its streams', () => {
-  it('pass every byte on, both ways, and the end of input', { tags: ['linux'] }, async () => {
+  it('forward every byte in both directions, and the end of input', { tags: ['linux'] }, async () => {
     const bytes = randomBytes(3 * 1024 * 1024);
     const file = join(folder, 'bytes');
     await writeFile(file, bytes);
@@ -86,13 +86,13 @@ describe('its streams', () => {
     expect((await zkd(argv('cat'))).stdout).toBe('');
   });
 
-  it('do not keep zkd alive when the command has ended', async () => {
+  it('do not keep zkd alive after the command has exited', async () => {
     const child = spawn(process.execPath, [RUN, ...argv('sh', '-c', 'read line; exit 5')]);
     child.stdin.write('go\n');
     expect(await new Promise((resolve) => child.on('close', resolve))).toBe(5);
   });
 
-  it('end the command where nobody reads any more', async () => {
+  it('stop the command when the reader closes the output', async () => {
     const { stdout } = await bash(
       `${ZKD} ${argv('yes', 'nobody-reads-this').join(' ')} | head -c 100000 | wc -c; echo \${PIPESTATUS[0]}`,
     );
@@ -100,13 +100,13 @@ describe('its streams', () => {
     await expect.poll(() => inside('nobody-reads-this')).toBe(0);
   });
 
-  it('fill no memory where they are read slowly', { tags: ['linux'] }, async () => {
+  it('do not fill the memory if they are read slowly', { tags: ['linux'] }, async () => {
     const child = startZkd(argv('cat', '/dev/zero'), { env: {} });
     child.stdout.pause();
     const read = async (file: string, line: RegExp): Promise<number> =>
       Number(line.exec(await readFile(`/proc/${child.pid}/${file}`, 'utf8'))?.[1] ?? 0);
     await expect.poll(() => inside('cat /dev/zero')).toBe(1);
-    // Until it takes nothing more: what it would read without end it would have to hold.
+    // Write until zkd stops reading. If it read without a limit, it would have to buffer everything.
     let taken = 0;
     let looksInVain = 0;
     const isStill = async (): Promise<boolean> => {
@@ -124,7 +124,7 @@ describe('its streams', () => {
 });
 
 describe('a signal', () => {
-  /** Starts a command that says when it is ready, and sends a signal then. */
+  /** Starts a command that prints when it is ready, and then sends a signal. */
   async function signalled(script: string, ...signals: NodeJS.Signals[]): Promise<number | undefined> {
     const child = startZkd(argv('sh', '-c', script));
     const ready = new Promise<void>((resolve) => child.stdout.once('data', () => resolve()));
@@ -133,19 +133,19 @@ describe('a signal', () => {
     return (await child).exitCode;
   }
 
-  it('reaches the command, which ends as it likes', async () => {
+  it('reaches the command, which chooses its exit code', async () => {
     const wait = 'echo ready; while :; do sleep 0.1; done';
     expect(await signalled(`trap "exit 7" INT; ${wait}`, 'SIGINT')).toBe(7);
     expect(await signalled(`trap "exit 8" TERM; ${wait}`, 'SIGTERM')).toBe(8);
     expect(await signalled(`trap "exit 9" HUP; ${wait}`, 'SIGHUP')).toBe(9);
   });
 
-  it('ends it where it does not listen, with what it started', async () => {
+  it('kills a command that does not handle it, along with its children', async () => {
     expect(await signalled('echo ready; sleep 98765; true', 'SIGTERM')).toBe(143);
     expect(await inside('sleep 98765')).toBe(0);
   });
 
-  it('that comes three times in vain ends zkd itself', async () => {
+  it('that is sent three times without effect makes zkd itself exit', async () => {
     const deaf = 'trap "" INT; echo ready; while :; do sleep 0.1; done';
     const child = startZkd(argv('sh', '-c', deaf, 'deaf-one'));
     await new Promise<void>((resolve) => child.stdout.once('data', () => resolve()));
@@ -164,7 +164,7 @@ describe('a signal', () => {
   });
 });
 
-/** A terminal of the test's own, on which a line of a shell runs. */
+/** Runs a shell command line in a pseudo-terminal. */
 function terminal(line: string) {
   const child: ChildProcessWithoutNullStreams = spawn('script', ['-qefc', line, '/dev/null'], {
     env: { ...process.env, TERM: 'xterm', CI: '', SHELL: '/bin/bash' },
@@ -183,7 +183,7 @@ function terminal(line: string) {
 const SETTINGS = 'echo "settings: $(stty -a | tr -d ";" | grep -ow -- "-\\?icanon\\|-\\?echo" | tr "\\n" " ")"';
 
 describe('a terminal', { tags: ['script'] }, () => {
-  it('is the command’s: its size, changes of it, every key; and is given back', async () => {
+  it('forwards its size, resizes and every key to the command, and is restored', async () => {
     const flag = join(folder, 'resize');
     const resize = `(until [ -e ${flag} ]; do sleep 0.05; done; stty cols 132 rows 43 </dev/tty) &`;
     const screen = terminal(
@@ -207,7 +207,7 @@ describe('a terminal', { tags: ['script'] }, () => {
     expect(screen.text()).toMatch(/settings: icanon echo/);
   });
 
-  it('is given back where zkd is told to end', async () => {
+  it('is restored when zkd is terminated', async () => {
     const pidFile = join(folder, 'pid');
     const zkdLine = `sh -c 'echo $$ > ${pidFile}; exec "$@"' sh ${ZKD} ${argv('sh').join(' ')}`;
     const screen = terminal(`${zkdLine}; echo "ended with $?"; ${SETTINGS}`);
@@ -226,7 +226,7 @@ describe('the shell of ZooKeeper', { tags: ['script'] }, () => {
     expect(stdout).toMatch(/\[from-a-pipe, zookeeper\]/);
   });
 
-  it('is interactive at a terminal, and ends as zkCli.sh does', async () => {
+  it('is interactive at a terminal, and passes on the exit code of zkCli.sh', async () => {
     const screen = terminal(`stty cols 120 rows 40; ${ZKD} cluster shell ${name}; code=$?; ${SETTINGS}; exit $code`);
     await screen.sees(/\(CONNECTED\) \d+\] /);
     screen.type('create /from-a-terminal y\r');

@@ -1,6 +1,6 @@
 /**
- * What a zkd of another version made (an unknown `zkd.schema`): commands that would touch it refuse, and touch nothing.
- * Every command, with less of it left: test/commands/cluster/other-version.test.ts.
+ * Commands reject the resources of another zkd version (an unknown `zkd.schema`), and change nothing.
+ * test/commands/cluster/other-version.test.ts checks every command on fakes.
  */
 import { expect, it } from 'vitest';
 import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/story.js';
@@ -26,8 +26,8 @@ const labelsOf = (name: string): string[] =>
   }).flatMap(([key, value]) => ['--label', `zkd.${key}=${value}`]);
 
 /**
- * Everything of that name, in all the engine's words but in one order: the engine tells a container's mounts as they
- * fall.
+ * Returns the engine's full description of everything with that name. It is sorted, because the engine lists a
+ * container's mounts in any order.
  */
 async function everythingOf(name: string): Promise<unknown[]> {
   const label = `label=zkd.cluster=${name}`;
@@ -47,7 +47,7 @@ async function everythingOf(name: string): Promise<unknown[]> {
   }));
 }
 
-it('is refused with 12 where a container of it runs, and nothing is touched', async () => {
+it('is rejected with exit code 12 if one of its containers runs, and nothing is changed', async () => {
   const name = ensembles.name();
   await docker('volume', 'create', ...labelsOf(name), `zkd-${name}-1-data`);
   await docker('network', 'create', ...labelsOf(name), `zkd-${name}`);
@@ -69,7 +69,7 @@ it('is refused with 12 where a container of it runs, and nothing is touched', as
   expect(await everythingOf(name)).toEqual(before);
 });
 
-it('does not keep ls from listing, which says what it left out', async () => {
+it('does not break ls, which reports what it left out', async () => {
   const name = ensembles.name();
   await docker('volume', 'create', ...labelsOf(name), `zkd-${name}-1-data`);
   const { exitCode, stdout, stderr } = await zkd(['cluster', 'ls']);

@@ -46,77 +46,88 @@ async function recreate(
   file: string,
   oldName: string,
   oldPorts: readonly number[],
-  further: Record<string, string> = {},
+  additional: Record<string, string> = {},
 ) {
   const name = ensembles.name();
   const ports = await Promise.all(oldPorts.map(() => freePort()));
   const own = Object.fromEntries(oldPorts.map((port, index) => [port, String(ports[index])]));
-  const words = { ...(await imageWords(ensembles.engine)), ...own, [oldName]: name, ...further };
+  const words = { ...(await imageWords(ensembles.engine)), ...own, [oldName]: name, ...additional };
   await recreateEnsemble(ensembles.engine, readSample(file, words));
   return { name, ports };
 }
 
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
 
-it.each(TESTED)('three members of %s are taken over as they are; a lost container gets its data', async (release) => {
-  const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
+it.each(TESTED)(
+  'three members of %s are adopted unchanged, and a lost container is recreated with its data',
+  async (release) => {
+    const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
 
-  const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
-  const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
-  expect(clusters.find((cluster) => cluster.name === name)).toEqual({
-    name,
-    size: 3,
-    running: 3,
-    image: IMAGE,
-    connect,
-    state: 'running',
-  });
-  const { changed, plan, cluster } = await up(name);
-  expect({ changed, plan }).toEqual({ changed: false, plan: [] });
-  expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
+    const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
+    const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
+    expect(clusters.find((cluster) => cluster.name === name)).toEqual({
+      name,
+      size: 3,
+      running: 3,
+      image: IMAGE,
+      connect,
+      state: 'running',
+    });
+    const { changed, plan, cluster } = await up(name);
+    expect({ changed, plan }).toEqual({ changed: false, plan: [] });
+    expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
 
-  await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
-  expect(await up(name)).toMatchObject({ changed: true });
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
-  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
-  expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
+    await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
+    expect(await up(name)).toMatchObject({ changed: true });
+    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
+    expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
 
-  const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
-  expect(volumes).toHaveLength(9);
-  await expectNothingLeft(name);
-});
+    const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
+    expect(volumes).toHaveLength(9);
+    await expectNothingLeft(name);
+  },
+);
 
-it.each(TESTED)('one that %s has changed keeps settings, data and credential in the next change', async (release) => {
-  const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
+it.each(TESTED)(
+  'an ensemble that %s has changed keeps its settings, data and credential in the next change',
+  async (release) => {
+    const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
 
-  const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
-  expect(changed).toBe(true);
-  const member = at(cluster.members, 0);
-  expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
-  expect(await readFrom(member, '/kept')).toBe('by one member');
-  expect(await credentialIn(member.container)).toBe(SUPER);
-  expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain('ZK_SERVER_HEAP=72');
-  const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
-  expect(zooCfg).toContain('snapCount=20000');
-  expect(zooCfg).toContain('globalOutstandingLimit=2000');
+    const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
+    expect(changed).toBe(true);
+    const member = at(cluster.members, 0);
+    expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
+    expect(await readFrom(member, '/kept')).toBe('by one member');
+    expect(await credentialIn(member.container)).toBe(SUPER);
+    expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain(
+      'ZK_SERVER_HEAP=72',
+    );
+    const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
+    expect(zooCfg).toContain('snapCount=20000');
+    expect(zooCfg).toContain('globalOutstandingLimit=2000');
 
-  expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
-  await expectNothingLeft(name);
-});
+    expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
+    await expectNothingLeft(name);
+  },
+);
 
-it.each(SINCE_V2)('one that %s has resized keeps its members, and a new one gets an unused id', async (release) => {
-  const { name } = await recreate(`${release}/resized-ensemble.json`, 'oldthree', [28111, 28114]);
-  const members = [
-    { id: 1, mode: 'leader' },
-    { id: 4, mode: 'observer' },
-  ];
-  expect(await up(name)).toMatchObject({ changed: false, cluster: { members } });
-  const { cluster } = await up(name, '--observers', '2', '--yes');
-  expect(cluster.members.map(({ id }) => id)).toEqual([1, 4, 5]);
-  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
-  await succeed(['cluster', 'down', name, '--volumes']);
-  await expectNothingLeft(name);
-});
+it.each(SINCE_V2)(
+  'an ensemble that %s has resized keeps its members, and a new member gets an unused id',
+  async (release) => {
+    const { name } = await recreate(`${release}/resized-ensemble.json`, 'oldthree', [28111, 28114]);
+    const members = [
+      { id: 1, mode: 'leader' },
+      { id: 4, mode: 'observer' },
+    ];
+    expect(await up(name)).toMatchObject({ changed: false, cluster: { members } });
+    const { cluster } = await up(name, '--observers', '2', '--yes');
+    expect(cluster.members.map(({ id }) => id)).toEqual([1, 4, 5]);
+    for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
+    await succeed(['cluster', 'down', name, '--volumes']);
+    await expectNothingLeft(name);
+  },
+);
 
 it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can be finished', async (release) => {
   const { name } = await recreate(`${release}/unfinished-restore.json`, 'oldrestored', [28141]);
@@ -128,7 +139,7 @@ it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can b
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 1));
 });
 
-it('a Java property that had no effect in v1 restarts nothing, but holds for all members when one joins', async () => {
+it('a Java property that had no effect in v1 restarts nothing, but applies to all members when one joins', async () => {
   const { name } = await recreate('v1/changed-ensemble.json', 'oldone', [28121], { snapCount: 'jute.maxbuffer' });
   expect(await up(name)).toMatchObject({ changed: false });
   const { cluster, plan } = await up(name, '--observers', '1', '--yes');

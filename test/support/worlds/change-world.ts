@@ -14,7 +14,7 @@ import { createBackupWorld, type BackupWorld } from './backup-world.js';
 import { enqueue } from './lock-world.js';
 
 const WRITING_REQUESTS = ['create', 'createWithStat', 'set', 'delete', 'setAcl', 'transact'];
-/** The last one is zkd's program in a balancer, in the mode that prints its state. */
+/** The programs that only read. The last one is zkd's program in a balancer, in the mode that prints its state. */
 const READING_PROGRAMS = /^(head |sh -c stat |perl -e .* look$)/s;
 const DECLARED_OWNER = '{"zkd":{"host":"ci","pid":7,"container":null,"job":null}}';
 
@@ -27,7 +27,7 @@ export interface ChangeWorld extends BackupWorld {
   readonly znodes: FakeZooKeeper;
   /** Runs a command on ensemble `zk`. Arguments are separated by spaces, and `~` is the folder of the test. */
   run(id: string, line: string, options?: RunOptions): Promise<ChangeRun>;
-  /** The same for a step that has to succeed. */
+  /** Works like `run`, for a step that has to succeed. */
   prepare(id: string, line: string): Promise<void>;
 }
 
@@ -65,7 +65,7 @@ export async function createChangeWorld(): Promise<ChangeWorld> {
   return { ...base, znodes, run, prepare };
 }
 
-/** A temporary server that only loads a backup, and is removed again, is no change. */
+/** A temporary server that only loads a backup, and is removed again, does not count as a change. */
 function isMutation(engine: FakeEngine, method: string, [subject, options]: readonly unknown[]): boolean {
   if (isReadOnlyCall(method) || method === 'hasFile' || isListing(method, [subject, options])) return false;
   if (method === 'exec' && READING_PROGRAMS.test((options as ExecOptions).command.join(' '))) return false;

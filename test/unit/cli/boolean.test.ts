@@ -14,19 +14,19 @@ it.each(['', 'y', 'maybe', 'constructor', ' 1'])('%j means neither', (word) =>
   expect(parseBoolean(word)).toBeUndefined(),
 );
 
-it('makes variables of boolean flags say true or false, and leaves all others', () => {
+it('normalizes the variables of boolean flags to true or false, and leaves all others unchanged', () => {
   const env = { ZKD_DRY_RUN: 'On', ZKD_CONTEXT: 'on', ZKD_OTHER: 'on' };
   normalizeBooleanVariables(FLAGS, env);
   expect(env).toEqual({ ZKD_DRY_RUN: 'true', ZKD_CONTEXT: 'on', ZKD_OTHER: 'on' });
 });
 
-it('leaves out what is not there or empty', () => {
+it('ignores unset and empty variables', () => {
   const env = { ZKD_DRY_RUN: '' };
   normalizeBooleanVariables(FLAGS, env);
   expect(env).toEqual({ ZKD_DRY_RUN: '' });
 });
 
-it('refuses another word, naming the variable', () => {
+it('rejects any other word, and names the variable', () => {
   const settle = (): void => normalizeBooleanVariables(FLAGS, { ZKD_DRY_RUN: 'maybe' });
   expect(settle).toThrow(
     expect.objectContaining({ code: 'usage', message: expect.stringContaining('ZKD_DRY_RUN="maybe"') as string }),

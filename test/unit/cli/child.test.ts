@@ -19,11 +19,11 @@ describe('the base of zkd’s own exit codes', () => {
   ])('of %j and %j is %i', (argv, env, base) => expect(ownExitBase(argv, env)).toBe(base));
 });
 
-describe('what a command is attached to', () => {
+describe('the attachment of a command', () => {
   const streams = (tty: boolean) =>
     fakePorts(new Error('no engine'), { tty }).ports as Required<ReturnType<typeof fakePorts>['ports']>;
 
-  it('is a terminal where stdin and stdout are one, and input where stdin is none', () => {
+  it('has a terminal if stdin and stdout are terminals, and input if stdin is not one', () => {
     const asked = { tty: undefined, input: false };
     expect(chooseAttachment(asked, streams(true))).toEqual({ isTerminal: true, hasInput: true });
     expect(chooseAttachment(asked, streams(false))).toEqual({ isTerminal: false, hasInput: true });

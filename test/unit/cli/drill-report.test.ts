@@ -23,7 +23,7 @@ beforeEach(async () => {
   return () => rm(folder, { recursive: true });
 });
 
-it('a kill at any time leaves a report with an error, and the end replaces it', async () => {
+it('the report has an error while the drill runs, and is replaced when it finishes', async () => {
   await withJunitReport(file, { cluster: 'zk', names: ['expire'] }, async (onProgress) => {
     expect(await read()).toMatch(/errors="1".*name="expire".*<error .*was killed/s);
     await onProgress([passed]);

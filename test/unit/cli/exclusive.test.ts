@@ -7,13 +7,13 @@ const flags = {
   mode: { char: 'm', env: 'ZKD_MODE', exclusive: ['permits'] },
   permits: { env: 'ZKD_PERMITS' },
 };
-/** Those whose variables count. */
+/** Returns the flags that keep their variables. */
 const heard = (...argv: string[]) =>
   Object.entries(dropExcludedVariables(flags, argv)).flatMap(([name, { env }]) =>
     (env as string | undefined) === undefined ? [] : name,
   );
 
-it('takes the variable from what a typed flag excludes, whichever of the two says so', () => {
+it('drops the variable of a flag that conflicts with an explicit one, whichever declares the conflict', () => {
   expect(heard()).toEqual(['wait', 'no-wait', 'mode', 'permits']);
   expect(heard('--wait', '3s')).toEqual(['wait', 'mode', 'permits']);
   expect(heard('--no-wait')).toEqual(['no-wait', 'mode', 'permits']);
@@ -21,6 +21,6 @@ it('takes the variable from what a typed flag excludes, whichever of the two say
   expect(heard('--permits=3', '--waiting')).toEqual(['wait', 'no-wait', 'permits']);
 });
 
-it('leaves two typed ones to be refused', () => {
+it('keeps two explicit flags, so that the parser rejects them', () => {
   expect(heard('--wait=3s', '--no-wait')).toEqual(['wait', 'no-wait', 'mode', 'permits']);
 });

@@ -8,7 +8,7 @@ const parseError = (message: string, more: object = {}): Error =>
   Object.assign(new Error(message), { oclif: { exit: 2 }, ...more });
 
 describe('a failure', () => {
-  it('is what a ZkdError says, with the number of its code', () => {
+  it('has the fields of a ZkdError, and the number of its code', () => {
     const error = new ZkdError('refused', 'no', { suggestions: ['zkd x'], details: { override: '--force' } });
     expect(toFailure(error, 'cluster rm', FLAGS)).toEqual({
       code: 'refused',
@@ -19,14 +19,14 @@ describe('a failure', () => {
     });
   });
 
-  it('is the ZkdError below where a flag’s parse function threw it', () => {
+  it('unwraps a ZkdError that the parse function of a flag has thrown', () => {
     const wrapped = parseError('Parsing --size \n\tSize "0" ...', {
       cause: new ZkdError('usage', 'Size "0" is not valid'),
     });
     expect(toFailure(wrapped, 'cluster up', FLAGS)).toMatchObject({ code: 'usage', message: 'Size "0" is not valid' });
   });
 
-  it('of an unknown flag suggests what may have been meant', () => {
+  it('of an unknown flag suggests similar flags', () => {
     const error = parseError('Nonexistent flag: --obsrevers\nSee more help with --help', { flags: ['--obsrevers=2'] });
     expect(toFailure(error, 'cluster up', FLAGS)).toEqual({
       code: 'usage',
@@ -37,7 +37,7 @@ describe('a failure', () => {
     });
   });
 
-  it('of the parser is one line of plain words', () => {
+  it('of the parser is one line of plain text', () => {
     const escape = String.fromCharCode(27);
     const message = `The following errors occurred:\n  ${escape}[2mExpected --pull=x to be one of: a, b${escape}[22m\n  Nonexistent flag: --z\nSee more help with --help`;
     expect(toFailure(parseError(message), 'cluster up', FLAGS).message).toBe(
@@ -52,17 +52,17 @@ describe('a failure', () => {
     );
   });
 
-  it('of anything else is unexpected, and shows no stack', () => {
+  it('of any other error has the code failure, and shows no stack', () => {
     const failure = toFailure(new TypeError('boom'), 'cluster up', FLAGS);
     expect(failure).toEqual({ code: 'failure', message: 'boom', exitCode: 1, suggestions: [], details: {} });
     expect(toFailure('just words', 'cluster up', FLAGS)).toMatchObject({ code: 'failure', message: 'just words' });
   });
 });
 
-describe('a failure in words', () => {
+describe('a formatted failure', () => {
   const text = (error: ZkdError): string => formatFailure(toFailure(error, 'x', []), error, PLAIN_STYLE);
 
-  it('has the message, the cause where it says something new, and what to try', () => {
+  it('has the message, the cause if it adds information, and the suggestions', () => {
     const cause = new Error('connect ENOENT');
     expect(text(new ZkdError('engine-unavailable', 'No engine', { cause, suggestions: ['start one', 'zkd x'] }))).toBe(
       'Error: No engine\nCaused by: connect ENOENT\nTry:   start one\n       zkd x',
@@ -73,7 +73,7 @@ describe('a failure in words', () => {
     expect(text(new ZkdError('failure', 'x'))).toBe('Error: x');
   });
 
-  it('does not repeat the cause for its status or its long ids', () => {
+  it('omits a cause that adds only an HTTP status or long ids', () => {
     const id = 'a'.repeat(64);
     const cause = new Error(`HTTP 409: container ${id} is paused`);
     const message = `Cannot stop container "x": container ${id.slice(0, 12)} is paused`;

@@ -6,11 +6,11 @@ const commands = [...(await loadCommands())];
 const CONSENTS = ['rebuild', 'yes', 'force', 'volumes', 'prune', 'accept-data-loss', 'json', 'watch', 'replace-host'];
 
 /**
- * The words of an example as a shell would hand them over, less the program and what it is to run itself; undefined
- * where another program is typed around it.
+ * Splits an example into words as a shell would, without the program and its child command. Returns undefined if zkd
+ * runs inside another program.
  */
 function argvOf(example: string): string[] {
-  // What is quoted may be another command; of several in a pipe the last one is meant.
+  // Quoted text may be another command. In a pipeline, only the last command is checked.
   const bare = example.replace(/'[^']*'/g, 'quoted');
   const typed = [...bare.matchAll(/(?:^|[$<]\(|\| |^\w+=\S+ )<%= config\.bin %> ([^|)">]*)/g)].at(-1)?.[1] ?? '';
   return (typed.split(' -- ')[0] ?? '').trim().split(/\s+/);
@@ -22,7 +22,7 @@ const examplesOf = (command: CommandClass): { command: string; description: stri
     return example;
   });
 
-it('finds the commands of this issue', () => {
+it('finds the commands', () => {
   expect(commands.map(([id]) => id)).toEqual(
     expect.arrayContaining([
       'cluster:down',
@@ -46,27 +46,27 @@ describe.each(commands)('%s', (id, command) => {
       expect([undefined, `ZKD_${name.toUpperCase().replaceAll('-', '_')}`], `--${name}`).toContain(env);
   });
 
-  it('has no variable for a flag that is a consent', () => {
+  it('has no variable for a flag that confirms something', () => {
     for (const [name, { env }] of flags) if (CONSENTS.includes(name)) expect(env, `--${name}`).toBeUndefined();
   });
 
-  it('says of every flag what it does, in one short sentence', () => {
+  it('describes every flag in one short sentence', () => {
     for (const [name, { summary }] of flags) {
       expect(summary, `--${name}`).toMatch(/^[A-Z].*[.\]]$/s);
       expect(summary?.length, `--${name}`).toBeLessThan(140);
     }
   });
 
-  it('has no two flags with one letter', () => {
+  it('has no two flags with the same short form', () => {
     const letters = flags.flatMap(([, { char }]) => char ?? []);
     expect(new Set(letters).size).toBe(letters.length);
   });
 
-  it('does not take for an argument what waits on stdin', () => {
+  it('does not read an argument from stdin', () => {
     for (const argument of Object.values(command.args)) expect(argument).toMatchObject({ ignoreStdin: true });
   });
 
-  it('has a summary, a description and at least two examples with words', () => {
+  it('has a summary, a description and at least two described examples', () => {
     expect(command.summary).toMatch(/^[A-Z].*\.$/);
     expect(command.description).not.toBe(command.summary);
     expect(examplesOf(command).length).toBeGreaterThanOrEqual(2);
@@ -80,7 +80,7 @@ describe.each(commands)('%s', (id, command) => {
       const words = argvOf(text);
       const rest = words.splice(id.split(':').length);
       expect(words.join(':'), text).toBe(id);
-      // What stands behind "--" is not this command's.
+      // The words after "--" belong to another command.
       const own = rest.slice(0, rest.includes('--') ? rest.indexOf('--') : undefined);
       for (const flag of own.filter((part) => part.startsWith('-') && part !== '-')) {
         expect(known, text).toContain(flag.split('=')[0]);

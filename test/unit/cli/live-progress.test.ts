@@ -13,10 +13,10 @@ beforeEach(async () => {
   progress = await createLiveProgress(stream, PLAIN_STYLE);
 });
 
-/** What is to be seen, less how long it took. */
+/** Returns the content of the screen without the durations. */
 const seen = (): string[] => linesOnScreen(drawn).map((line) => line.replace(/ \d+ ms/, ''));
 
-it('leaves a line for every step on the screen, with what came of it', () => {
+it('leaves a line for every step on the screen, with its outcome', () => {
   progress.start('create network zkd-zk');
   progress.start('wait');
   progress.update('wait', 'member 1: paused');
@@ -28,7 +28,7 @@ it('leaves a line for every step on the screen, with what came of it', () => {
   expect(seen()).toEqual(['✓ create network zkd-zk', '✗ wait  no quorum']);
 });
 
-it('says a line above the list, and nothing erases it', () => {
+it('prints a permanent line above the list', () => {
   progress.printLine('before the first step');
   progress.start('pull');
   progress.end('pull', 'done');
@@ -48,7 +48,7 @@ it('says a line above the list, and nothing erases it', () => {
   ]);
 });
 
-it('shows steps that did not end as stopped, draws nothing after it is closed, and can be closed twice', async () => {
+it('shows unfinished steps as stopped, draws nothing after it is closed, and can be closed twice', async () => {
   progress.start('pull');
   progress.end('pull', 'done');
   progress.start('wait');
@@ -62,7 +62,7 @@ it('shows steps that did not end as stopped, draws nothing after it is closed, a
   expect(seen()).toEqual(['✓ pull', '- wait']);
 });
 
-it('draws nothing where no step began', async () => {
+it('draws nothing if no step has started', async () => {
   await new Promise((resolve) => setTimeout(resolve, 200));
   progress.close();
   expect(drawn).toBe('');

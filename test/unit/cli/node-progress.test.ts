@@ -18,7 +18,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('tells count and rate of work that takes long', () => {
+it('shows the count and the rate of long work', () => {
   const { onProgress, done } = trackNodes(progress, 'Remove /app', 4000);
   vi.advanceTimersByTime(2000);
   onProgress(1000);
@@ -35,7 +35,7 @@ it('tells count and rate of work that takes long', () => {
   ]);
 });
 
-it('says nothing of work that is over at once', () => {
+it('shows nothing for short work', () => {
   const { onProgress, done } = trackNodes(progress, 'Copy /app');
   vi.advanceTimersByTime(500);
   onProgress(1000);
@@ -43,7 +43,7 @@ it('says nothing of work that is over at once', () => {
   expect(said).toEqual([]);
 });
 
-it('tells for how long nothing has moved', () => {
+it('shows how long there has been no progress', () => {
   const { onProgress, done } = trackNodes(progress, 'Import');
   vi.advanceTimersByTime(2000);
   onProgress(1000);

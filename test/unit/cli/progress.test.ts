@@ -15,7 +15,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('says one line when a step starts and one when it ends, with how long it took and what came of it', () => {
+it('prints one line when a step starts and one when it ends, with its duration and outcome', () => {
   progress.start('create network');
   vi.advanceTimersByTime(1500);
   progress.end('create network', 'done');
@@ -29,7 +29,7 @@ it('says one line when a step starts and one when it ends, with how long it took
   ]);
 });
 
-it('says nothing for an update, but keeps it for the heartbeat of a long wait', () => {
+it('prints nothing for an update, but keeps it for the heartbeat of a long wait', () => {
   progress.start('wait');
   progress.update('wait', 'member 1: paused');
   progress.update('unknown', 'x');
@@ -48,12 +48,12 @@ it('has no heartbeat after it is closed', () => {
   expect(lines).toEqual(['wait ...']);
 });
 
-it('says lines of their own as they are', () => {
+it('prints other lines unchanged', () => {
   progress.printLine('Warning: x');
   expect(lines).toEqual(['Warning: x']);
 });
 
-it('says nothing at all when it is silent', () => {
+it('prints nothing if it is silent', () => {
   SILENT_PROGRESS.start('x');
   SILENT_PROGRESS.end('x', 'done');
   SILENT_PROGRESS.printLine('x');

@@ -28,7 +28,7 @@ const paths = Array.from({ length: 50 }, (_, index): PathLoad => ({
 const load: LoadReport = { time: '', members: [member], sessions: null, paths, notes: ['Sessions are missing.'] };
 const layout = { style: PLAIN_STYLE, width: 80 };
 
-it('a low window loses the least busy paths, and keeps the members and the notes', () => {
+it('a short window drops the least busy paths, and keeps the members and the notes', () => {
   const firstWords = renderLoad(load, layout, 8).map((line) => line.split(' ')[0]);
   expect(firstWords).toEqual(['MEMBER', '1', '', 'PATH', '/app-0', '/app-1', '', 'Sessions']);
 });

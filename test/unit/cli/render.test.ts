@@ -54,7 +54,7 @@ const PIPE = { style: PLAIN_STYLE, width: Infinity };
 const escape = String.fromCharCode(27);
 type Format = Exclude<OutputFormat, 'json'>;
 
-/** A whole list, with all its parts. */
+/** Returns all parts of a list as one text. */
 async function whole<Row>(
   rows: readonly Row[],
   document: object,
@@ -74,7 +74,7 @@ dev   stopped  1     0        zookeeper:3.9  127.0.0.1:3181
 zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
   });
 
-  it('is one bare name a line for pipes', async () => expect(await list('name')).toBe('dev\nzk'));
+  it('has one name on each line in the format name', async () => expect(await list('name')).toBe('dev\nzk'));
 
   it('is the document as YAML', async () => expect(parse(await list('yaml'))).toEqual({ clusters: SUMMARIES }));
 
@@ -90,12 +90,12 @@ zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
     expect(await whole(members, {}, memberList(PLAIN_STYLE, members), 'table')).toMatch(/ HOST .*\n.* host1 /);
   });
 
-  it('of nothing is its heads, or nothing at all', async () => {
+  it('that is empty has only its headings, or no output', async () => {
     expect(await whole([], {}, clusterList(PLAIN_STYLE), 'table')).toMatch(/^NAME /);
     expect(await whole([], {}, clusterList(PLAIN_STYLE), 'name')).toBe('');
   });
 
-  it('that is long comes in parts, which are one table and one document', async () => {
+  it('that is long comes in parts, which form one table or one document', async () => {
     const names = Array.from({ length: 5000 }, (_, index) => `name\u2028-${index}`);
     const view = {
       name: (name: string) => name,
@@ -140,7 +140,7 @@ describe('a table', () => {
 
   it('has no colour of its own', () => expect(formatTable(['A'], [['x']])).toEqual(['A', 'x']));
 
-  it('counts what a terminal shows of a cell', () => {
+  it('measures a cell by its width on a terminal', () => {
     const rows = ['日本語', 'e\u0301', '🐳', 'a\tb', 'a\nb\u001b[31m'].map((cell) => [cell, '|']);
     expect(formatTable(['A', 'B'], rows)).toEqual([
       'A                   B',
@@ -189,7 +189,7 @@ ID  ROLE         STATE    MODE      VERSION  ZXID         LAG  CONNS  LATENCY   
   });
 });
 
-it('says of an ensemble that came up where it is, and of one that was up that nothing was done', () => {
+it('shows the addresses of a started ensemble, and reports one that was already up to date', () => {
   expect(renderUp({ cluster: CLUSTER, changed: true, outages: [] }, PLAIN_STYLE)).toEqual([
     'zk: up, leader is member 2',
     'connect: 127.0.0.1:2181,127.0.0.1:2182',

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { openResultStream } from '../../../src/cli/terminal/result-stream.js';
 import type { Output } from '../../../src/cli/command-context.js';
 
-/** A stream that a reader may leave: writes fail from then on. */
+/** Returns a stream whose reader can close it, after which writes fail. */
 function leavable() {
   const parts: string[] = [];
   let isLeft = false;
@@ -14,7 +14,7 @@ function leavable() {
   return { output: { write } as unknown as Output, parts, leave: () => (isLeft = true) };
 }
 
-it('writes what it is given', () => {
+it('writes the text unchanged', () => {
   const { output, parts } = leavable();
   const stream = openResultStream(output);
   stream.write('a\n');
@@ -24,7 +24,7 @@ it('writes what it is given', () => {
   expect(stream.closed.aborted).toBe(false);
 });
 
-it('notices a reader that has gone at the first look that brings nothing, and writes no more', () => {
+it('detects a closed pipe at the first idle poll, and stops writing', () => {
   const { output, parts, leave } = leavable();
   const stream = openResultStream(output, ' ');
   stream.write('a\n');
@@ -36,7 +36,7 @@ it('notices a reader that has gone at the first look that brings nothing, and wr
   expect(parts).toEqual(['a\n']);
 });
 
-it('writes ever fewer blanks while there is nothing to say, and the next document is one all the same', () => {
+it('writes blanks at growing intervals while idle, and keeps the next document valid', () => {
   const { output, parts } = leavable();
   const stream = openResultStream(output, ' ');
   stream.write('{"a":1}\n');

@@ -35,7 +35,7 @@ const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g;
 const plain = (): string => written.replace(TIME, 'TIME');
 
 describe('a status that is watched', () => {
-  it('is a document a line with --json, with its time, at every change', () => {
+  it('is one document per line with --json, with its time, at every change', () => {
     const screen = createJsonScreen(stream);
     screen.show(status('zk'), true);
     screen.show(status('zk'), false);
@@ -50,7 +50,7 @@ describe('a status that is watched', () => {
     ]);
   });
 
-  it('is a table at every change elsewhere, with an empty line between two', () => {
+  it('is a new table at every change in a pipe, separated by an empty line', () => {
     const screen = createAppendedScreen(stream, PLAIN_STYLE);
     screen.show(status('one'), true);
     screen.show(status('one'), false);
@@ -91,7 +91,7 @@ describe('a status that is watched', () => {
     expect(lines.at(-1)).toMatch(/^(updated at \S+; Ctrl-C exits|\d+ more.*)$/);
   });
 
-  it('is redrawn in place on a terminal, and what is said meanwhile stays above it', async () => {
+  it('is redrawn in place on a terminal, below the messages that are printed meanwhile', async () => {
     const screen = await createLiveScreen(stream, PLAIN_STYLE);
     screen.show(status('one'), true);
     screen.show(status('two'), false);

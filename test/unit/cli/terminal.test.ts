@@ -15,7 +15,7 @@ const terminal = (facts: Partial<TerminalInputs> = {}): Terminal =>
   });
 
 describe('a terminal', () => {
-  it('has colour, animation and a person where all streams are TTYs', () => {
+  it('has colour, animation and prompts if all streams are TTYs', () => {
     expect(terminal()).toEqual({
       color: { stdout: true, stderr: true },
       animated: true,
@@ -23,7 +23,7 @@ describe('a terminal', () => {
     });
   });
 
-  it('has nothing of it off a TTY', () => {
+  it('has no colour, animation or prompts without a TTY', () => {
     expect(terminal({ stdin: {}, stdout: {}, stderr: {} })).toEqual({
       color: { stdout: false, stderr: false },
       animated: false,
@@ -31,7 +31,7 @@ describe('a terminal', () => {
     });
   });
 
-  it('decides for each stream by itself', () => {
+  it('decides for each stream separately', () => {
     expect(terminal({ stdout: {} })).toMatchObject({
       color: { stdout: false, stderr: true },
       animated: true,
@@ -71,12 +71,12 @@ describe('a terminal', () => {
     }
   });
 
-  it('does not animate in CI, and does not ask a dumb terminal', () => {
+  it('does not animate in CI, and does not prompt on a dumb terminal', () => {
     expect(terminal({ env: { CI: 'true' } })).toMatchObject({ animated: false, color: { stdout: true } });
     expect(terminal({ env: { TERM: 'dumb' } }).interactive).toBe(false);
   });
 
-  it('asks nobody who wants silence or a document', () => {
+  it('does not prompt with --quiet or --json', () => {
     expect(terminal({ quiet: true })).toMatchObject({ interactive: false, animated: true });
     expect(terminal({ json: true }).interactive).toBe(false);
   });

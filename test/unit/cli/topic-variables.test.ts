@@ -33,7 +33,7 @@ describe('a variable that several topics have', () => {
     [file, 'cluster', 'ZKD_CLUSTER_FILE'],
     [name, 'lb', 'ZKD_LB_NAME'],
     [image, 'cluster', 'ZKD_CLUSTER_IMAGE'],
-  ])('%o of %s can be given as %s, which comes first', (flag, topic, own) => {
+  ])('%o of %s can be set as %s, which takes precedence', (flag, topic, own) => {
     expect(variable(flag, topic, { [own]: 'x', [flag.env]: 'y' })).toBe(own);
     expect(variable(flag, topic, { [flag.env]: 'yes' })).toBe(flag.env);
   });
@@ -68,7 +68,7 @@ describe('a variable that several topics have', () => {
     [checkOrNot, 'ture'],
     [format, 'jsno'],
     [image, 'mirror.example/zoo:1'],
-  ])('%o is still told that %s is wrong', (flag, value) => {
+  ])('%o still rejects the invalid value %s', (flag, value) => {
     expect(variable(flag, 'any', { [flag.env]: value })).toBe(flag.env);
   });
 

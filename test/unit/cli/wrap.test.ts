@@ -38,7 +38,7 @@ describe('a wrapped line', () => {
     expect(execFileSync('sh', ['-c', script], { encoding: 'utf8' })).toBe(`${words.join()},`.repeat(4));
   });
 
-  it('counts wide characters and escapes as they are shown, and colours not at all', async () => {
+  it('measures wide characters and escapes as displayed, and ignores colours', async () => {
     const style = await loadStyle(true);
     expect(wrapLine('日本語 a\n b', 12)).toBe(`日本語${' '.repeat(8)}a\n b`);
     const coloured = asLine(wrapLine(`${style.bad('one two')} three four`, 13));

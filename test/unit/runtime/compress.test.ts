@@ -14,7 +14,7 @@ async function collect(bytes: Bytes): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-it('compresses data of many blocks to one gzip file, which is read in any parts', async () => {
+it('compresses many blocks into one gzip file, which can be read in chunks of any size', async () => {
   const zeros = Buffer.alloc(1024 ** 2);
   const data = Buffer.concat([randomBytes(700), zeros, zeros, zeros, Buffer.from('x'.repeat(3 * 1024 ** 2)), zeros]);
   const compressed = await collect(gzip(inParts(data, 1024 ** 2)));

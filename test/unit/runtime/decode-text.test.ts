@@ -20,14 +20,14 @@ describe('a text file', () => {
     expect(asUtf8(bytes).toString()).toBe(TEXT);
   });
 
-  it('in a code page is refused, and the error says what to do', () => {
+  it('in a code page is rejected, and the error says what to do', () => {
     const bytes = Buffer.from(TEXT, 'latin1');
     expect(decodeText(bytes)).toBeUndefined();
     expect(asUtf8(bytes)).toBe(bytes);
     expect(() => decodeLines(bytes, 'File "x"')).toThrow('File "x" cannot be read: it is neither UTF-8 nor UTF-16');
   });
 
-  it.each(['\n', '\r\n', '\r'])('may have any line ends: %j', (end) => {
+  it.each(['\n', '\r\n', '\r'])('may have any line endings: %j', (end) => {
     const bytes = Buffer.from(TEXT.replaceAll('\n', end));
     expect(decodeLines(bytes, 'x')).toEqual(['name: Köln', 'size: 3', '']);
     expect(asUtf8(bytes).toString()).toBe(end === '\r\n' ? bytes.toString() : TEXT);

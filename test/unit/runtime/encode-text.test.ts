@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asShellWord, formatJson, escapeField, isOneLine, escapeLine } from '../../../src/runtime/text/encode-text.js';
 
-describe('text of somebody else', () => {
-  it('is shown as it is where it does no harm', () => {
+describe('untrusted text', () => {
+  it('is unchanged if it is harmless', () => {
     const text = 'Grüße, 日本語 \u{1F433} e\u0301\t~';
     expect([escapeLine(text), isOneLine(text)]).toEqual([text, true]);
   });
@@ -13,13 +13,13 @@ describe('text of somebody else', () => {
     ['an escape sequence', '\u001b[2J\u009b1m', '\\u001b[2J\\u009b1m'],
     ['a line separator', 'a\u2028b\u0085c', 'a\\u2028b\\u0085c'],
     ['another direction of writing', '\u202egnp.exe', '\\u202egnp.exe'],
-  ])('has %s as a number on a line', (_, text, line) => {
+  ])('has %s escaped on a line', (_, text, line) => {
     expect([escapeLine(text), isOneLine(text)]).toEqual([line, false]);
   });
 
-  it('ends no field between tabs', () => expect(escapeField('a\tb')).toBe('a\\u0009b'));
+  it('cannot end a tab-separated field', () => expect(escapeField('a\tb')).toBe('a\\u0009b'));
 
-  it('is one word of a shell', () => {
+  it('becomes one shell word', () => {
     expect(['/app/a-1', 'a b', "it's; $(id)", '', 'a\nb'].map(asShellWord)).toEqual([
       '/app/a-1',
       "'a b'",
@@ -29,7 +29,7 @@ describe('text of somebody else', () => {
     ]);
   });
 
-  it('comes out of JSON as it was, and is safe to be shown in it', () => {
+  it('is escaped in JSON, and parses back unchanged', () => {
     fc.assert(
       fc.property(fc.uint16Array(), (codes) => {
         const text = String.fromCharCode(...codes);

@@ -10,13 +10,13 @@ afterEach(async () => {
   interruption?.release();
   vi.restoreAllMocks();
   vi.useRealTimers();
-  // A listener stays a turn longer than it listens.
+  // A released listener stays registered for one more turn of the event loop.
   await setImmediate();
 });
 
 /**
- * Starts listening and answers a function that delivers a signal to the new listeners only: the test runner has its
- * own.
+ * Starts listening, and returns a function that delivers a signal only to the new listeners, because the test runner
+ * has its own.
  */
 function listen(): ReturnType<typeof signalsFromNow> {
   const deliver = signalsFromNow();
@@ -31,25 +31,25 @@ it.each([
   ['SIGQUIT', 'terminated'],
   ['SIGUSR1', 'terminated'],
   ['SIGALRM', 'terminated'],
-] as const)('asks the work to end at the first %s', (name, code) => {
+] as const)('aborts the work at the first %s', (name, code) => {
   const deliver = listen();
   expect(interruption?.signal.aborted).toBe(false);
   deliver(name);
   expect(interruption?.signal.reason).toMatchObject({ code });
 });
 
-it('ends the process at a second signal of any kind but SIGHUP, with that one’s code', () => {
+it("exits at a second signal other than SIGHUP, with that signal's code", () => {
   const deliver = listen();
   const exit = vi.spyOn(process, 'exit').mockImplementation(() => undefined as never);
   deliver('SIGINT');
-  // A terminal that goes away sends it twice.
+  // A closing terminal sends SIGHUP twice.
   for (let count = 0; count < 2; count += 1) deliver('SIGHUP');
   expect(exit).not.toHaveBeenCalled();
   deliver('SIGTERM');
   expect(exit).toHaveBeenCalledWith(143);
 });
 
-it('gives the signals back', async () => {
+it('restores the default action of the signals', async () => {
   const before = process.listenerCount('SIGINT');
   listen();
   expect(process.listenerCount('SIGINT')).toBe(before + 1);
@@ -57,9 +57,9 @@ it('gives the signals back', async () => {
   await expect.poll(() => process.listenerCount('SIGINT')).toBe(before);
 });
 
-it('hears of a signal that came while another one listened, and had not been told of', async () => {
+it('receives a signal that was delivered but not yet reported to the previous listener', async () => {
   for (const first of [listenForInterruption(), forwardSignals(() => undefined)]) {
-    // The system has delivered it when this returns; listeners are told later.
+    // The system has delivered the signal when this returns, but Node calls the listeners later.
     process.kill(process.pid, 'SIGTERM');
     first.release();
     interruption = listenForInterruption();
@@ -68,7 +68,7 @@ it('hears of a signal that came while another one listened, and had not been tol
   }
 });
 
-it('takes three signals for one that does not help only where they come soon after each other', async () => {
+it('gives up after three signals only if they come in quick succession', async () => {
   vi.useFakeTimers({ toFake: ['performance'], now: 0 });
   const deliver = signalsFromNow();
   const passed: string[] = [];
@@ -89,7 +89,7 @@ it.each([
   ['SIGINT', 'interrupted'],
   ['SIGHUP', undefined],
   ['SIGUSR1', undefined],
-] as const)('gives up soon after a %s that cannot be passed on: %s', async (name, code) => {
+] as const)('gives up soon after a %s that cannot be forwarded: %s', async (name, code) => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const deliver = signalsFromNow();
   const signals = forwardSignals(() => false);
@@ -103,7 +103,7 @@ it.each([
   signals.release();
 });
 
-it('leaves work alone that it does not wait for any more: whether that fails later is of no interest', async () => {
+it('ignores a later failure of work that it no longer waits for', async () => {
   const unheard = vi.fn();
   process.on('unhandledRejection', unheard);
   try {

@@ -14,11 +14,11 @@ describe('the container a process runs in', () => {
     ['Docker with its data elsewhere', `/data/my\\040engine/containers/${ID}/hosts`, '/etc/hosts'],
     ['Docker where its data is a mount of its own', `/containers/${ID}/resolv.conf`, '/etc/resolv.conf'],
     ['Podman', `/containers/storage/overlay-containers/${ID}/userdata/hosts`, '/etc/hosts'],
-  ])('is known by the files its engine mounts: %s', (_, source, target) => {
+  ])('is identified by the files that its engine mounts: %s', (_, source, target) => {
     expect(parseContainerId([mount('/', '/'), mount(source, target), mount('/', '/proc')].join('\n'))).toBe(ID);
   });
 
-  it('is known where a user mounted some of these files himself', () => {
+  it('is identified even if a user has mounted some of these files', () => {
     const lines = [
       mount('/home/ann/hosts', '/etc/hosts'),
       mount(`/var/lib/docker/containers/${ID}/hostname`, '/etc/hostname'),
@@ -46,11 +46,11 @@ describe('the container a process runs in', () => {
       '/etc/hosts',
     ],
     ['a longer word', `/var/lib/docker/containers/${OTHER}0/hosts`, '/etc/hosts'],
-  ])('is not mistaken: %s', (_, source, target) => {
+  ])('is not found by mistake: %s', (_, source, target) => {
     expect(parseContainerId(mount(source, target))).toBeUndefined();
   });
 
-  it('is not read out of just any text', () => {
+  it('is not found in arbitrary text', () => {
     fc.assert(fc.property(fc.string(), (text) => parseContainerId(text) === undefined));
   });
 });

@@ -71,7 +71,7 @@ describe.each(MARK_SOURCES)('the mark of a process tree, read from %s,', (_, tab
     expect(new ProcessTree(inner.mark.slice(0, -1), table).list()).toEqual([]);
   });
 
-  it('identifies a member whose parent ended before any listing', async () => {
+  it('identifies a member whose parent exited before any listing', async () => {
     const tree = new ProcessTree(randomUUID(), table);
     const { child, pids } = await start('sleep 60 >/dev/null & echo $!', tree.withMark(process.env));
     await once(child, 'close');
@@ -109,7 +109,7 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
     expect(tree.listError).toBeNull();
   });
 
-  it('a child is killed although SIGTERM has ended its parent', async () => {
+  it('a child is killed although SIGTERM has terminated its parent', async () => {
     const { tree, child, pids } = await startTree(
       `env -i /bin/sh -c 'trap "" TERM; echo $$; exec /bin/sleep 60' & wait`,
       false,
@@ -156,7 +156,7 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
     expect(table.find(pid)?.readUid()).toBe(process.geteuid?.());
   });
 
-  it('a zombie counts as ended, and so does its group', async () => {
+  it('a zombie counts as exited, and so does its group', async () => {
     // The shell becomes a program that never waits for its child.
     const { pid, pids } = await start(`${SETSID} sh -c 'echo $$; kill -STOP $$' & exec sleep 60`);
     const zombie = pids[0] ?? expect.fail('No process id was printed');
@@ -202,7 +202,7 @@ describe('if ps is slow or fails at the end,', () => {
     await expectEnd(child);
   });
 
-  it.each(['terminate', 'kill'] as const)('%s ends a known child, and keeps the error', async (method) => {
+  it.each(['terminate', 'kill'] as const)('%s terminates a known child, and keeps the error', async (method) => {
     const { tree, child } = await startListed(() => BROKEN.list());
     tree[method]();
     await expectEnd(child);
@@ -264,7 +264,7 @@ describe('a signal to a command', () => {
   });
 });
 
-it('the wait for the end of a process stops when its signal aborts', async () => {
+it('waiting for a process to exit stops when the signal aborts', async () => {
   const stop = new AbortController();
   const waiting = waitForProcessExit(process.pid, stop.signal);
   stop.abort();

@@ -6,7 +6,7 @@ import { parsePs, psTable } from '../../../src/runtime/process/ps-table.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 
-/** Written after the column widths and formats in print.c of Apple's adv_cmds. */
+/** Sample output, based on the column widths and formats in print.c of Apple's adv_cmds. */
 const APPLE_OUTPUT = `\
     1     0     1     0 Ss   Sat Mar  7 03:06:48 2026     /sbin/launchd
   212     1   212    -2 Ss   Sat Mar  7 03:06:51 2026     /usr/sbin/distnoted agent

@@ -34,11 +34,11 @@ describe('durations', () => {
       ),
   );
 
-  it('asks for the unit of a number', () => {
+  it('requires a unit after a number', () => {
     expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: use a unit, such as 90s or 90ms');
   });
 
-  it('never answers what a timer cannot wait for', () => {
+  it('never returns a duration that is too long for a timer', () => {
     fc.assert(
       fc.property(fc.nat({ max: 10_000_000 }), fc.constantFrom('ms', 's', 'm', 'h'), (amount, unit) => {
         try {
@@ -57,7 +57,7 @@ describe('durations', () => {
     [3210, '3.2 s'],
     [125_000, '2 m 5 s'],
     [119_700, '2 m 0 s'],
-  ])('writes %d for people', (milliseconds, text) => expect(formatDurationMs(milliseconds)).toBe(text));
+  ])('formats %d for people', (milliseconds, text) => expect(formatDurationMs(milliseconds)).toBe(text));
 });
 
 describe('sizes', () => {
@@ -84,7 +84,7 @@ describe('sizes', () => {
     expect(() => parseBytes('2g', 'Heap', 32 * 1024 ** 2, 1024 ** 3)).toThrow('from 32m to 1g');
   });
 
-  it('reads back whatever it writes', () => {
+  it('parses everything that it formats', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 2 ** 45 }),
@@ -93,7 +93,7 @@ describe('sizes', () => {
     );
   });
 
-  it('writes the largest unit that divides', () => {
+  it('formats with the largest unit that divides the size', () => {
     expect([1, 1024, 1536, 1024 ** 2, 3 * 1024 ** 3].map(formatBytes)).toEqual(['1b', '1k', '1536b', '1m', '3g']);
     expect([1, 64 * 1024, 1024 ** 2, 3_300_000, 157_000_000].map(formatSize)).toEqual([
       '1 KB',
@@ -105,7 +105,7 @@ describe('sizes', () => {
   });
 });
 
-describe('moments', () => {
+describe('points in time', () => {
   const NOW = Date.parse('2026-11-22T12:00:00.250Z');
 
   it.each([
@@ -140,7 +140,7 @@ describe('moments', () => {
 });
 
 describe('numbers', () => {
-  it('reads whole numbers of the range and no other', () => {
+  it('accepts only integers in the range', () => {
     fc.assert(
       fc.property(fc.integer({ min: -20, max: 20 }), (value) => {
         const isAllowed = value >= 1 && value <= 9;
@@ -157,7 +157,7 @@ describe('numbers', () => {
     expect(() => parseWholeNumber(input, 'Size', 1, 9)).toThrow('use a whole number from 1 to 9'),
   );
 
-  it('reads decimals of the range', () => {
+  it('accepts decimals in the range', () => {
     expect(parseDecimal('0.5', 'CPUs', 0.1, 256)).toBe(0.5);
     expect(parseDecimal('.5', 'CPUs', 0.1, 256)).toBe(0.5);
     for (const input of ['0', '.', '1.', '-1', '257', 'x', '1e2'])

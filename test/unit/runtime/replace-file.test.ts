@@ -21,7 +21,7 @@ it('a symbolic link is kept, and its target replaced', async () => {
   expect(await readFile(join(folder, 'file'), 'utf8')).toBe('new');
 });
 
-it('after a failure the old file is there, and nothing else', async () => {
+it('a failure keeps the old file, and leaves no temporary one', async () => {
   const { folder, link } = await linkedFile();
   await expect(
     replaceFile(link, HOW, (write) => write('half').then(() => Promise.reject(new Error('broken')))),

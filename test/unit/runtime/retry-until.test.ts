@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { retryUntil, systemClock, type Clock } from '../../../src/runtime/async/retry-until.js';
 
-/** A clock that moves only when somebody sleeps on it, and remembers for how long. */
+/** Returns a clock that advances only during `sleep`, and records each sleep. */
 function fakeClock(): Clock & { readonly slept: number[] } {
   const slept: number[] = [];
   let now = 1000;
@@ -17,7 +17,7 @@ function fakeClock(): Clock & { readonly slept: number[] } {
 }
 
 describe('retryUntil', () => {
-  it('answers at the first look that finds something', async () => {
+  it('returns the first result that is not undefined', async () => {
     const clock = fakeClock();
     let looks = 0;
     const found = await retryUntil(async () => (++looks === 3 ? 'there' : undefined), {
@@ -29,7 +29,7 @@ describe('retryUntil', () => {
     expect(clock.slept).toEqual([10, 10]);
   });
 
-  it('looks once even when there is no time, and once more at the end', async () => {
+  it('polls once even with a timeout of zero, and once more at the timeout', async () => {
     let looks = 0;
     const look = async (): Promise<string | undefined> => {
       looks += 1;
@@ -44,16 +44,16 @@ describe('retryUntil', () => {
     expect(looks).toBe(4);
   });
 
-  it('takes a falsy find for a find', async () => {
+  it('accepts a falsy result', async () => {
     expect(await retryUntil(async () => 0, { timeoutMs: 10, intervalMs: 1, clock: fakeClock() })).toBe(0);
   });
 
-  it('ends with what a look rejects with', async () => {
+  it('rejects if a poll rejects', async () => {
     const look = (): Promise<undefined> => Promise.reject(new Error('no engine'));
     await expect(retryUntil(look, { timeoutMs: 10, intervalMs: 1, clock: fakeClock() })).rejects.toThrow('no engine');
   });
 
-  it('ends with the reason of an abort, before the next look', async () => {
+  it('rejects with the reason of an abort, before the next poll', async () => {
     const stop = new AbortController();
     let looks = 0;
     const look = async (): Promise<undefined> => {

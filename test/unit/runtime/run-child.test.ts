@@ -12,7 +12,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 const env = process.env;
 
-it('hands the input over byte for byte, with the variables', async () => {
+it('passes the input byte for byte, and the variables', async () => {
   const file = join(folder, 'out');
   const input = Buffer.from([0, 255, 10, 13]);
   const end = await runChild({ command: ['sh', '-c', 'cat >"$TARGET"'], input, env: { ...env, TARGET: file } });
@@ -23,14 +23,14 @@ it('hands the input over byte for byte, with the variables', async () => {
 it.each([
   ['exit 7', 7],
   ['kill -TERM $$', 143],
-  // Nobody reads what it is given.
+  // This command does not read its input.
   ['exec 0<&-; exit 0', 0],
-])('ends as the command does: %s', async (script, exitCode) => {
+])('returns the exit code of the command: %s', async (script, exitCode) => {
   const end = await runChild({ command: ['sh', '-c', script], input: Buffer.alloc(1_000_000), env });
   expect(end).toEqual({ exitCode, startError: null });
 });
 
-it('says where there is no such command, and where it cannot be run', async () => {
+it('reports a command that is missing or cannot be run', async () => {
   const file = join(folder, 'no-program');
   await writeFile(file, 'text', { mode: 0o600 });
   expect(await runChild({ command: ['no-such-command'], env })).toMatchObject({
@@ -40,7 +40,7 @@ it('says where there is no such command, and where it cannot be run', async () =
   expect(await runChild({ command: [file], env })).toMatchObject({ exitCode: 126 });
 });
 
-it('is ended by the signal', async () => {
+it('terminates the command when the signal aborts', async () => {
   const stop = new AbortController();
   const running = runChild({ command: ['sleep', '60'], input: Buffer.alloc(0), env, signal: stop.signal });
   setTimeout(() => stop.abort(), 50);

@@ -17,15 +17,15 @@ it.each([
   ['cluster stauts', 'cluster status'],
   ['clutser down', 'cluster down'],
   ['cluster statu', 'cluster status'],
-])('%s: %s may be meant', (typed, meant) => expect(findSimilarWords(typed, COMMANDS)[0]).toBe(meant));
+])('%s suggests %s', (input, expected) => expect(findSimilarWords(input, COMMANDS)[0]).toBe(expected));
 
-it('offers what a long enough word begins, and nothing for a word far from all', () => {
+it('completes a long enough prefix, and suggests nothing for an unrelated word', () => {
   expect(findSimilarWords('obs', ['observers', 'size'])).toEqual(['observers']);
   expect(findSimilarWords('frobnicate', COMMANDS)).toEqual([]);
   expect(findSimilarWords('', ['size'])).toEqual([]);
 });
 
-it('offers no short word of which no letter is right', () => {
+it('suggests no short word without a matching letter', () => {
   expect(findSimilarWords('xx', ['ls', 'ps', 'rm'])).toEqual([]);
   expect(findSimilarWords('lx', ['ls', 'ps', 'rm'])).toEqual(['ls']);
 });
@@ -38,8 +38,8 @@ it.each([
   ['cluster', []],
   ['frobnicate', []],
   ['hlep', ['help']],
-])('%s: the words that differ decide', (typed, meant) => {
-  expect(findSimilarCommands(typed, [...COMMANDS, 'help'])).toEqual(meant);
+])('%s: only the words that differ are compared', (input, expected) => {
+  expect(findSimilarCommands(input, [...COMMANDS, 'help'])).toEqual(expected);
 });
 
 it.each([
@@ -51,12 +51,12 @@ it.each([
   ['cluster stauts zk extra words', ['cluster status']],
   ['clutser status zk', ['cluster status']],
   ['znode bogus /app', []],
-])('%s: what may be arguments spoils no guess where topics are of different depth', (typed, meant) => {
+])('%s: possible arguments do not affect the result, at any depth of topics', (input, expected) => {
   const znode = ['znode ls', 'znode get', 'znode stat', 'znode export', 'znode acl get', 'znode acl set'];
-  expect(findSimilarCommands(typed, [...COMMANDS, ...znode, 'help']).slice(0, 1)).toEqual(meant);
+  expect(findSimilarCommands(input, [...COMMANDS, ...znode, 'help']).slice(0, 1)).toEqual(expected);
 });
 
-it('offers at most three, known ones, each once, and itself first', () => {
+it('suggests at most three distinct known words, an exact match first', () => {
   fc.assert(
     fc.property(fc.string({ maxLength: 20 }), (word) => {
       const found = findSimilarWords(word, COMMANDS);

@@ -49,8 +49,8 @@ const SURFACE: Surface = {
 };
 
 const at = (...words: string[]): Expectation => expectationAt(SURFACE, words);
-/** What may stand there, in one line. */
-const told = (...words: string[]): string => {
+/** Returns the possible completions as one line. */
+const completionsOf = (...words: string[]): string => {
   const expected = at(...words);
   return expected.type === 'words' ? expected.words.map(({ value }) => value).join(' ') : expected.type;
 };
@@ -65,9 +65,9 @@ describe('before a command', () => {
     [['cluster', '--'], '--help'],
     [['bogus', ''], ''],
     [['cluster', 'bogus', ''], ''],
-  ])('after %j stand %j', (words, wanted) => expect(told(...words)).toBe(wanted));
+  ])('%j is followed by %j', (words, completions) => expect(completionsOf(...words)).toBe(completions));
 
-  it('says what each word means', () => {
+  it('each candidate has a description', () => {
     expect(at('')).toMatchObject({
       words: [
         { value: 'cluster', description: 'Ensembles.' },
@@ -90,12 +90,12 @@ describe('an argument', () => {
     [['help', 'cluster', 'rm', ''], ''],
     [['shell', ''], 'bash zsh'],
     [['shell', 'bash', ''], ''],
-  ])('after %j is %j', (words, wanted) => expect(told(...words)).toBe(wanted));
+  ])('after %j is %j', (words, completions) => expect(completionsOf(...words)).toBe(completions));
 
-  it('behind -- is the child’s, where there may be one', () => {
-    expect(told('cluster', 'exec', 'zk', '--', 'ca')).toBe('file');
-    expect(told('cluster', 'exec', 'zk', '--', 'cat', '--he')).toBe('file');
-    expect(told('cluster', 'rm', '--', '')).toBe('');
+  it('after -- belongs to the child, if the command takes one', () => {
+    expect(completionsOf('cluster', 'exec', 'zk', '--', 'ca')).toBe('file');
+    expect(completionsOf('cluster', 'exec', 'zk', '--', 'cat', '--he')).toBe('file');
+    expect(completionsOf('cluster', 'rm', '--', '')).toBe('');
   });
 });
 
@@ -103,11 +103,11 @@ describe('a flag', () => {
   const ALL =
     '--force --wait --no-wait --cluster --member --pull --client-port --output --file --result --export --heap --help';
 
-  it('is any that is not hidden', () => expect(told('cluster', 'rm', '-')).toBe(ALL));
+  it('is offered unless it is hidden', () => expect(completionsOf('cluster', 'rm', '-')).toBe(ALL));
 
-  it('that was given is left out unless it can be repeated', () => {
+  it('that is already on the line is left out unless it can be repeated', () => {
     const words = ['cluster', 'rm', '--force', '--no-wait', '--member', '1', '-o', 'name', '--pull=always', '--'];
-    expect(told(...words)).toBe('--cluster --member --client-port --file --result --export --heap --help');
+    expect(completionsOf(...words)).toBe('--cluster --member --client-port --file --result --export --heap --help');
   });
 
   it.each([
@@ -120,25 +120,25 @@ describe('a flag', () => {
     ['--result', 'file'],
     ['--export', 'folder'],
     ['--heap', ''],
-  ])('%s takes %j, as the next word and behind =', (flag, wanted) => {
-    expect(told('cluster', 'rm', flag, '')).toBe(wanted);
-    expect(told('cluster', 'rm', `${flag}=`)).toBe(wanted);
+  ])('%s takes %j, as the next word and after =', (flag, completions) => {
+    expect(completionsOf('cluster', 'rm', flag, '')).toBe(completions);
+    expect(completionsOf('cluster', 'rm', `${flag}=`)).toBe(completions);
     expect(at('cluster', 'rm', `${flag}=x=y`)).toMatchObject({ prefix: `${flag}=`, partial: 'x=y' });
   });
 
-  it('takes its value by its letter too', () => {
-    expect(told('cluster', 'rm', '-o', '')).toBe('table name');
-    expect(told('cluster', 'rm', '-oname', '')).toBe('ensemble');
-    expect(told('cluster', 'rm', '-f', 'zk')).toBe('file');
+  it('takes its value after its short form too', () => {
+    expect(completionsOf('cluster', 'rm', '-o', '')).toBe('table name');
+    expect(completionsOf('cluster', 'rm', '-oname', '')).toBe('ensemble');
+    expect(completionsOf('cluster', 'rm', '-f', 'zk')).toBe('file');
   });
 
-  it('without a value has none behind =', () => {
-    expect(told('cluster', 'rm', '--force=')).toBe('');
-    expect(told('cluster', 'rm', '--bogus=')).toBe('');
+  it('without a value completes nothing after =', () => {
+    expect(completionsOf('cluster', 'rm', '--force=')).toBe('');
+    expect(completionsOf('cluster', 'rm', '--bogus=')).toBe('');
   });
 });
 
-it('reads what was given on the line', () => {
+it('parses the flags and arguments on the line', () => {
   const { line } = at(
     'cluster',
     'rm',
@@ -159,7 +159,7 @@ it('reads what was given on the line', () => {
   ]);
 });
 
-it('has an answer to any words at all', () => {
+it('returns a result for arbitrary words', () => {
   const known = [
     'cluster',
     'rm',
