@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../engine/index.js';
 import { messageOf, ZkdError } from '../errors.js';
-import type { StepObserver } from '../runtime/step-observer.js';
+import { step, type StepObserver } from '../runtime/step-observer.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import { findBuiltImage, type BuiltImage, type BuiltImages } from './built-image.js';
-import { tryPull } from './pull-image.js';
+import { tryPull, type PullRequest } from './pull-image.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL } from './zookeeper-image.js';
 
 /** The image that was chosen. An ensemble stores it in its record. */
@@ -112,15 +112,15 @@ async function pull(
   fallback: BuiltImage | undefined,
   { observer, signal }: ImageRequest,
 ): Promise<unknown> {
-  const step = `pull image ${reference}`;
-  observer.start(step);
-  const failure = await tryPull(engine, {
+  const stepName = `pull image ${reference}`;
+  const request: PullRequest = {
     reference,
     hasFallback: fallback !== undefined,
     signal,
-    onProgress: (note) => observer.update(step, note),
+    onProgress: (note) => observer.update(stepName, note),
+  };
+  return step({ observer, signal }, stepName, () => tryPull(engine, request), {
+    isSuccess: (failure) => failure === undefined,
+    note: (failure) => (failure !== undefined && fallback ? `falling back to ${fallback.reference}` : undefined),
   });
-  if (failure === undefined) observer.end(step, 'done');
-  else observer.end(step, 'failed', fallback && `falling back to ${fallback.reference}`);
-  return failure;
 }

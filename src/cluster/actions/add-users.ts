@@ -21,6 +21,7 @@ import {
   type UserChange,
   type UserRequest,
 } from './users.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface AddUsersRequest extends UserRequest {
   readonly names: readonly string[];
@@ -68,8 +69,9 @@ export async function addUsers(request: AddUsersRequest, context: UpContext): Pr
   const result = await changeUsers(request, { ...context, beforeChange, writesUserFiles: true }, (present) =>
     withAdditions(present, additions, ensemble),
   ).catch(async (error: unknown) => {
-    // If the engine cannot tell, the original error says why.
-    await warnAboutRecordedUsers(additions, request, context).catch(() => undefined);
+    await warnAboutRecordedUsers(additions, request, context).catch(
+      ignoreError('The original error is reported instead'),
+    );
     throw error;
   });
   const plan = [...steps, ...result.plan];
@@ -167,9 +169,10 @@ async function warnAboutRecordedUsers(
   const { security } = await observeSecureEnsemble(engine, cluster);
   const isRecorded = ({ user }: UserAddition): boolean => security.users.some(({ id }) => id === user.id);
   const list = cmd`zkd cluster user ls --cluster ${cluster}`;
-  for (const { user } of additions.filter(isRecorded))
-    if (user.pendingIn === undefined)
-      observer.warn(advice`user ${user.name} is added, and may get in already: ${list}`);
+  for (const { user } of additions.filter(isRecorded)) {
+    if (user.pendingIn !== undefined) continue;
+    observer.warn(advice`user ${user.name} is added, and may get in already: ${list}`);
+  }
 }
 
 /** Moves renewed keys into `user.pem`, and then records that. Returns whether there was anything to do. */

@@ -1,5 +1,5 @@
 /** `down`: removes an ensemble's containers, its network and, only if requested, its data volumes. */
-import { type Engine } from '../../engine/index.js';
+import type { Engine } from '../../engine/index.js';
 import { endPartitions } from '../apply/partition.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
@@ -48,16 +48,19 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   const observed = await observe(engine, request.name);
   const conflicts = await findExternalContainers(engine, observed);
   if (conflicts.length > 0 && !request.force) throw await networkInUseError(engine, request.name, conflicts);
-  const all = [...observed.members.values(), ...observed.orphans];
-  const withVolumes = request.volumes ? observed : withoutDataVolumes(observed);
-  const check = await checkRemoval(request, observed, all, context);
+  const allMembers = [...observed.members.values(), ...observed.orphans];
+  const scope = request.volumes ? observed : withoutDataVolumes(observed);
+  const check = await checkRemoval(request, observed, allMembers, context);
   const plan: ChangePlan<RemovalResult> = {
     steps: describeNetworkSteps(observed, observed.networks, conflicts),
-    preview: () =>
-      previewRemoval(observed, all, chooseVolumes(withVolumes, undefined).volumeNames, observed.networks.length),
+    preview() {
+      const { volumeNames } = chooseVolumes(scope, undefined);
+      return previewRemoval(observed, allMembers, volumeNames, observed.networks.length);
+    },
     async apply() {
       await saveProgress(engine, check);
-      return buildRemovalResult({ ...(await removeAll(request, observed, conflicts, context)), startedAt });
+      const outcome = await removeAll(request, observed, conflicts, context);
+      return buildRemovalResult({ ...outcome, startedAt });
     },
   };
   return executeChange(plan, { dryRun: request.dryRun ?? false, yes: false, show: context.show });
@@ -70,19 +73,19 @@ async function removeAll(
   context: RemovalContext,
 ): Promise<Omit<RemovalOutcome, 'startedAt'>> {
   const { engine } = context;
-  const all = [...observed.members.values(), ...observed.orphans];
-  const withVolumes = request.volumes ? observed : withoutDataVolumes(observed);
+  const allMembers = [...observed.members.values(), ...observed.orphans];
+  const scope = request.volumes ? observed : withoutDataVolumes(observed);
   if (!request.volumes) await ensureRecordSaved(engine, observed);
   await endPartitions(engine, observed.partitionContainers);
-  const removal = removeMembers(all, observed.networks, context);
-  const networksGone = removal.allDetached.then((allDetached) =>
+  const removal = removeMembers(allMembers, observed.networks, context);
+  const networkRemoval = removal.allDetached.then((allDetached) =>
     allDetached && !context.signal.aborted ? removeNetworks(observed, conflicts, context) : NO_NETWORKS,
   );
-  const [members, networks] = await Promise.all([removal.members, networksGone]);
+  const [members, networks] = await Promise.all([removal.members, networkRemoval]);
   context.signal.throwIfAborted();
   const failures = members.filter(({ error }) => error !== null);
   if (request.volumes) await removeBackupContainers(engine, request.name);
-  const volumes = failures.length > 0 ? NO_VOLUMES : await removeVolumes(withVolumes, undefined, engine);
+  const volumes = failures.length > 0 ? NO_VOLUMES : await removeVolumes(scope, undefined, engine);
   return { observed, members, volumes, networks };
 }
 

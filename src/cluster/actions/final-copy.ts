@@ -24,6 +24,7 @@ import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { withFilesContainer } from '../placement/files-container.js';
 import { placementOf } from '../placement/placement-of.js';
 import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface FinalCopy {
   /** One of {@link findVotingSources}. */
@@ -126,14 +127,13 @@ async function chooseQuorum(
   const voters = listed?.size
     ? [...listed].filter(([, line]) => !line.includes(':observer')).map(([id]) => id)
     : members.filter(isVoter).map(({ id }) => id);
-  const inSync = evaluations.filter((verdict) => verdict.inSync && voters.includes(verdict.id)).map(({ id }) => id);
+  const inSyncVoters = evaluations.filter(({ id, inSync }) => inSync && voters.includes(id));
+  const inSync = inSyncVoters.map(({ id }) => id);
   const needed = quorumOf(voters.length);
   if (!inSync.includes(source) || inSync.length < needed)
     throw unavailableError(observed.name, `Member ${source} is no longer in sync with a quorum`);
   // A member with other data stops first, so that it is not elected if the members have to start again.
-  const withSameData = inSync.filter((id) =>
-    evaluations.some((verdict) => verdict.id === id && verdict.sameData !== false),
-  );
+  const withSameData = inSyncVoters.filter(({ sameData }) => sameData !== false).map(({ id }) => id);
   const ranked = new Set([source, ...withSameData.filter((id) => id === leader), ...withSameData, ...inSync]);
   return [...ranked].slice(0, needed);
 }
@@ -170,29 +170,25 @@ async function stopAndCopy(
   await refuseUnexpectedStart(engine, name, []);
 }
 
-async function stopMembers(
-  name: string,
-  ids: readonly number[],
-  { engine, observer, signal }: UpContext,
-): Promise<void> {
+async function stopMembers(name: string, ids: readonly number[], context: UpContext): Promise<void> {
+  const { engine, signal } = context;
   if (ids.length === 0) return;
   signal.throwIfAborted();
-  const step = `stop ${formatMemberIds(ids)}`;
-  observer.start(step);
-  const { members } = await observe(engine, name);
-  const chosen = ids.flatMap((id) => members.get(id) ?? []);
-  await settleAll(chosen.map(({ container }) => stopImmediately(engine, container, UNINTERRUPTIBLE)));
-  observer.end(step, 'done');
+  await step(context, `stop ${formatMemberIds(ids)}`, async () => {
+    const { members } = await observe(engine, name);
+    const chosen = ids.flatMap((id) => members.get(id) ?? []);
+    await settleAll(chosen.map(({ container }) => stopImmediately(engine, container, UNINTERRUPTIBLE)));
+  });
 }
 
-async function startStopped(name: string, ids: readonly number[], { engine, observer }: UpContext): Promise<void> {
+async function startStopped(name: string, ids: readonly number[], context: UpContext): Promise<void> {
+  const { engine } = context;
   const { members } = await observe(engine, name);
   const stopped = ids.flatMap((id) => members.get(id) ?? []).filter(({ container }) => !isUp(container));
   if (stopped.length === 0) return;
-  const step = `start ${formatMemberIds(stopped.map(({ id }) => id))} again`;
-  observer.start(step);
-  await settleAll(stopped.map(({ container }) => engine.startContainer(container.id)));
-  observer.end(step, 'done');
+  await step(context, `start ${formatMemberIds(stopped.map(({ id }) => id))} again`, () =>
+    settleAll(stopped.map(({ container }) => engine.startContainer(container.id))),
+  );
 }
 
 /** Like `Promise.all`, but leaves nothing in flight when it rejects. */
@@ -206,13 +202,10 @@ async function refuseUnexpectedStart(engine: Engine, name: string, expected: rea
   const { members } = await observe(engine, name);
   const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));
   if (started.length === 0) return;
-  throw new ZkdError(
-    'conflict',
-    `Somebody else has started ${formatMemberIds(started.map(({ id }) => id))} meanwhile`,
-    {
-      details: { cluster: name },
-    },
-  );
+  const startedMembers = formatMemberIds(started.map(({ id }) => id));
+  throw new ZkdError('conflict', `Somebody else has started ${startedMembers} meanwhile`, {
+    details: { cluster: name },
+  });
 }
 
 const unavailableError = (name: string, message: string): ZkdError =>

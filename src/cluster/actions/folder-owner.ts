@@ -57,13 +57,13 @@ export async function checkFolderOwner(
 async function acceptsUser(
   folder: UserFolder,
   servers: readonly ServerAddress[],
-  { probe: ask, signal }: ProbeContext,
+  { probe, signal }: ProbeContext,
 ): Promise<boolean> {
-  const probe = async (server: ServerAddress): Promise<string> => {
+  const queryAsUser = async (server: ServerAddress): Promise<string> => {
     const tls = { ...(await folder.readTls()), serverName: 'localhost' };
-    return ask({ ...server, tls }, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal });
+    return probe({ ...server, tls }, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal });
   };
-  const responses = await Promise.allSettled(servers.map(probe));
+  const responses = await Promise.allSettled(servers.map(queryAsUser));
   signal.throwIfAborted();
   return responses.some(({ status }) => status === 'fulfilled');
 }

@@ -1,5 +1,4 @@
 /** `heal`: ends every fault of an ensemble, and waits until it is ready. */
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { clearRoutes, endPartitions } from '../apply/partition.js';
 import { describePartition } from '../model/fault.js';
 import { formatMemberIds } from '../model/members.js';
@@ -8,6 +7,7 @@ import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { awaitStarted, checkStart, startMembers } from './start.js';
 import type { ActionContext } from '../../action-context.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 interface HealRequest {
   readonly name: string;
@@ -24,31 +24,36 @@ export interface HealResult {
 
 /** A member that was alone doubles its pauses between votes, up to a minute. A restart is sooner than that. */
 const ELECTION_TIMEOUT_MS = 8000;
+const POLL_INTERVAL_MS = 250;
+const STOP_TIMEOUT_MS = 10_000;
 
 export async function heal({ name, timeoutMs }: HealRequest, context: ActionContext): Promise<HealResult> {
   const startedAt = performance.now();
   const { engine } = context;
   const observed = await observeForFault(engine, name);
   await checkStart(observed, [], context);
-  const cut = activePartition(observed);
+  const partition = activePartition(observed);
   await endPartitions(engine, observed.partitionContainers);
   const started = await startMembers({ name, members: [], wait: false, timeoutMs }, context);
   const restarted = started.members.filter(({ action }) => action === 'started').map(({ id }) => id);
-  const cleared = await Promise.all(
-    [...observed.members.values()]
-      .filter(({ container }) => container.state === 'running' || container.state === 'paused')
-      .map(async ({ id, container }) =>
-        (await clearRoutes(engine, container)) ? [`removed routes that a fault had left in member ${id}`] : [],
-      ),
-  );
+  const routeSteps = await clearLeftoverRoutes(observed, context);
+  const restartSteps = await restartLeaderlessMembers(observed, context);
   const steps = [
-    ...(cut ? [`ended the ${describePartition(cut)}`] : []),
+    ...(partition ? [`ended the ${describePartition(partition)}`] : []),
     ...(restarted.length > 0 ? [`let ${formatMemberIds(restarted)} run again`] : []),
-    ...cleared.flat(),
-    ...(await restartLeaderlessMembers(observed, context)),
+    ...routeSteps,
+    ...restartSteps,
   ];
   await awaitStarted({ name, members: [], timeoutMs }, observed, context);
   return { cluster: name, changed: steps.length > 0, steps, tookMs: Math.round(performance.now() - startedAt) };
+}
+
+/** Removes the routes that killed sidecars have left in the members. Returns a line for each member that had any. */
+async function clearLeftoverRoutes({ members }: ObservedEnsemble, { engine }: ActionContext): Promise<string[]> {
+  const active = [...members.values()].filter(({ container }) => ['running', 'paused'].includes(container.state));
+  const hadRoutes = await Promise.all(active.map(({ container }) => clearRoutes(engine, container)));
+  const cleared = active.filter((_, index) => hadRoutes[index]);
+  return cleared.map(({ id }) => `removed routes that a fault had left in member ${id}`);
 }
 
 /** Ends a fault of the network for `up`, which does the rest itself. Also removes the containers of past faults. */
@@ -69,13 +74,15 @@ async function restartLeaderlessMembers(
     const leaderless = members.filter(({ health }) => health.probeFailure === 'not-serving');
     return leaderless
       .flatMap(({ id }) => before.members.get(id) ?? [])
-      .filter((one) => one.container.state === 'running');
+      .filter(({ container }) => container.state === 'running');
   };
-  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: 250, signal };
-  if (await retryUntil(async () => (await findLeaderless()).length === 0 || undefined, pollOptions)) return [];
+  const allHaveLeader = async (): Promise<boolean> => (await findLeaderless()).length === 0;
+  if (await waitUntil(allHaveLeader, { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal }))
+    return [];
+  const leaderless = await findLeaderless();
   return Promise.all(
-    (await findLeaderless()).map(async ({ id, container }) => {
-      await engine.restartContainer(container.id, { timeoutMs: 10_000 });
+    leaderless.map(async ({ id, container }) => {
+      await engine.restartContainer(container.id, { timeoutMs: STOP_TIMEOUT_MS });
       return `restarted member ${id}, which was still looking for its leader`;
     }),
   );

@@ -36,8 +36,9 @@ export interface RescuePlan {
 /** Rejects with `refused` while a quorum can still return, and if no data is left. */
 export async function planRescue(
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
-  { engine, probe, observer, signal }: UpContext,
+  context: UpContext,
 ): Promise<RescuePlan> {
+  const { engine, probe, observer, signal } = context;
   const observeEnsemble = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
   const observed = keepSecure(await waitUntilIdle(observeEnsemble, { name, timeoutMs, observer, signal }));
   warnAboutRecordProblem(observed, observer);
@@ -63,17 +64,23 @@ export async function planRescue(
   if (alive.length === 0) throw noDataLeftError(explained);
   assertReachable(engine, observed);
   await refuseUnsavedRescue(engine, view);
-  const survivors = await Promise.all(
-    alive.map(async (member): Promise<Survivor> => {
-      const { id, role } = member;
-      if (observed.members.get(id)?.container.state !== 'running') return unknownSurvivor(id);
-      const survivor = await readSurvivor(engine, member, { timeoutMs: 0, signal });
-      // One that has not noticed the loss yet has logged only the zxid of an earlier election, and an observer only
-      // that of its start.
-      return serving.includes(id) || role === 'observer' ? { ...survivor, zxid: null } : survivor;
-    }),
-  );
+  const survivors = await Promise.all(alive.map((member) => previewSurvivor(member, observed, serving, context)));
   return { observed, record, isResumed: false, lost, alive, survivors, best: chooseSurvivor(survivors) };
+}
+
+/** Reads what is known about a member's data without starting or restarting the member. */
+async function previewSurvivor(
+  member: DesiredMember,
+  observed: ObservedEnsemble,
+  serving: readonly number[],
+  { engine, signal }: UpContext,
+): Promise<Survivor> {
+  const { id, role } = member;
+  if (observed.members.get(id)?.container.state !== 'running') return unknownSurvivor(id);
+  const survivor = await readSurvivor(engine, member, { timeoutMs: 0, signal });
+  // A member that has not noticed the loss yet has logged only the zxid of an earlier election. An observer has logged
+  // only the zxid at its start.
+  return serving.includes(id) || role === 'observer' ? { ...survivor, zxid: null } : survivor;
 }
 
 function chooseSurvivor(survivors: readonly Survivor[]): Survivor | undefined {

@@ -11,6 +11,9 @@ type ConfirmedConsequences = UpContext['confirmed'];
 
 const CONFIRM_SUGGESTIONS = ['The same command with --yes'];
 
+/** The end of every question. The text before it states the consequences. */
+export const QUESTION_SUFFIX = '. Continue?';
+
 /** Returns the texts of the consequences that the user has not confirmed yet. */
 function formatUnconfirmed(consequences: readonly Consequence[], confirmed: ConfirmedConsequences = []): string[] {
   const isConfirmed = (consequence: Consequence): boolean =>
@@ -47,7 +50,7 @@ export function buildMemberQuestions(
   const { meaning, declinedMessage } = buildQuestionTexts(name, questions, confirmed);
   return [
     {
-      text: `${meaning}. Continue?`,
+      text: `${meaning}${QUESTION_SUFFIX}`,
       noTerminalError: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
         suggestions: CONFIRM_SUGGESTIONS,
         details: { cluster: name, questions },
@@ -79,7 +82,7 @@ export function buildResizeQuestions(
   };
   return [
     {
-      text: `${meaning}. Continue?`,
+      text: `${meaning}${QUESTION_SUFFIX}`,
       noTerminalError: new ZkdError('refused', `${meaning}. Confirm it with --yes`, {
         suggestions: CONFIRM_SUGGESTIONS,
         details,

@@ -1,7 +1,7 @@
 /** The first stage of `up`. After a failure, only what this run created is removed; no other change is undone. */
-import type { CreatedResources } from '../apply/apply-context.js';
+import type { CreatedResources, DataWaits, StartGate } from '../apply/apply-context.js';
 import { applyPlan } from '../apply/apply.js';
-import type { Outage } from '../apply/roll.js';
+import type { Outage, RollingSteps } from '../apply/roll.js';
 import { createRollingSteps } from '../apply/rolling-steps.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { cleanUpAfterFailure, noQuorumForRecreationError } from '../apply/up-failure.js';
@@ -15,80 +15,96 @@ import type { MembersStage } from '../plan/stages.js';
 import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
 import { awaitResponse, awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
 
+/** The state of one run of the stage. */
+interface Reconciliation {
+  readonly plan: MembersStage['plan'];
+  readonly request: UpRequest;
+  readonly observed: ObservedEnsemble;
+  readonly created: CreatedResources;
+}
+
+/** Creates, starts and replaces members as planned, and waits until they are ready. */
 export async function reconcileMembers(
-  { plan, awaited: only, mayChangePorts }: MembersStage,
+  { plan, awaited, mayChangePorts }: MembersStage,
   request: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<{ readonly cluster: Cluster; readonly outages: readonly Outage[] }> {
-  const { engine, observer, signal } = context;
+  const { engine, probe, observer, signal, data } = context;
+  // A member that does not start keeps its container, because a lock-out needs the container to change its users.
+  const isKept = request.users !== undefined && !plan.isCreation;
+  const created: CreatedResources = { containers: [], networks: [], isKept };
+  const run = { plan, request, observed, created };
+  const rollingSteps = createReplacementSteps(run, context);
+  const startGate = createKeepingStartGate(run, context);
+  const waits = createDataWaits(run, context);
+  try {
+    const hooks = { waits, rollingSteps, startGate };
+    await applyPlan({ engine, plan, observed, observer, signal, created, probe, ...hooks, ...(data && { data }) });
+    const cluster = awaited
+      ? await awaitReadyCluster(awaited, run, context)
+      : await describeCurrentCluster(request.name, context);
+    return { cluster, outages: rollingSteps.outages };
+  } catch (error) {
+    // Containers that will be recreated with other ports are always removed.
+    const willRetry = mayChangePorts && contextForPortRetry(error, context) !== undefined;
+    const keepOnFailure = request.keepOnFailure && !willRetry;
+    throw await cleanUpAfterFailure(error, { ...request, keepOnFailure }, { engine, created, observed, plan });
+  }
+}
+
+function createReplacementSteps({ plan, request, observed }: Reconciliation, context: UpContext): RollingSteps {
   const { name, timeoutMs } = request;
   const order = plan.operations.flatMap((operation) => ('position' in operation ? [operation.member.id] : []));
   const recoveryCommands = [
     suggestContinuation(request),
     ...suggestUndo(name, plan.differences, observed.record?.settings),
   ];
-  const rollingSteps = createRollingSteps(
-    { name, timeoutMs, verb: 'replaced', order, recoveryCommands, isForced: false },
-    context,
-  );
-  // A member that does not start keeps its container, through which a lock-out reaches its users.
-  const created: CreatedResources = {
-    containers: [],
-    networks: [],
-    isKept: request.users !== undefined && !plan.isCreation,
-  };
-  // Without the containers nothing would show a fault in the data, and it could not be cured.
-  const keepIfDataIsFaulty = ({ readiness: { dispute, evaluations } }: AwaitResult): void => {
-    const hasDataProblem =
-      dispute !== undefined || evaluations.some(({ problem }) => problem?.remedy.action === 'rebuild');
-    if (hasDataProblem && !plan.isCreation && !context.data) created.isKept = true;
-  };
-  const startGate = createStartGate(observed, plan, timeoutMs, context);
-  try {
-    await applyPlan({
-      engine,
-      plan,
-      observed,
-      observer,
-      signal,
-      created,
-      probe: context.probe,
-      waits: {
-        awaitResponse: (members) => awaitResponse(members, { ...observed, record: plan.record }, timeoutMs, context),
-        async awaitQuorum(ids) {
-          const result = await awaitMembers(request, context, {
-            only: ids,
-            step: `wait until members ${ids.join(', ')} are in sync`,
-          });
-          keepIfDataIsFaulty(result);
-          const waiting = plan.members.map(({ id }) => id).filter((id) => !ids.includes(id));
-          if (result.outcome !== 'ready' && result.readiness.dispute) throw disputedSyncError(result.ensemble, waiting);
-          if (result.outcome !== 'ready') throw noQuorumForRecreationError(name, ids, result);
-        },
-      },
-      rollingSteps,
-      // Without the containers, the difference that has stopped a member could not be examined.
-      startGate: (id) =>
-        startGate(id).catch((error: unknown) => {
-          if (!signal.aborted) created.isKept = true;
-          throw error;
-        }),
-      ...(context.data && { data: context.data }),
+  return createRollingSteps({ name, timeoutMs, verb: 'replaced', order, recoveryCommands, isForced: false }, context);
+}
+
+/** Creates a start gate that keeps the containers if it rejects, so that the user can examine how the data differs. */
+function createKeepingStartGate({ plan, request, observed, created }: Reconciliation, context: UpContext): StartGate {
+  const startGate = createStartGate(observed, plan, request.timeoutMs, context);
+  return (id) =>
+    startGate(id).catch((error: unknown) => {
+      if (!context.signal.aborted) created.isKept = true;
+      throw error;
     });
-    const { outages } = rollingSteps;
-    if (!only) return { cluster: await describeCurrentCluster(name, context), outages };
-    // Without a change there is nothing to tell, and the engine's answer is still good.
-    const result =
-      plan.operations.length === 0
-        ? await awaitReady(engine, observed, { timeoutMs, signal, probe: context.probe, only })
-        : await awaitMembers(request, context, { only, step: 'wait until the ensemble is ready' });
-    keepIfDataIsFaulty(result);
-    return { cluster: await requireReadyCluster(request, result, engine), outages };
-  } catch (error) {
-    // What is created again with other ports is removed in any case.
-    const willRetry = mayChangePorts && contextForPortRetry(error, context) !== undefined;
-    const keepOnFailure = request.keepOnFailure && !willRetry;
-    throw await cleanUpAfterFailure(error, { ...request, keepOnFailure }, { engine, created, observed, plan });
-  }
+}
+
+function createDataWaits(run: Reconciliation, context: UpContext): DataWaits {
+  const { plan, request, observed } = run;
+  const { name, timeoutMs } = request;
+  return {
+    awaitResponse: (members) => awaitResponse(members, { ...observed, record: plan.record }, timeoutMs, context),
+    async awaitQuorum(ids) {
+      const stepName = `wait until members ${ids.join(', ')} are in sync`;
+      const result = await awaitMembers(request, context, { only: ids, stepName });
+      keepIfDataIsFaulty(result, run, context);
+      if (result.outcome === 'ready') return;
+      const waiting = plan.members.map(({ id }) => id).filter((id) => !ids.includes(id));
+      if (result.readiness.dispute) throw disputedSyncError(result.ensemble, waiting);
+      throw noQuorumForRecreationError(name, ids, result);
+    },
+  };
+}
+
+async function awaitReadyCluster(only: readonly number[], run: Reconciliation, context: UpContext): Promise<Cluster> {
+  const { plan, request, observed } = run;
+  const { engine, probe, signal } = context;
+  // If nothing has changed, there is no progress to report, and the observed state is still current.
+  const result =
+    plan.operations.length === 0
+      ? await awaitReady(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, only })
+      : await awaitMembers(request, context, { only, stepName: 'wait until the ensemble is ready' });
+  keepIfDataIsFaulty(result, run, context);
+  return requireReadyCluster(request, result, engine);
+}
+
+/** Keeps the new containers if the members' data has a problem, which cannot be seen or fixed without them. */
+function keepIfDataIsFaulty({ readiness }: AwaitResult, { plan, created }: Reconciliation, { data }: UpContext): void {
+  const needsRebuild = readiness.evaluations.some(({ problem }) => problem?.remedy.action === 'rebuild');
+  const hasDataProblem = readiness.dispute !== undefined || needsRebuild;
+  if (hasDataProblem && !plan.isCreation && !data) created.isKept = true;
 }

@@ -11,19 +11,21 @@ import { describeUnsaved, listProgressCauses } from '../health/problems/progress
 import { compareIfMismatched, withComparison } from '../health/checks/record-comparison.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { ActionContext } from '../../action-context.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** A server that hangs must not delay its own stop. */
 const QUICK_PROBE_TIMEOUT_MS = 500;
 
 /** Has no members if they cannot be queried, because that must not fail the command. */
-export const viewQuickly = (
+export function viewQuickly(
   observed: ObservedEnsemble,
   { engine, probe, signal }: ActionContext,
-): Promise<EnsembleView> =>
-  viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(() => ({
-    observed,
-    members: [],
-  }));
+): Promise<EnsembleView> {
+  const fallback: EnsembleView = { observed, members: [] };
+  return viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
+    ignoreError('The command can continue without the state of the members', { fallback }),
+  );
+}
 
 export interface ShutdownRequest {
   /** The members whose servers are ended. */
@@ -43,14 +45,16 @@ export async function checkShutdown(
   const { name } = observed;
   const view = await viewQuickly(observed, context);
   const { engine, probe, signal } = context;
-  const compared = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
-    () => [],
+  const comparison = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
+    ignoreError('The progress can be saved without a comparison of the members', { fallback: [] }),
   );
-  const check = withComparison(await unlessAborted(checkProgress(engine, view), signal), await compared);
+  const progress = await unlessAborted(checkProgress(engine, view), signal);
+  const check = withComparison(progress, await comparison);
   const atRisk = check.unsaved.filter(({ id }) => ids.includes(id));
   if (atRisk.length === 0) return check;
   const voters = view.members.filter(isVoter);
-  const intact = voters.filter(({ id, health }) => health.status?.mode && check.unsaved.every((one) => one.id !== id));
+  const isSaved = (id: number): boolean => check.unsaved.every((member) => member.id !== id);
+  const intact = voters.filter(({ id, health }) => health.status?.mode && isSaved(id));
   const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   if (force || intact.length >= quorumOf(voters.length)) {
     for (const cause of causes) context.observer.warn(advice`${cause}; continue with ${cmd`zkd cluster up ${name}`}`);

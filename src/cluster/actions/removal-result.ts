@@ -1,7 +1,7 @@
 /** Builds the plan and the result of `down` and `rm`. */
 import { ZkdError } from '../../errors.js';
-import { type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { type ExternalContainer, type NetworkOutcome } from '../apply/remove-networks.js';
+import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
+import type { ExternalContainer, NetworkOutcome } from '../apply/remove-networks.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { activePartition } from '../observe/faults.js';
 import { describePartition } from '../model/fault.js';
@@ -35,9 +35,9 @@ export function describeNetworkSteps(
   networks: ObservedEnsemble['networks'],
   conflicts: readonly ExternalContainer[],
 ): string[] {
-  const cut = activePartition(observed);
+  const partition = activePartition(observed);
   return [
-    ...(cut ? [`end the ${describePartition(cut)}`] : []),
+    ...(partition ? [`end the ${describePartition(partition)}`] : []),
     ...conflicts.map(({ name }) => `disconnect container ${name}`),
     ...networks.map(({ name }) => `remove network ${name}`),
   ];

@@ -22,6 +22,7 @@ import {
   type RemovalResult,
 } from './removal-result.js';
 import { checkRemoval, removeMembers, type RemovalContext } from './remove-members.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export interface RemoveContainersRequest {
   readonly name: string;
@@ -54,10 +55,10 @@ export async function removeContainers(
     if (!request.volumes) await ensureRecordSaved(engine, observed);
     await endPartitions(engine, observed.partitionContainers);
     const members = await removeMembers(chosen, [], context).members;
-    const failed = members.some(({ error }) => error !== null);
-    const networks = isNetworkUnused && !failed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
+    const hasFailed = members.some(({ error }) => error !== null);
+    const networks = isNetworkUnused && !hasFailed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
     if (request.volumes) await removeFilesContainer(engine, request.name);
-    const volumes = request.volumes && !failed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
+    const volumes = request.volumes && !hasFailed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
     return buildRemovalResult({ observed, members, volumes, networks, startedAt });
   };
   const preview = (): RemovalResult =>
@@ -93,14 +94,11 @@ async function explainRunningMembers(
     if (loss) return loss;
   }
   const flags = [...new Set(ids)].flatMap((id) => ['--member', id]);
-  const forced = volumes ? ['--volumes', '--force'] : ['--force'];
-  const isOne = running.length === 1;
-  return new ZkdError(
-    'refused',
-    `Member${isOne ? '' : 's'} ${running.map(({ id }) => id).join(', ')} of ensemble "${name}" still run${isOne ? 's' : ''}`,
-    {
-      suggestions: [cmd`zkd cluster stop ${name} ${flags}`, cmd`zkd cluster rm ${name} ${flags} ${forced}`],
-      details: { running: running.map(({ id }) => id), override: '--force' },
-    },
-  );
+  const forceFlags = volumes ? ['--volumes', '--force'] : ['--force'];
+  const runningIds = running.map(({ id }) => id);
+  const subject = `${pluralize(running.length, 'Member')} ${runningIds.join(', ')} of ensemble "${name}"`;
+  return new ZkdError('refused', `${subject} still ${pluralize(running.length, 'runs', 'run')}`, {
+    suggestions: [cmd`zkd cluster stop ${name} ${flags}`, cmd`zkd cluster rm ${name} ${flags} ${forceFlags}`],
+    details: { running: runningIds, override: '--force' },
+  });
 }

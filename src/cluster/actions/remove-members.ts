@@ -1,13 +1,15 @@
 /** Stops and removes the containers of members, for `down` and `rm`. */
 import { isUp } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
-import { type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
 import { stopImmediately } from '../apply/stop-container.js';
-import { type ChangeOptions } from '../../runtime/change.js';
-import { type ProgressCheck } from '../health/checks/check-progress.js';
+import type { ChangeOptions } from '../../runtime/change.js';
+import type { ProgressCheck } from '../health/checks/check-progress.js';
 import type { MemberAction } from './member-actions.js';
 import { checkShutdown } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface RemovalContext extends ActionContext {
   readonly show?: ChangeOptions['show'];
@@ -39,48 +41,54 @@ interface PendingRemoval {
 export function removeMembers(
   members: readonly ObservedMember[],
   networks: readonly { readonly id: string }[],
-  { engine, observer, signal }: RemovalContext,
+  context: RemovalContext,
 ): PendingRemoval {
-  const each = members.map(({ id, container }) => {
-    const step = `remove member ${id} (${container.name})`;
-    observer.start(step);
-    const stopped = (async (): Promise<void> => {
-      signal.throwIfAborted();
-      if (isUp(container)) await stopImmediately(engine, container, signal);
-    })();
-    // The server has been asked to stop by now. If disconnecting fails, the container leaves the network when it has
-    // stopped.
-    const leaves = container.state === 'running' && !signal.aborted;
-    const removed = (async (): Promise<MemberAction> => {
-      try {
-        await stopped;
-        await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
-        observer.end(step, 'done');
-        return { id, container: container.name, action: 'removed', error: null };
-      } catch (error) {
-        if (signal.aborted) throw signal.reason;
-        observer.end(step, 'failed', messageOf(error));
-        return { id, container: container.name, action: 'unchanged', error: messageOf(error) };
-      }
-    })();
-    // Docker lets a network go when its containers have stopped, podman when they are removed.
-    const gone = removed.then(({ error }) => {
-      if (error !== null) throw new Error(error);
-    });
-    gone.catch(() => undefined);
-    const detached = leaves
-      ? Promise.all(networks.map(({ id: network }) => engine.disconnectNetwork(network, container.id))).then(
-          () => undefined,
-          () => gone,
-        )
-      : gone;
-    return { detached, removed };
+  const removals = members.map((member) => {
+    const result = removeMember(member, context);
+    // The stop has already been requested at this point.
+    const detached = detachMember(member, networks, result, context);
+    return { result, detached };
   });
-  return {
-    allDetached: Promise.all(each.map(({ detached }) => detached)).then(
-      () => true,
-      () => false,
-    ),
-    members: Promise.all(each.map(({ removed }) => removed)),
+  const allDetached = Promise.all(removals.map(({ detached }) => detached)).then(
+    () => true,
+    ignoreError('The result of the member reports the failure, and the network is kept', { fallback: false }),
+  );
+  return { allDetached, members: Promise.all(removals.map(({ result }) => result)) };
+}
+
+/** Stops and removes a member's container. Reports a failure in the result, and rejects only after an abort. */
+async function removeMember({ id, container }: ObservedMember, context: RemovalContext): Promise<MemberAction> {
+  const { engine, signal } = context;
+  const remove = async (): Promise<void> => {
+    signal.throwIfAborted();
+    if (isUp(container)) await stopImmediately(engine, container, signal);
+    await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
   };
+  try {
+    await step(context, `remove member ${id} (${container.name})`, remove, { errorNote: messageOf });
+    return { id, container: container.name, action: 'removed', error: null };
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    return { id, container: container.name, action: 'unchanged', error: messageOf(error) };
+  }
+}
+
+/** Resolves when the member's container has left the networks. Rejects if it may still be connected. */
+async function detachMember(
+  { container }: ObservedMember,
+  networks: readonly { readonly id: string }[],
+  removal: Promise<MemberAction>,
+  { engine, signal }: RemovalContext,
+): Promise<void> {
+  if (container.state === 'running' && !signal.aborted) {
+    try {
+      await Promise.all(networks.map((network) => engine.disconnectNetwork(network.id, container.id)));
+      return;
+    } catch (error) {
+      logIgnoredError('The container leaves the network when it is removed', error);
+    }
+  }
+  // Docker releases a network when its containers have stopped, but podman only when they are removed.
+  const { error } = await removal;
+  if (error !== null) throw new Error(error);
 }

@@ -22,6 +22,7 @@ import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import type { UpContext } from '../gather/up-context.js';
 import { describeLoss, matchesConfirmedPlan, planRescue, type RescuePlan } from './plan-rescue.js';
 import { unfinishedError } from './unfinished-error.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface RescueRequest {
   readonly name: string;
@@ -64,18 +65,21 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
     return bringUp({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, dryRun, yes: yes || !plan.onlyRotates }, context);
   };
   const resume = async (): Promise<RescueOutcome> => ({ cluster: (await finish()).cluster, ...found });
+  const rescue = async (): Promise<RescueOutcome> => {
+    const chosen = await keepOneMember(request, plan, context);
+    try {
+      const { cluster } = await finish();
+      return { cluster, lost, ...chosen };
+    } catch (error) {
+      throw unfinishedRescueError(error, name);
+    }
+  };
   const change: ChangePlan<RescueOutcome> = plan.isResumed
     ? { preview: resume, apply: resume }
     : {
         questions: buildMemberQuestions(name, [describeLoss(plan)]),
         preview: () => ({ cluster: null, ...found }),
-        async apply() {
-          const chosen = await keepOneMember(request, plan, context);
-          const { cluster } = await finish().catch((error: unknown) =>
-            Promise.reject(unfinishedRescueError(error, name)),
-          );
-          return { cluster, lost, ...chosen };
-        },
+        apply: rescue,
       };
   const outcome = await executeChange(change, { dryRun, yes, confirm: context.confirm });
   return { ...outcome, changed: true, dryRun, tookMs: Math.round(performance.now() - startedAt) };
@@ -102,9 +106,11 @@ async function keepOneMember(
     throw differentSurvivorError(name, confirmed.best, best);
   if (best.damaged) context.observer.warn(`the tree of member ${best.member} does not match its digests`);
   const choice = { ...plan, chosen, lastChangeAt: best.lastChangeAt, timeoutMs: request.timeoutMs };
-  await continueWithSurvivor(choice, context).catch((error: unknown) =>
-    Promise.reject(unfinishedRescueError(error, name)),
-  );
+  try {
+    await step(context, `continue with the data of member ${chosen.id}`, () => continueWithSurvivor(choice, context));
+  } catch (error) {
+    throw unfinishedRescueError(error, name);
+  }
   return { survivors, from: best.member };
 }
 
@@ -148,8 +154,6 @@ async function continueWithSurvivor(
   context: RescueContext,
 ): Promise<void> {
   const { engine, observer, signal } = context;
-  const step = `continue with the data of member ${chosen.id}`;
-  observer.start(step);
   const { members, hosts } = await observe(engine, record.cluster, { details: true });
   const own = members.get(chosen.id);
   if (!own) throw noSuchEnsemble(record.cluster);
@@ -170,7 +174,6 @@ async function continueWithSurvivor(
   // A label of its container still names it an observer.
   if (chosen.role === 'observer' && !record.settings.ephemeral) await engine.removeContainer(containerId);
   await saveRecord(engine, next);
-  observer.end(step, 'done');
 }
 
 /** Removes the containers of members that the record no longer has. New members take their ports. */
@@ -178,8 +181,8 @@ async function removeFormerMembers(name: string, context: UpContext): Promise<vo
   const { record, members } = await observe(context.engine, name);
   if (!record) throw noSuchEnsemble(name);
   const membership = membershipOf(record);
-  const current = [...membership.members, ...membership.joining, ...membership.leaving].map(({ id }) => id);
-  const former = [...members.values()].filter(({ id }) => !current.includes(id));
+  const currentIds = [...membership.members, ...membership.joining, ...membership.leaving].map(({ id }) => id);
+  const former = [...members.values()].filter(({ id }) => !currentIds.includes(id));
   await removeMembers(former, context);
 }
 

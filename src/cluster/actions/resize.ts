@@ -21,7 +21,7 @@ import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view
 import { addressOf } from '../observe/addresses.js';
 import { formatPlan } from '../plan/plan.js';
 import { prepareResize } from '../gather/resize.js';
-import { type ResizePlan } from '../plan/resize-plan.js';
+import type { ResizePlan } from '../plan/resize-plan.js';
 import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
 import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import type { JoinWaits } from '../apply/join-member.js';
@@ -34,6 +34,7 @@ import { cleanUpAfterFailure, notReadyError } from '../apply/up-failure.js';
 import { changeOptionsOf, warnAboutPortRetry, contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import type { Resize } from '../plan/resize-stage.js';
 import { buildResizeQuestions } from './questions.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** The record as if all of these were its members, to ask them for their state. */
 const withMembers = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({
@@ -47,9 +48,9 @@ export async function resizeEnsemble(
   request: UpRequest,
   context: UpContext,
 ): Promise<readonly Outage[]> {
-  const { engine, probe: ask, signal } = context;
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const observed = await correctMembership(engine, await observe(engine, request.name, { details: true }), probe);
+  const { engine, probe, signal } = context;
+  const current = await observe(engine, request.name, { details: true });
+  const observed = await correctMembership(engine, current, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const { record } = observed;
   if (!record) throw concurrentRemovalError(request.name);
   const plan = await prepareResize(request, observed, record, context);
@@ -96,8 +97,7 @@ async function applyResize(request: ResizeRequest, plan: ResizePlan, context: Up
     await applyPlan({ engine, plan, observed, observer, signal, created, rollingSteps, resizeWaits });
     return rollingSteps.outages;
   } catch (error) {
-    if (hasReason(error, 'claimed') || (await isOutdated(engine, plan.record).catch(() => false)))
-      throw await resolveConflict(error, { request, plan, created, engine });
+    if (await isConflict(error, plan, engine)) throw await resolveConflict(error, { request, plan, created, engine });
     const failure = await cleanUpAfterFailure(error, request, {
       engine,
       created,
@@ -109,6 +109,14 @@ async function applyResize(request: ResizeRequest, plan: ResizePlan, context: Up
     if (!isStartedByThisRun || created.isKept || request.keepOnFailure) throw failure;
     throw await rollBack(failure, [cancelChangeRollback(record, plan, engine)]);
   }
+}
+
+/** Returns whether the resize failed because another zkd process is changing the ensemble. */
+async function isConflict(error: unknown, plan: ResizePlan, engine: Engine): Promise<boolean> {
+  if (hasReason(error, 'claimed')) return true;
+  return isOutdated(engine, plan.record).catch(
+    ignoreError('The original error is reported instead', { fallback: false }),
+  );
 }
 
 /** Calls off a change of the members. As long as it stays saved, any later `up` continues it. */
@@ -158,9 +166,9 @@ const removeUnstartedRollback = (id: string, engine: Engine): Rollback => ({
     try {
       await engine.removeContainer(id, { anonymousVolumes: true });
     } catch (error) {
-      // The engine refuses to remove one that the other zkd has started.
       const container = await engine.findContainer(id);
       if (container && !isUp(container)) throw error;
+      logIgnoredError('The other zkd process has started or removed the container', error);
     }
   },
 });
@@ -173,12 +181,13 @@ const hasPendingMembers = (record: EnsembleRecord): boolean => {
 function createResizeWaits(
   plan: ResizePlan,
   { name, timeoutMs, observed }: ResizeRequest,
-  { engine, probe: ask, signal }: UpContext,
+  { engine, probe, signal }: UpContext,
 ): JoinWaits & ServerListWaits {
+  const probeOptions = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const view = async (additional: readonly DesiredMember[]): Promise<EnsembleView> => {
     const current = await observe(engine, name, { details: true });
     const record = withMembers(plan.record, [...plan.members, ...additional]);
-    return viewMembers(engine, { ...current, record }, { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+    return viewMembers(engine, { ...current, record }, probeOptions);
   };
   return {
     timeoutMs,
@@ -192,7 +201,7 @@ function createResizeWaits(
         members: new Map([...observed.members].filter(([id]) => id !== member.id)),
         record: plan.record,
       };
-      return isServing(await addressOf(engine, planned, member), { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+      return isServing(await addressOf(engine, planned, member), probeOptions);
     },
     async joinTimeoutError(member) {
       const ensemble = await gatherEvidence(engine, await view([member]));

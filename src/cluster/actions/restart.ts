@@ -50,39 +50,13 @@ export interface RestartResult extends ActionResult {
  */
 export async function restartMembers(request: RestartRequest, context: ActionContext): Promise<RestartResult> {
   const startedAt = performance.now();
-  const { engine, probe, observer, signal } = context;
+  const { engine, observer, signal } = context;
   const { name, members, force, timeoutMs } = request;
-  const observed = await waitUntilIdle(() => observe(engine, name, { details: true, readsVolumes: true }), {
-    name,
-    timeoutMs,
-    observer,
-    signal,
-  });
-  if (!observed.record) throw noSuchEnsemble(name);
-  refuseUnfinishedRestore(observed);
-  const existing = chooseMembers(observed, members);
-  const unstarted = existing.filter(({ container }) => container.state === 'created');
-  if (unstarted.length > 0) throw neverStartedError(name, unstarted);
-  const missing = members.length > 0 ? [] : membersOf(observed).filter(({ id }) => !observed.members.has(id));
-  if (missing.length > 0) throw missingContainersError(name, missing, 'conflict');
-  const chosen = existing.map(({ id }) => id);
-  if (!force && existing.some(({ container }) => isUp(container))) assertReachable(engine, observed);
-  await refuseEmptiedMembers(observed, context);
-  const { health: memberHealth, view } = await readClusterHealth(engine, observed, {
-    timeoutMs,
-    signal,
-    probe,
-    observer,
-  });
-  // Members are restarted one at a time, so each is checked separately.
-  const guarded = members.length > 0 && !force ? chosen : [];
-  for (const id of guarded) {
-    const loss = findQuorumLoss({ name, members: view.members, affected: [id], command: 'restart' });
-    if (loss) throw loss;
-  }
-  const plan = planRestart(observed, observed.record, chosen, memberHealth, force);
-  refuseDisputedSync(view, plan.operations);
-  await saveProgress(engine, await checkShutdown(observed, { ids: chosen, force }, context));
+  const observeEnsemble = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
+  const observed = await waitUntilIdle(observeEnsemble, { name, timeoutMs, observer, signal });
+  const { plan, chosen } = await checkRestart(request, observed, context);
+  const progress = await checkShutdown(observed, { ids: chosen, force }, context);
+  await saveProgress(engine, progress);
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
@@ -108,6 +82,35 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     outages: rollingSteps.outages,
     tookMs: Math.round(performance.now() - startedAt),
   };
+}
+
+/** Plans the restart without changing anything. Rejects if the members cannot be restarted safely. */
+async function checkRestart(
+  { name, members, force, timeoutMs }: RestartRequest,
+  observed: ObservedEnsemble,
+  context: ActionContext,
+): Promise<{ readonly plan: OperationPlan; readonly chosen: readonly number[] }> {
+  const { engine, probe, observer, signal } = context;
+  if (!observed.record) throw noSuchEnsemble(name);
+  refuseUnfinishedRestore(observed);
+  const existing = chooseMembers(observed, members);
+  const unstarted = existing.filter(({ container }) => container.state === 'created');
+  if (unstarted.length > 0) throw neverStartedError(name, unstarted);
+  const missing = members.length > 0 ? [] : membersOf(observed).filter(({ id }) => !observed.members.has(id));
+  if (missing.length > 0) throw missingContainersError(name, missing, 'conflict');
+  const chosen = existing.map(({ id }) => id);
+  if (!force && existing.some(({ container }) => isUp(container))) assertReachable(engine, observed);
+  await refuseEmptiedMembers(observed, context);
+  const { health, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer });
+  // Members are restarted one at a time, so each is checked separately.
+  const guarded = members.length > 0 && !force ? chosen : [];
+  for (const id of guarded) {
+    const loss = findQuorumLoss({ name, members: view.members, affected: [id], command: 'restart' });
+    if (loss) throw loss;
+  }
+  const plan = planRestart(observed, observed.record, chosen, health, force);
+  refuseDisputedSync(view, plan.operations);
+  return { plan, chosen };
 }
 
 /** Plans the restart: first removes leftovers of a killed roll, then restarts member by member. Pure. */

@@ -34,6 +34,8 @@ import { rollBack } from '../../runtime/rollback.js';
 import type { MemberData, UpContext } from '../gather/up-context.js';
 import { planUp } from '../gather/up.js';
 import { keepSecure } from '../plan/lost-record.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface RestoreTarget {
   /** Id of the ensemble that has this name now, if there is one. */
@@ -173,14 +175,15 @@ export async function restoreEnsemble(
   if (finalCopy) await takeFinalCopy(request, markFields, finalCopy, context);
   try {
     await setRestoreMark(engine, placement, name, { id: data.id, ...markFields });
-    await removeData(finalCopy ? await observe(engine, name) : observed, seeded, context);
+    const current = finalCopy ? await observe(engine, name) : observed;
+    await removeData(current, seeded, context);
     // `--replace` is the consent: a question now would leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {
-    // If the engine does not tell what is left, the rollback reports that.
-    const remaining = await observe(engine, name).catch(() => undefined);
+    const remaining = await observe(engine, name).catch(ignoreError('The rollback reports an engine that fails'));
     const isUnfinished = planned.ensemble !== undefined || !remaining || remaining.record !== undefined;
-    throw await rollBack(isUnfinished ? unfinishedRestoreError(error, name, markFields.saved ?? null) : error, [
+    const failure = isUnfinished ? unfinishedRestoreError(error, name, markFields.saved ?? null) : error;
+    throw await rollBack(failure, [
       {
         description: `remove the volume that marks the restore of ensemble "${name}"`,
         suggestions: [],
@@ -204,12 +207,8 @@ async function planSeed(
 ): Promise<Pick<Plan, 'record' | 'questions'> | undefined> {
   const { seed } = placementOf(context.engine, observed.record?.settings ?? request.explicitSettings);
   if (!seed) return undefined;
-  const {
-    record,
-    questions = [],
-    warnings = [],
-  }: Pick<Plan, 'record'> & Partial<Plan> = observed.record
-    ? { record: observed.record }
+  const { record, questions, warnings } = observed.record
+    ? { record: observed.record, questions: [], warnings: [] }
     : await makePlan(request, observed, context);
   const seeded = await seed(record, !observed.record);
   for (const warning of [...warnings, ...checkForShrinkage(record, seeded)]) context.observer.warn(warning);
@@ -222,24 +221,24 @@ const isKeptVolume = (key: string, isSeeded: boolean): boolean => !isSeeded && k
 async function removeData(
   { name, members, orphans, volumes }: ObservedEnsemble,
   seeded: EnsembleRecord | undefined,
-  { engine, observer, signal }: UpContext,
+  context: UpContext,
 ): Promise<void> {
-  const all = [...members.values(), ...orphans];
-  const step = `remove the present data of ensemble "${name}"`;
-  const save = async (): Promise<void> => seeded && saveRecord(engine, seeded);
-  if (all.length + volumes.size === 0) return save();
-  observer.start(step);
-  await Promise.all(
-    all.map(async ({ container }) => {
-      if (container.state !== 'created') await stopImmediately(engine, container, signal);
-      await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
-    }),
-  );
-  await removeFilesContainer(engine, name);
-  await save();
-  const names = [...volumes].flatMap(([key, volume]) => (isKeptVolume(key, seeded !== undefined) ? [] : [volume.name]));
-  await Promise.all(names.map((volume) => engine.removeVolume(volume)));
-  observer.end(step, 'done');
+  const { engine, signal } = context;
+  const containers = [...members.values(), ...orphans].map(({ container }) => container);
+  const saveSeedRecord = async (): Promise<void> => seeded && saveRecord(engine, seeded);
+  if (containers.length + volumes.size === 0) return saveSeedRecord();
+  await step(context, `remove the present data of ensemble "${name}"`, async () => {
+    await Promise.all(
+      containers.map(async (container) => {
+        if (container.state !== 'created') await stopImmediately(engine, container, signal);
+        await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
+      }),
+    );
+    await removeFilesContainer(engine, name);
+    await saveSeedRecord();
+    const obsolete = [...volumes].filter(([key]) => !isKeptVolume(key, seeded !== undefined));
+    await Promise.all(obsolete.map(([, volume]) => engine.removeVolume(volume.name)));
+  });
 }
 
 /** The error, with what to do about an ensemble that has lost its old data and not got the new one. */

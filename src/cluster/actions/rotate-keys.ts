@@ -12,10 +12,11 @@ import { requireKeys } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { findMembersWithOldKeys } from '../observe/security/rotation.js';
 import { placementOf } from '../placement/placement-of.js';
+import { step } from '../../runtime/step-observer.js';
 
 /** Requires that all members have taken the previous step. Does nothing if another zkd has finished the rotation. */
 export async function advanceRotation(name: string, isRequested: boolean, context: UpContext): Promise<void> {
-  const { engine, observer, signal } = context;
+  const { engine, signal } = context;
   const observed = await observe(engine, name);
   const { record } = observed;
   if (!record?.security) throw noSuchEnsemble(name);
@@ -30,10 +31,8 @@ export async function advanceRotation(name: string, isRequested: boolean, contex
     await placementOf(engine, record.settings).removeKeys?.(record, [state.trusted]);
     return saveRecord(engine, next);
   }
-  const step = 'create a new CA';
-  observer.start(step);
-  await startGeneration(observed, { record, next, inUse: caGenerationsInUse(record.security) }, context);
-  observer.end(step, 'done');
+  const inUse = caGenerationsInUse(record.security);
+  await step(context, 'create a new CA', () => startGeneration(observed, { record, next, inUse }, context));
 }
 
 /** Whether all members have a container, and none joins or leaves. */

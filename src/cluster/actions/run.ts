@@ -15,6 +15,7 @@ import { findImage } from '../gather/image.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from './run-user.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export const generateRunName = (): string => `run-${randomBytes(4).toString('hex')}`;
 
@@ -27,7 +28,7 @@ export async function withEnsemble(
   context: UpContext,
   work: (environment: Environment) => Promise<boolean>,
 ): Promise<UpResult> {
-  const { engine, observer } = context;
+  const { engine } = context;
   const { name } = request;
   const explicitSettings = { clientPort: 'auto', ...request.explicitSettings } as const;
   if (logs !== undefined) await ExportFolder.check(logs);
@@ -38,17 +39,6 @@ export async function withEnsemble(
     abandoned.length > 0 ? await validate({ ...request, explicitSettings }, abandoned, context) : undefined;
   await removeAbandoned(abandoned, context);
   const owner = JSON.stringify(self);
-  const cleanupContext = { ...context, signal: new AbortController().signal };
-  const finish = async (isCreated: boolean, hasSucceeded: boolean): Promise<void> => {
-    if (!isCreated && (await findOwner(name, context)) !== owner) return;
-    if (!hasSucceeded && logs !== undefined)
-      await exportEnsemble({ name, directory: logs, members: [] }, cleanupContext).then(
-        ({ dir }) => observer.warn(`the run has failed; the logs are in ${dir}`),
-        (error: unknown) => observer.warn(`the logs were not exported: ${messageOf(error)}`),
-      );
-    if (!hasSucceeded && request.keepOnFailure) observer.warn(`ensemble "${name}" is kept until the next such run`);
-    else await tryRemoveEnsemble(name, cleanupContext);
-  };
   let result: UpResult | undefined;
   let hasSucceeded = false;
   try {
@@ -67,7 +57,36 @@ export async function withEnsemble(
       : await work(environment);
     return result;
   } finally {
-    await finish(result !== undefined, hasSucceeded);
+    await finishRun({ ...request, logs }, { owner, isCreated: result !== undefined, hasSucceeded }, context);
+  }
+}
+
+interface RunOutcome {
+  /** The process that owns the ensemble, in the form of its label. */
+  readonly owner: string;
+  readonly isCreated: boolean;
+  readonly hasSucceeded: boolean;
+}
+
+/** Exports the logs of a failed run, and removes the ensemble. Also runs after an interruption. */
+async function finishRun(
+  { name, logs, keepOnFailure }: UpRequest & { readonly logs: string | undefined },
+  { owner, isCreated, hasSucceeded }: RunOutcome,
+  context: UpContext,
+): Promise<void> {
+  if (!isCreated && (await findOwner(name, context)) !== owner) return;
+  const cleanupContext = { ...context, signal: new AbortController().signal };
+  if (!hasSucceeded && logs !== undefined) await tryExportLogs(name, logs, cleanupContext);
+  if (!hasSucceeded && keepOnFailure) context.observer.warn(`ensemble "${name}" is kept until the next such run`);
+  else await tryRemoveEnsemble(name, cleanupContext);
+}
+
+async function tryExportLogs(name: string, directory: string, context: UpContext): Promise<void> {
+  try {
+    const { dir } = await exportEnsemble({ name, directory, members: [] }, context);
+    context.observer.warn(`the run has failed; the logs are in ${dir}`);
+  } catch (error) {
+    context.observer.warn(`the logs were not exported: ${messageOf(error)}`);
   }
 }
 
@@ -81,10 +100,11 @@ async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void
 
 /** Undefined also if the ensemble cannot be read. */
 async function findOwner(name: string, { engine }: UpContext): Promise<string | undefined> {
-  const observed = await observe(engine, name).catch(() => undefined);
-  return observed?.record
-    ? observed.record.owner
-    : (observed?.networks[0] ?? observed?.leftovers[0])?.labels[LABEL.run];
+  const observed = await observe(engine, name).catch(ignoreError('An ensemble with an unknown owner is left alone'));
+  if (!observed) return undefined;
+  if (observed.record) return observed.record.owner;
+  const resource = observed.networks[0] ?? observed.leftovers[0];
+  return resource?.labels[LABEL.run];
 }
 
 /** Returns the names of the ensembles whose runs have ended without removing them. */
@@ -92,8 +112,8 @@ async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<st
   const { engine } = context;
   const labels = { [LABEL.run]: true } as const;
   // Every member has volumes.
-  const parts = await Promise.all([engine.listVolumes({ labels }), engine.listNetworks({ labels })]);
-  const names = new Set(parts.flat().flatMap((part) => part.labels[LABEL.cluster] ?? []));
+  const resources = await Promise.all([engine.listVolumes({ labels }), engine.listNetworks({ labels })]);
+  const names = new Set(resources.flat().flatMap((resource) => resource.labels[LABEL.cluster] ?? []));
   const found = await Promise.all(
     Array.from(names, async (name) => {
       const owner = await findOwner(name, context);
@@ -108,8 +128,9 @@ async function removeAbandoned(names: readonly string[], context: UpContext): Pr
   await Promise.all(
     names.map(async (name) => {
       const { record } = await observe(context.engine, name);
-      // The files may belong to another account. Without the ensemble they are harmless.
-      if (record?.security) await removeRunFiles(record.ensemble).catch(() => undefined);
+      // The files may belong to another account.
+      if (record?.security)
+        await removeRunFiles(record.ensemble).catch(ignoreError('The files are harmless without the ensemble'));
       await tryRemoveEnsemble(name, context);
     }),
   );
@@ -152,7 +173,7 @@ async function avoidAbandoned(
     if (!record) continue;
     if (Object.values(record.ports).some(isRequested))
       substitute = { ...substitute, explicitSettings: { ...substitute.explicitSettings, clientPort: 'auto' } };
-    if (record.settings.alias.some((one) => alias.includes(one)))
+    if (record.settings.alias.some((usedAlias) => alias.includes(usedAlias)))
       substitute = { ...substitute, explicitSettings: { ...substitute.explicitSettings, alias: [] } };
   }
   return substitute;

@@ -13,6 +13,7 @@ import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { viewQuickly, warnAboutDataProblems } from './record-progress.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface SaveContext extends UpContext {
   /** Does what `up --rebuild` does. */
@@ -34,6 +35,7 @@ export async function saveUnsavedData(
       await context.rebuild(id);
     } catch (error) {
       if (!hasCode(error, 'refused')) throw error;
+      logIgnoredError('Forcing a snapshot also saves the data', error);
       return forceSnapshots(ordered.slice(index), request, context);
     }
   }
@@ -56,11 +58,10 @@ async function checkAndRecord(
   compared?: readonly Member[],
 ): Promise<ProgressCheck | undefined> {
   const { engine } = context;
-  const observed = await observe(engine, request.name).catch(() => undefined);
+  const observed = await observe(engine, request.name).catch(ignoreError('A later command records the progress'));
   if (!observed) return undefined;
-  const check = await checkProgress(engine, await viewQuickly(observed, context), {
-    acceptsLoss: request.acceptDataLoss,
-  });
+  const view = await viewQuickly(observed, context);
+  const check = await checkProgress(engine, view, { acceptsLoss: request.acceptDataLoss });
   await saveProgress(engine, withComparison(check, compared));
   return check;
 }

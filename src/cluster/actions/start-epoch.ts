@@ -35,7 +35,8 @@ export async function startEpoch(
   { lastChangeAt, ...target }: ScriptTarget & { readonly lastChangeAt: string | null },
   { engine, planEpoch }: { readonly engine: Engine; readonly planEpoch: PlanEpoch },
 ): Promise<void> {
-  const { epoch, log } = planEpoch({ ...(await readState(engine, target)), lastChangeAt });
+  const state = await readState(engine, target);
+  const { epoch, log } = planEpoch({ ...state, lastChangeAt });
   const parts = log.content.toString('base64').match(ARGUMENT_CHUNK) ?? [];
   await runScript(engine, target, 'start a new epoch', [WRITE_EPOCH, 'write-epoch', String(epoch), log.name, ...parts]);
 }

@@ -1,9 +1,8 @@
 /** `start`: starts existing containers with `applyPlan`, including the checks before every start, and then waits. */
 import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
-import { awaitReady } from '../health/await-ready.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './record-progress.js';
-import { quorumOf, type DesiredMember } from '../model/members.js';
+import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
@@ -13,6 +12,8 @@ import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 import { checkDisputedSync } from '../gather/disputes.js';
+import { pluralize } from '../../runtime/text/plural.js';
+import { awaitMembers } from './up-waits.js';
 
 export interface StartRequest {
   readonly name: string;
@@ -66,7 +67,7 @@ export async function awaitStarted(
   before: ObservedEnsemble,
   context: ActionContext,
 ): Promise<void> {
-  const { engine, probe, observer, signal } = context;
+  const { observer } = context;
   const { name, timeoutMs } = request;
   const only = [...new Set(request.members)];
   const voters = membersOf(before).filter(({ role }) => role === 'participant');
@@ -81,17 +82,10 @@ export async function awaitStarted(
     );
     return;
   }
-  const step = describeWait(only);
-  observer.start(step);
-  const result = await awaitReady(engine, await observe(engine, name, { details: true }), {
-    timeoutMs,
-    signal,
-    probe,
-    ...(only.length > 0 ? { only } : {}),
-    onWait: ({ causes }) =>
-      observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
+  const result = await awaitMembers(request, context, {
+    stepName: describeWait(only),
+    ...(only.length > 0 && { only }),
   });
-  observer.end(step, result.outcome === 'ready' ? 'done' : 'failed');
   if (result.outcome === 'gone') throw concurrentRemovalError(name);
   if (result.outcome !== 'ready') throw notReadyError(name, timeoutMs, result);
   await recordProgress(result.ensemble, context);
@@ -99,7 +93,5 @@ export async function awaitStarted(
 
 function describeWait(only: readonly number[]): string {
   if (only.length === 0) return 'wait until the ensemble is ready';
-  return only.length > 1
-    ? `wait until members ${only.join(', ')} are in sync`
-    : `wait until member ${only.join()} is in sync`;
+  return `wait until ${formatMemberIds(only)} ${pluralize(only.length, 'is', 'are')} in sync`;
 }

@@ -15,6 +15,7 @@ import { stopContainer } from '../apply/stop-container.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { assertReachable } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface StopRequest {
   readonly name: string;
@@ -61,17 +62,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
   return result;
 }
 
-async function stopMember(
-  { id, container }: ObservedMember,
-  { engine, observer, signal }: ActionContext,
-): Promise<void> {
-  const step = `stop member ${id} (${container.name})`;
-  observer.start(step);
-  try {
-    await stopContainer(engine, container, signal);
-    observer.end(step, 'done');
-  } catch (error) {
-    if (!signal.aborted) observer.end(step, 'failed', messageOf(error));
-    throw error;
-  }
+function stopMember({ id, container }: ObservedMember, context: ActionContext): Promise<void> {
+  const stop = (): Promise<void> => stopContainer(context.engine, container, context.signal);
+  return step(context, `stop member ${id} (${container.name})`, stop, { errorNote: messageOf });
 }

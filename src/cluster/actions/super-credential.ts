@@ -12,6 +12,7 @@ import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } f
 import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { CredentialCache } from '../placement/placement.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** How long a reconnect waits for the engine before it tries again. */
 const REFRESH_TIMEOUT_MS = 10_000;
@@ -20,9 +21,11 @@ const REFRESH_TIMEOUT_MS = 10_000;
 export async function readSuperUserAccess(engine: Engine, name: string): Promise<Access> {
   const cache: CredentialCache = new Map();
   const read = async (): Promise<SessionAccess> => readCurrentAccess(engine, await observe(engine, name), cache);
-  // Another server may take the port of a member that stops. So without the engine's answer, no server is contacted.
-  const refresh = async (): Promise<SessionAccess> =>
-    (await waitAtMost(REFRESH_TIMEOUT_MS, read()).catch(() => undefined)) ?? { servers: [] };
+  const refresh = async (): Promise<SessionAccess> => {
+    const access = await waitAtMost(REFRESH_TIMEOUT_MS, read()).catch(ignoreError('The next reconnect tries again'));
+    // Another server may take the port of a member that stops, so no server is contacted until the engine responds.
+    return access ?? { servers: [] };
+  };
   return { ...(await read()), isSuperUser: true, refresh };
 }
 

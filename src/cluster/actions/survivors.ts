@@ -3,6 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { DesiredMember } from '../model/members.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface Survivor {
   readonly member: number;
@@ -15,6 +16,7 @@ export interface Survivor {
 }
 
 const MAX_LOG_LINES = 20_000;
+const POLL_INTERVAL_MS = 500;
 /** A server that looks for a leader names the last transaction that it has. An observer names a negative number. */
 const PROPOSED_ZXID = /New election\. My id = \d+, proposed zxid=(0x[0-9a-f]+)/;
 const LOADED_ZXID = /Snapshot loaded in \d+ ms, highest zxid is (0x[0-9a-f]+)/;
@@ -61,30 +63,29 @@ export async function readSurvivor(
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<Survivor> {
   const container = (await engine.findContainer(name))?.id ?? name;
-  const report = await retryUntil(() => readLoggedState(engine, container), { timeoutMs, intervalMs: 500, signal });
+  const logged = await retryUntil(() => readLoggedState(engine, container), {
+    timeoutMs,
+    intervalMs: POLL_INTERVAL_MS,
+    signal,
+  });
+  const lastChangeAt = await readLastWriteTime(engine, container).catch(
+    ignoreError('A server that cannot run with its data is not a survivor, and the others continue', {
+      only: (error) => hasReason(error, 'not-running'),
+    }),
+  );
+  if (lastChangeAt === undefined) return unknownSurvivor(id);
+  return { ...unknownSurvivor(id), ...logged, lastChangeAt };
+}
+
+/** Returns the time of the last write to the member's transaction logs, or null if it has none. */
+async function readLastWriteTime(engine: Engine, container: string): Promise<string | null> {
   const command = ['sh', '-c', LAST_WRITE_TIME_COMMAND];
-  const beside = (error: unknown) => {
+  const { stdout } = await engine.exec(container, { command }).catch((error: unknown) => {
     if (!hasReason(error, 'on-another-host')) throw error;
     return engine.swarm.execInSidecar(container, { command });
-  };
-  const stdout = await engine
-    .exec(container, { command })
-    .catch(beside)
-    .then(
-      (result) => result.stdout.toString('utf8'),
-      (error: unknown) => {
-        if (hasReason(error, 'not-running')) return undefined;
-        throw error;
-      },
-    );
-  // A server that cannot run with its data is no survivor, and the others continue.
-  if (stdout === undefined) return unknownSurvivor(id);
-  const seconds = Number(stdout.trim() || Number.NaN);
-  return {
-    ...unknownSurvivor(id),
-    ...report,
-    lastChangeAt: Number.isFinite(seconds) ? new Date(seconds * 1000).toISOString() : null,
-  };
+  });
+  const seconds = Number(stdout.toString('utf8').trim() || Number.NaN);
+  return Number.isFinite(seconds) ? new Date(seconds * 1000).toISOString() : null;
 }
 
 /**
@@ -94,6 +95,6 @@ export async function readSurvivor(
 export function findMostRecent(survivors: readonly Survivor[]): Survivor | undefined {
   const zxidOf = ({ zxid }: Survivor): bigint => BigInt(zxid ?? 0);
   const withZxid = survivors.filter(({ zxid }) => zxid !== null);
-  const newest = withZxid.filter((one) => withZxid.every((other) => zxidOf(one) >= zxidOf(other)));
+  const newest = withZxid.filter((survivor) => withZxid.every((other) => zxidOf(survivor) >= zxidOf(other)));
   return newest.find(({ damaged }) => !damaged) ?? newest[0];
 }

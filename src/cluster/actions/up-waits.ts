@@ -1,6 +1,5 @@
 /** The waits of `up`, and the ensemble as it is after them. */
 import type { Engine } from '../../engine/index.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
@@ -12,25 +11,33 @@ import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
 import type { UpRequest } from '../plan/up-request.js';
+import { step } from '../../runtime/step-observer.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+import type { ActionContext } from '../../action-context.js';
+import type { MemberCause } from '../health/readiness.js';
 
 /** Waits until the ensemble, or only these members, are in sync, and shows the reasons for waiting. */
-export async function awaitMembers(
-  { name, timeoutMs }: UpRequest,
-  { engine, probe, observer, signal }: UpContext,
-  { only, step }: { readonly only: readonly number[]; readonly step: string },
+export function awaitMembers(
+  { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
+  context: ActionContext,
+  { stepName, ...selection }: { readonly stepName: string; readonly only?: readonly number[] },
 ): Promise<AwaitResult> {
-  observer.start(step);
-  const result = await awaitReady(engine, await observe(engine, name, { details: true }), {
-    timeoutMs,
-    signal,
-    probe,
-    only,
-    onWait: ({ causes }) =>
-      observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
-  });
-  observer.end(step, result.outcome === 'ready' ? 'done' : 'failed');
-  return result;
+  const { engine, probe, observer, signal } = context;
+  const wait = async (): Promise<AwaitResult> => {
+    const observed = await observe(engine, name, { details: true });
+    return awaitReady(engine, observed, {
+      timeoutMs,
+      signal,
+      probe,
+      ...selection,
+      onWait: ({ causes }) => observer.update(stepName, formatCauses(causes).join('; ')),
+    });
+  };
+  return step(context, stepName, wait, { isSuccess: ({ outcome }) => outcome === 'ready' });
 }
+
+export const formatCauses = (causes: readonly MemberCause[]): string[] =>
+  causes.map(({ member, cause }) => `member ${member}: ${cause}`);
 
 const POLL_INTERVAL_MS = 100;
 
@@ -43,17 +50,13 @@ export async function awaitResponse(
 ): Promise<void> {
   const responds = async (member: DesiredMember): Promise<boolean> =>
     isResponding(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
-  const look = async (): Promise<true | undefined> =>
-    (await Promise.all(members.map(responds))).every(Boolean) ? true : undefined;
-  await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  const allRespond = async (): Promise<boolean> => (await Promise.all(members.map(responds))).every(Boolean);
+  await waitUntil(allRespond, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
 }
 
 export async function describeCurrentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
-  const view = await viewMembers(engine, await observe(engine, name, { details: true }), {
-    probe,
-    timeoutMs: 500,
-    signal,
-  });
+  const observed = await observe(engine, name, { details: true });
+  const view = await viewMembers(engine, observed, { probe, timeoutMs: 500, signal });
   return describeCluster(view, engine.endpoint, []);
 }
 

@@ -10,7 +10,7 @@ import type { Outage } from '../apply/roll.js';
 import { ensureRecordSaved } from '../apply/save-record.js';
 import { setAsideUnusableData } from '../apply/unusable-data.js';
 import { refreshProgress, saveProgress } from '../health/checks/check-progress.js';
-import { type Cluster } from '../health/status/describe.js';
+import type { Cluster } from '../health/status/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembership } from '../health/correct-membership.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
@@ -33,6 +33,7 @@ import { resizeEnsemble } from './resize.js';
 import { advanceRotation } from './rotate-keys.js';
 import { recordAfterUp, saveUnsavedData, type SaveContext } from './save-data.js';
 import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface UpResult {
   readonly cluster: Cluster | null;
@@ -66,6 +67,7 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
       // ensemble, so they fail. A member that has not reloaded its users needs a new plan, too.
       const isNew = request.mode === 'run' || context.data !== undefined;
       if (isNew || attempt === MAX_ATTEMPTS || !hasReason(error, 'claimed', 'not-reloaded')) throw error;
+      logIgnoredError('The next attempt plans again from the new state', error);
     }
   }
 }
@@ -84,8 +86,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
   const expected = stateAfter(preparation, observed);
   const plan = await planStages(request, expected, context);
   refuseUnsavedRoll(request.name, preparation, plan);
-  const prepared = formatPreparation(preparation);
-  const steps = [...prepared, ...plan.lines];
+  const steps = [...formatPreparation(preparation), ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
   const preview = (): UpOutcome => {
     const hint = request.yes ? '' : '. It needs --yes';
@@ -94,25 +95,45 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
   const apply = async (): Promise<UpOutcome> => {
-    const confirmedContext = withConfirmed(context, consequencesOf(plan));
     const mayBeStale = questions.length > 0 && !request.yes;
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
-    await context.beforeChange?.();
-    await ensureRecordSaved(context.engine, current);
-    if (request.mode === 'up') await endNetworkFault(current, context);
-    if (steps.length === 0) {
-      const saved = refreshProgress(context.engine, preparation.running);
-      const [outcome] = await Promise.all([applyStages(plan, request, observed, confirmedContext), saved]);
-      return outcome;
-    }
-    await saveProgress(context.engine, preparation.running);
-    if (prepared.length === 0) return applyStages(plan, request, observed, confirmedContext);
-    await saveUnsavedData(preparation.unsaved ?? [], request, withRebuild(request, context));
-    await setAsideUnusableData(preparation, request, current, context);
-    const rest = await continueAfterPreparation(plan, request, confirmedContext);
-    return { ...rest, changed: true, plan: [...prepared, ...rest.plan] };
+    return applyConfirmedPlan({ preparation, plan, observed, current }, request, context);
   };
   return executeChange({ steps, questions, preview, apply }, changeOptionsOf(request, context));
+}
+
+interface ConfirmedPlan {
+  readonly preparation: Preparation;
+  readonly plan: UpPlan;
+  /** The state for which the plan was made. */
+  readonly observed: ObservedEnsemble;
+  /** The state after the prompt. */
+  readonly current: ObservedEnsemble;
+}
+
+/** Applies the preparation, and then the other stages. */
+async function applyConfirmedPlan(
+  { preparation, plan, observed, current }: ConfirmedPlan,
+  request: UpRequest,
+  context: UpContext,
+): Promise<UpOutcome> {
+  const { engine } = context;
+  const confirmedContext = withConfirmed(context, consequencesOf(plan));
+  const preparationSteps = formatPreparation(preparation);
+  await context.beforeChange?.();
+  await ensureRecordSaved(engine, current);
+  if (request.mode === 'up') await endNetworkFault(current, context);
+  if (preparationSteps.length + plan.lines.length === 0) {
+    const refreshed = refreshProgress(engine, preparation.running);
+    const [outcome] = await Promise.all([applyStages(plan, request, observed, confirmedContext), refreshed]);
+    return outcome;
+  }
+  await saveProgress(engine, preparation.running);
+  if (preparationSteps.length === 0) return applyStages(plan, request, observed, confirmedContext);
+  await saveUnsavedData(preparation.unsaved ?? [], request, withRebuild(request, context));
+  await setAsideUnusableData(preparation, request, current, context);
+  const outcome = await continueAfterPreparation(plan, request, confirmedContext);
+  return { ...outcome, changed: true, plan: [...preparationSteps, ...outcome.plan] };
 }
 
 /** Observes the ensemble, and corrects its members by what the servers say. */
@@ -125,9 +146,9 @@ async function observeEnsemble(
   const { engine, observer, signal, probe, data } = context;
   const options = { networkName: explicitSettings.network ?? undefined, readsVolumes: mode === 'up' };
   const observeOnce = (): Promise<ObservedEnsemble> => observe(engine, name, options);
-  const found = await (waitsUntilIdle
-    ? waitUntilIdle(observeOnce, { name, timeoutMs, observer, signal })
-    : observeOnce());
+  const found = waitsUntilIdle
+    ? await waitUntilIdle(observeOnce, { name, timeoutMs, observer, signal })
+    : await observeOnce();
   if (!data) refuseUnfinishedRestore(found);
   const recovered = await recoverRecord(found, request, context, observeOnce);
   return correctMembership(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
@@ -138,9 +159,9 @@ async function planStages(request: UpRequest, observed: ObservedEnsemble, contex
   const plan = await planUp(request, observed, context);
   for (const warning of plan.warnings) context.observer.warn(warning);
   const [first] = plan.stages;
-  const vantage = { endpoint: context.engine.endpoint, ownContainer: observed.ownContainer };
+  const location = { endpoint: context.engine.endpoint, ownContainer: observed.ownContainer };
   if (observed.record)
-    refuseUnreachableChange({ name: request.name, wait: first.awaited !== undefined }, first.plan, vantage);
+    refuseUnreachableChange({ name: request.name, wait: first.awaited !== undefined }, first.plan, location);
   return plan;
 }
 
@@ -231,10 +252,10 @@ async function applyStages(
       const { cluster = null, outages } = await applyStage(stage, request, observed, context);
       outcome = { ...outcome, cluster, outages: [...outcome.outages, ...outages] };
     } catch (error) {
-      const withOtherPorts = stage.kind === 'members' && stage.mayChangePorts && contextForPortRetry(error, context);
-      if (!withOtherPorts) throw error;
+      const retryContext = stage.kind === 'members' && stage.mayChangePorts && contextForPortRetry(error, context);
+      if (!retryContext) throw error;
       warnAboutPortRetry(error, context);
-      return bringUpOnce(request, withOtherPorts);
+      return bringUpOnce(request, retryContext);
     }
   }
   await finishRestore(observed, context);
@@ -267,7 +288,7 @@ async function applyStage(
       if (!stage.awaited) return { cluster: await describeCurrentCluster(request.name, context), outages: [] };
       const result = await awaitMembers(request, context, {
         only: stage.awaited,
-        step: 'wait until all members are in sync',
+        stepName: 'wait until all members are in sync',
       });
       return { cluster: await requireReadyCluster(request, result, engine), outages: [] };
     }

@@ -12,6 +12,7 @@ import { clientSettingsFiles, VARIABLES_FILE, zkdVariables, type ClientFiles } f
 import { formatIdentity, type Identity } from '../model/keys.js';
 import type { UserCertificate } from '../model/security.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const KEY_FILE = 'user.pem';
 const CA_FILE = 'ca.pem';
@@ -23,16 +24,18 @@ const filesIn = (folder: string): ClientFiles => ({ identity: join(folder, KEY_F
 const readCertificate = (file: string): Promise<X509Certificate | undefined> =>
   readFile(file)
     .then((pem) => new X509Certificate(pem))
-    .catch(() => undefined);
+    .catch(ignoreError('A file that is missing or invalid has no certificate'));
 
 export class UserFolder {
   constructor(readonly path: string) {}
 
   /** Those of these certificates whose keys are here. */
   async find(users: readonly UserCertificate[]): Promise<Record<'own' | 'next', UserCertificate | undefined>> {
-    const [own, next] = (
-      await Promise.all([KEY_FILE, NEXT_KEY_FILE].map((name) => readCertificate(join(this.path, name))))
-    ).map((found) => users.find(({ issuer }) => found?.verify(new X509Certificate(issuer).publicKey)));
+    const findInFile = async (name: string): Promise<UserCertificate | undefined> => {
+      const certificate = await readCertificate(join(this.path, name));
+      return users.find(({ issuer }) => certificate?.verify(new X509Certificate(issuer).publicKey));
+    };
+    const [own, next] = await Promise.all([findInFile(KEY_FILE), findInFile(NEXT_KEY_FILE)]);
     return { own, next };
   }
 
@@ -47,16 +50,18 @@ export class UserFolder {
   async readServers(): Promise<readonly ServerAddress[]> {
     try {
       const variables = await readFile(join(this.path, VARIABLES_FILE), 'utf8');
-      return parseConnectString(/^ZKD_CONNECT='?(.*?)'?$/m.exec(variables)?.[1] ?? '').servers;
-    } catch {
+      const connect = /^ZKD_CONNECT='?(.*?)'?$/m.exec(variables)?.[1] ?? '';
+      return parseConnectString(connect).servers;
+    } catch (error) {
+      logIgnoredError('The folder does not say which servers it is for', error);
       return [];
     }
   }
 
   async readTls(): Promise<TlsOptions> {
-    const { identity: own, ca: authority } = filesIn(this.path);
+    const { identity, ca } = filesIn(this.path);
     const { readTlsFiles } = await loadTlsFiles();
-    return readTlsFiles({ ca: authority, cert: own, key: own, passphrases: [], prefix: 'tls' });
+    return readTlsFiles({ ca, cert: identity, key: identity, passphrases: [], prefix: 'tls' });
   }
 
   /** Returns the variables of `zkd.env`. */
@@ -70,8 +75,10 @@ export class UserFolder {
     if (keys.length === 0) return undefined;
     const fail = (error: unknown): Promise<never> => Promise.reject(this.#writeError(error));
     const copy = new UserFolder(await mkdtemp(join(this.path, 'replaced-')).catch(fail));
-    for (const name of [CA_FILE, ...keys])
-      await copy.#write(name, await readFile(join(this.path, name), 'utf8').catch(fail), 0o600);
+    for (const name of [CA_FILE, ...keys]) {
+      const content = await readFile(join(this.path, name), 'utf8').catch(fail);
+      await copy.#write(name, content, 0o600);
+    }
     await rm(join(this.path, NEXT_KEY_FILE), { force: true });
     return copy.path;
   }
@@ -90,15 +97,12 @@ export class UserFolder {
 
   async writeSettings(authority: string, connect: string): Promise<void> {
     await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#writeError(error)));
-    for (const [name, text] of Object.entries({
-      [CA_FILE]: authority,
-      ...clientSettingsFiles(filesIn(this.path), connect),
-    }))
-      await this.#write(name, text, 0o644);
+    const files = { [CA_FILE]: authority, ...clientSettingsFiles(filesIn(this.path), connect) };
+    for (const [name, text] of Object.entries(files)) await this.#write(name, text, 0o644);
   }
 
-  writeKey(identity: Identity, as: 'own' | 'next'): Promise<void> {
-    return this.#write(as === 'own' ? KEY_FILE : NEXT_KEY_FILE, formatIdentity(identity), 0o600);
+  writeKey(identity: Identity, slot: 'own' | 'next'): Promise<void> {
+    return this.#write(slot === 'own' ? KEY_FILE : NEXT_KEY_FILE, formatIdentity(identity), 0o600);
   }
 
   async activateNextKey(): Promise<void> {
@@ -142,11 +146,11 @@ export async function readUserFolder(
   };
 }
 
-const toContainerEntries = (files: Iterable<readonly [string, string | Buffer]>): FileEntry[] =>
-  [
-    { path: CONTAINER_FOLDER, mode: 0o755 },
-    ...Array.from(files, ([path, content]) => ({ path, content, mode: 0o444 })),
-  ].map((file) => ({ ...file, uid: 0, gid: 0 }));
+function toContainerEntries(files: Iterable<readonly [string, string | Buffer]>): FileEntry[] {
+  const folderEntry = { path: CONTAINER_FOLDER, mode: 0o755 };
+  const fileEntries = Array.from(files, ([path, content]) => ({ path, content, mode: 0o444 }));
+  return [folderEntry, ...fileEntries].map((entry) => ({ ...entry, uid: 0, gid: 0 }));
+}
 
 /** From one container into another, if it has these files. */
 export async function copyUserFolder(engine: Engine, from: string, to: string): Promise<void> {

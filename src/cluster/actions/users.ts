@@ -12,6 +12,7 @@ import type { UpRequest } from '../plan/up-request.js';
 import { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
+import { QUESTION_SUFFIX } from './questions.js';
 
 export type { User };
 
@@ -52,7 +53,7 @@ export async function changeUsers(
 ) {
   // The command itself is the consent, for example to the restart of the only voter.
   const confirm = async (question: string): Promise<boolean> => {
-    context.observer.warn(question.replace(/^This/, 'this').replace(/\. Continue\?$/, ''));
+    context.observer.warn(question.replace(/^This/, 'this').replace(QUESTION_SUFFIX, ''));
     return true;
   };
   const { changed, plan, outages, tookMs } = await bringUp(

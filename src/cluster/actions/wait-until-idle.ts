@@ -1,11 +1,12 @@
 /** Waits until no other zkd is working on an incomplete ensemble. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { rollContainerName } from '../model/names.js';
 import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { membersOf } from '../observe/addresses.js';
+import { step } from '../../runtime/step-observer.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** An incomplete ensemble counts as abandoned after this time without a change. */
 const IDLE_MS = 2000;
@@ -13,11 +14,9 @@ const IDLE_MS = 2000;
 const IDLE_DURING_ROLL_MS = 12_000;
 const POLL_INTERVAL_MS = 200;
 
-export interface IdleWaitOptions {
+export interface IdleWaitOptions extends Pick<ActionContext, 'observer' | 'signal'> {
   readonly name: string;
   readonly timeoutMs: number;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
 }
 
 const containersOf = ({ members, orphans }: ObservedEnsemble): ObservedMember[] => [...members.values(), ...orphans];
@@ -54,28 +53,33 @@ const fingerprintOf = (observed: ObservedEnsemble): string =>
  */
 export async function waitUntilIdle(
   observeEnsemble: () => Promise<ObservedEnsemble>,
-  { name, timeoutMs, observer, signal }: IdleWaitOptions,
+  options: IdleWaitOptions,
 ): Promise<ObservedEnsemble> {
-  let observed = await observeEnsemble();
+  const observed = await observeEnsemble();
   if (!isIncomplete(observed)) return observed;
-  const step = `check whether another zkd is creating ensemble "${name}"`;
-  observer.start(step);
+  const stepName = `check whether another zkd is creating ensemble "${options.name}"`;
+  return step(options, stepName, () => pollUntilIdle(observed, observeEnsemble, options), {
+    note: (result) => (isIncomplete(result) ? 'no; continuing its work' : 'yes; it has finished'),
+  });
+}
+
+async function pollUntilIdle(
+  initial: ObservedEnsemble,
+  observeEnsemble: () => Promise<ObservedEnsemble>,
+  { name, timeoutMs, signal }: IdleWaitOptions,
+): Promise<ObservedEnsemble> {
+  let observed = initial;
   let changedAt = performance.now();
-  const isDecided = await retryUntil(
-    async () => {
-      const next = await observeEnsemble();
-      if (fingerprintOf(next) !== fingerprintOf(observed)) changedAt = performance.now();
-      observed = next;
-      return !isIncomplete(observed) || performance.now() - changedAt >= requiredIdleMs(observed) ? true : undefined;
-    },
-    { timeoutMs: Math.max(timeoutMs, 2 * requiredIdleMs(observed)), intervalMs: POLL_INTERVAL_MS, signal },
-  );
-  if (!isDecided) {
-    throw new ZkdError('conflict', `Another zkd is still creating ensemble "${name}"`, {
-      suggestions: [cmd`zkd cluster status ${name}`],
-      details: { cluster: name },
-    });
-  }
-  observer.end(step, 'done', isIncomplete(observed) ? 'no; continuing its work' : 'yes; it has finished');
-  return observed;
+  const isIdle = async (): Promise<boolean> => {
+    const next = await observeEnsemble();
+    if (fingerprintOf(next) !== fingerprintOf(observed)) changedAt = performance.now();
+    observed = next;
+    return !isIncomplete(observed) || performance.now() - changedAt >= requiredIdleMs(observed);
+  };
+  const limitMs = Math.max(timeoutMs, 2 * requiredIdleMs(initial));
+  if (await waitUntil(isIdle, { timeoutMs: limitMs, intervalMs: POLL_INTERVAL_MS, signal })) return observed;
+  throw new ZkdError('conflict', `Another zkd is still creating ensemble "${name}"`, {
+    suggestions: [cmd`zkd cluster status ${name}`],
+    details: { cluster: name },
+  });
 }

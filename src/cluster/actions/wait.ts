@@ -3,7 +3,7 @@ import type { Connection } from '../../connection/index.js';
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
+import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
 import { formatServer } from '../../zookeeper/index.js';
 import { awaitReady } from '../health/await-ready.js';
 import { checkExternalServers } from '../health/external/external-status.js';
@@ -15,6 +15,8 @@ import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
+import { step } from '../../runtime/step-observer.js';
+import { formatCauses } from './up-waits.js';
 
 export const WAIT_STATES = ['ready', 'stopped', 'gone'] as const;
 export type WaitState = (typeof WAIT_STATES)[number];
@@ -43,35 +45,29 @@ export async function waitForEnsemble(request: WaitRequest, context: ActionConte
   const { name } = request;
   const observed = await observe(context.engine, name, { details: true });
   if (!observed.record && request.for !== 'gone') throw noSuchEnsemble(name);
-  const step = `wait until ensemble "${name}" is ${request.for}`;
-  context.observer.start(step);
-  try {
-    await (request.for === 'ready'
-      ? awaitReadiness(request, observed, step, context)
-      : awaitShutdown(request, step, context));
-    context.observer.end(step, 'done');
-  } catch (error) {
-    if (!context.signal.aborted) context.observer.end(step, 'failed');
-    throw error;
-  }
+  const stepName = `wait until ensemble "${name}" is ${request.for}`;
+  await step(context, stepName, () =>
+    request.for === 'ready'
+      ? awaitReadiness(request, observed, stepName, context)
+      : awaitShutdown(request, stepName, context),
+  );
   return { cluster: name, for: request.for, tookMs: Math.round(performance.now() - startedAt) };
 }
 
 async function awaitReadiness(
   { name, timeoutMs }: WaitRequest,
-  first: ObservedEnsemble,
-  step: string,
+  observed: ObservedEnsemble,
+  stepName: string,
   context: ActionContext,
 ): Promise<void> {
   const { engine, probe, observer, signal } = context;
-  const result = await awaitReady(engine, first, {
+  const result = await awaitReady(engine, observed, {
     timeoutMs,
     signal,
     probe,
     untilStarted: true,
     level: 'stable',
-    onWait: ({ causes }) =>
-      observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
+    onWait: ({ causes }) => observer.update(stepName, formatCauses(causes).join('; ')),
   });
   if (result.outcome === 'ready') return recordProgress(result.ensemble, context);
   if (result.outcome === 'gone') throw noSuchEnsemble(name);
@@ -95,29 +91,24 @@ const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 50
 
 async function awaitShutdown(
   { name, for: desiredState, timeoutMs }: WaitRequest,
-  step: string,
+  stepName: string,
   context: ActionContext,
 ): Promise<void> {
   const { engine, observer, signal } = context;
   const describeRemaining = desiredState === 'stopped' ? describeRunningMembers : describeRemainingResources;
   let causes: readonly string[] = [];
-  const poll = async (): Promise<true | undefined> => {
+  const isFinished = async (): Promise<boolean> => {
     causes = describeRemaining(await observe(engine, name));
-    observer.update(step, causes.join('; '));
-    return causes.length === 0 ? true : undefined;
+    observer.update(stepName, causes.join('; '));
+    return causes.length === 0;
   };
-  if (await retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal })) return;
-  const causeLines = causes.map((cause) => `  ${cause}`);
-  throw new ZkdError(
-    'timeout',
-    [`Ensemble "${name}" is not ${desiredState} within ${formatDurationMs(timeoutMs)}`, ...causeLines].join('\n'),
-    {
-      suggestions: [
-        desiredState === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`,
-      ],
-      details: { cluster: name, for: desiredState, causes },
-    },
-  );
+  if (await waitUntil(isFinished, { timeoutMs, intervalMs: pollIntervalMs, signal })) return;
+  const headline = `Ensemble "${name}" is not ${desiredState} within ${formatDurationMs(timeoutMs)}`;
+  const fix = desiredState === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`;
+  throw new ZkdError('timeout', [headline, ...causes].join('\n  '), {
+    suggestions: [fix],
+    details: { cluster: name, for: desiredState, causes },
+  });
 }
 
 const describeRunningMembers = ({ members }: ObservedEnsemble): string[] =>
@@ -139,27 +130,24 @@ export async function waitForServers(
 ): Promise<WaitResult> {
   const startedAt = performance.now();
   const cluster = connection.servers.map(formatServer).join();
-  const step = `wait until ${cluster} is ready`;
+  const stepName = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
-  const lines = (): string[] => causes.map(({ member, cause }) => `member ${member}: ${cause}`);
   const poll = async (): Promise<StatusResult | undefined> => {
     const { status } = await checkExternalServers(connection, { probe, signal });
-    ({ causes } = status);
-    observer.update(step, lines().join('; '));
+    causes = status.causes;
+    observer.update(stepName, formatCauses(causes).join('; '));
     return status.healthy ? status : undefined;
   };
-  observer.start(step);
-  const ready = await retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
-  observer.end(step, ready ? 'done' : 'failed');
-  if (!ready)
-    throw new ZkdError(
-      'timeout',
-      [`${cluster} is not ready within ${formatDurationMs(timeoutMs)}`, ...lines()].join('\n  '),
-      {
-        suggestions: [cmd`zkd doctor`],
-        details: { cluster, causes },
-      },
-    );
+  const wait = (): Promise<StatusResult | undefined> =>
+    retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
+  const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
+  if (!ready) {
+    const headline = `${cluster} is not ready within ${formatDurationMs(timeoutMs)}`;
+    throw new ZkdError('timeout', [headline, ...formatCauses(causes)].join('\n  '), {
+      suggestions: [cmd`zkd doctor`],
+      details: { cluster, causes },
+    });
+  }
   for (const warning of ready.warnings ?? []) observer.warn(warning);
   return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
 }

@@ -1,6 +1,4 @@
 /** What the operations of a plan work with. */
-import type { Engine } from '../../engine/index.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { MemberData } from '../gather/up-context.js';
 import type { Secrets } from '../member/secrets.js';
@@ -12,6 +10,7 @@ import type { JoinWaits } from './join-member.js';
 import type { ReadAhead } from './read-ahead.js';
 import type { RollingSteps } from './roll.js';
 import type { ServerListWaits } from './server-list.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** Ids of the resources a run has created, in order of creation. */
 export interface CreatedResources {
@@ -24,12 +23,9 @@ export interface CreatedResources {
 /** Resolves when the member may start. Rejects with `timeout` if it could copy disputed data. */
 export type StartGate = (member: number) => Promise<void>;
 
-export interface ApplyRequest {
-  readonly engine: Engine;
+export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
   readonly plan: OperationPlan;
   readonly observed: ObservedEnsemble;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
   /** Created resources are added here, for callers that remove them after a failure. */
   readonly created?: CreatedResources;
   /** How to wait for members whose data others need. Required only for plans that restore members. */

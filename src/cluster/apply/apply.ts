@@ -5,10 +5,10 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { Lazy } from '../../runtime/async/lazy.js';
-import { warnOnce } from '../../runtime/step-observer.js';
+import { step, warnOnce } from '../../runtime/step-observer.js';
 import { failedRollbacksOf } from '../../runtime/rollback.js';
 import { placementOf } from '../placement/placement-of.js';
-import type { ApplyContext, ApplyRequest } from './apply-context.js';
+import type { ApplyContext, ApplyRequest, SharedState } from './apply-context.js';
 import { concurrentChangeError, isTakenOver } from './name-reservation.js';
 import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
@@ -29,60 +29,102 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
   const placement = placementOf(request.engine, request.plan.record.settings);
   const observer = warnOnce(request.observer);
   const context = { ...request, placement, observer, created: request.created ?? { containers: [], networks: [] } };
-  const { plan, observed, engine, signal } = context;
+  const shared = createSharedState(context);
+  const failure = await new PlanRun(context, shared).runAll();
+  if (shared.secrets.hasNewKeys?.()) warnAboutLostKeys(context);
+  if (failure) throw await explainMissingContainer(failure.error, context);
+}
+
+function createSharedState(context: ApplyContext): SharedState {
+  const { plan, observed, placement } = context;
   const toReplace = new Set(
     plan.operations.flatMap((operation) => (operation.kind === 'replace-member' ? [operation.member.id] : [])),
   );
   const kept = [...observed.members].filter(([id]) => !toReplace.has(id));
   const containers = new Map(kept.map(([id, { container }]) => [id, container.id]));
-  const secrets = placement.secrets(plan.record, () => [...containers].sort(([a], [b]) => a - b).map(([, id]) => id));
-  let network: Promise<void> | undefined;
-  const imageCheck = new Lazy<void>();
-  let data: Promise<void> | undefined;
-  const shared = {
+  const listContainerIds = (): string[] => [...containers].sort(([a], [b]) => a - b).map(([, id]) => id);
+  const secrets = placement.secrets(plan.record, listContainerIds);
+  let networkCreation: Promise<void> | undefined;
+  return {
     containers,
     secrets,
     readAhead: new ReadAhead(placement, plan, secrets),
-    network: () => (network ??= createNetwork(plan.network, context)),
+    network() {
+      networkCreation ??= createNetwork(plan.network, context);
+      return networkCreation;
+    },
   };
-  const done = new Map<string, Promise<void>>();
-  let failed: { error: unknown } | undefined;
-  /** Members start only after all of them have the data that they begin with. */
-  const writeData = async (): Promise<void> => {
-    if (!context.data) return;
-    const configured = plan.operations.filter(({ kind }) => kind === 'configure-member');
-    await Promise.all(configured.flatMap(({ key }) => done.get(key) ?? []));
-    if (failed) throw failed.error;
-    await context.data.write([...containers.values()]);
-  };
-  const run = async (operation: Operation): Promise<void> => {
-    await Promise.all(operation.after.flatMap((key) => done.get(key) ?? []));
-    if (operation.kind === 'start-member')
-      await (data ??= writeData()).catch((error: unknown) => (failed ??= { error }));
-    if (failed) return;
-    const step = formatOperation(operation, plan.record.settings.bind);
-    try {
-      signal.throwIfAborted();
-      context.observer.start(step, summarizeOperation(operation, context));
-      if (context.resizeWaits && operation.kind !== 'record-change') await refuseOutdated(engine, plan.record);
-      if (CONFIGURING_OPERATIONS.includes(operation.kind)) await imageCheck.get(() => checkImageConf(context));
-      await runOperation(operation, context, shared);
-      context.observer.end(step, 'done');
-    } catch (error) {
-      failed ??= { error };
-      if (!signal.aborted) context.observer.end(step, 'failed');
+}
+
+interface Failure {
+  readonly error: unknown;
+}
+
+/** Schedules the operations of one plan, and remembers the first failure. */
+class PlanRun {
+  readonly #context: ApplyContext;
+  readonly #shared: SharedState;
+  /** The promise of each operation, by its key. It also resolves if the operation fails or is skipped. */
+  readonly #completions = new Map<string, Promise<void>>();
+  readonly #imageCheck = new Lazy<void>();
+  #dataWrite: Promise<void> | undefined;
+  #failure: Failure | undefined;
+
+  constructor(context: ApplyContext, shared: SharedState) {
+    this.#context = context;
+    this.#shared = shared;
+  }
+
+  /** Runs all operations, and returns the first failure if there is one. */
+  async runAll(): Promise<Failure | undefined> {
+    // No operation starts until all are in the map, because one may be listed before another that it depends on.
+    const allScheduled = Promise.resolve();
+    for (const operation of this.#context.plan.operations) {
+      const completion = allScheduled.then(() => this.#runWhenReady(operation));
+      this.#completions.set(operation.key, completion);
     }
-  };
-  // Start only after all operations are in `done`: one may be listed before another that it depends on.
-  const begun = Promise.resolve();
-  for (const operation of plan.operations)
-    done.set(
-      operation.key,
-      begun.then(() => run(operation)),
-    );
-  await Promise.all(done.values());
-  if (secrets.hasNewKeys?.()) warnAboutLostKeys(context);
-  if (failed) throw await explainMissingContainer(failed.error, context);
+    await Promise.all(this.#completions.values());
+    return this.#failure;
+  }
+
+  async #runWhenReady(operation: Operation): Promise<void> {
+    const context = this.#context;
+    await this.#awaitOperations(operation.after);
+    try {
+      if (operation.kind === 'start-member') {
+        this.#dataWrite ??= this.#writeData();
+        await this.#dataWrite;
+      }
+      if (this.#failure) return;
+      context.signal.throwIfAborted();
+      const stepName = formatOperation(operation, context.plan.record.settings.bind);
+      await step(context, stepName, () => this.#run(operation), summarizeOperation(operation, context));
+    } catch (error) {
+      this.#failure ??= { error };
+    }
+  }
+
+  async #run(operation: Operation): Promise<void> {
+    const context = this.#context;
+    const { engine, plan, resizeWaits } = context;
+    if (resizeWaits && operation.kind !== 'record-change') await refuseOutdated(engine, plan.record);
+    if (CONFIGURING_OPERATIONS.includes(operation.kind)) await this.#imageCheck.get(() => checkImageConf(context));
+    await runOperation(operation, context, this.#shared);
+  }
+
+  /** Writes the initial data into all members. No member starts before this has finished. */
+  async #writeData(): Promise<void> {
+    const { data, plan } = this.#context;
+    if (!data) return;
+    const configurations = plan.operations.filter(({ kind }) => kind === 'configure-member');
+    await this.#awaitOperations(configurations.map(({ key }) => key));
+    if (this.#failure) throw this.#failure.error;
+    await data.write([...this.#shared.containers.values()]);
+  }
+
+  #awaitOperations(keys: readonly string[]): Promise<unknown> {
+    return Promise.all(keys.flatMap((key) => this.#completions.get(key) ?? []));
+  }
 }
 
 /** Users trust the CA that was lost, so their files no longer work. */

@@ -27,9 +27,9 @@ export async function createNetwork(name: string, { engine, plan, created }: Net
     throw hasReason(error, 'name-taken') ? concurrentChangeError(plan.record.cluster, error) : error;
   });
   created.networks.push(id);
-  const all = await engine.listNetworks({ labels: { [LABEL.cluster]: plan.record.cluster } });
-  const [earliest] = [...all].sort(byAge);
-  if (all.length < 2 || earliest?.id === id) return;
+  const networks = await engine.listNetworks({ labels: { [LABEL.cluster]: plan.record.cluster } });
+  const [oldest] = networks.toSorted(byAge);
+  if (networks.length < 2 || oldest?.id === id) return;
   await engine.removeNetwork(id);
   created.networks.splice(created.networks.indexOf(id), 1);
 }

@@ -16,49 +16,71 @@ import {
   type ProgressCheck,
   type UnsavedMember,
 } from '../health/checks/check-progress.js';
-import { observe } from '../observe/observe.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
+import { step } from '../../runtime/step-observer.js';
+import type { Engine } from '../../engine/index.js';
 
 const WRITES_PER_BATCH = 5000;
 const BATCH_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 100;
 
 /** Safe to repeat: the servers keep counting. Rejects with `timeout` if files are still missing. */
 export async function forceSnapshots(
   unsaved: readonly UnsavedMember[],
-  { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
+  request: Pick<UpRequest, 'name' | 'timeoutMs'>,
   context: UpContext,
 ): Promise<void> {
+  const { engine } = context;
+  const { observed, check } = await step(context, formatSaving(unsaved), () =>
+    triggerSnapshots(unsaved, request, context),
+  );
+  // A server does not wait for the disk when it takes a snapshot, because it relies on its logs.
+  await execInMembers(engine, observed, unsaved, ['sync', '-f', SNAPSHOT_FOLDER]);
+  await saveProgress(engine, check);
+}
+
+/** Sends empty writes until all members have their files again. */
+async function triggerSnapshots(
+  unsaved: readonly UnsavedMember[],
+  { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
+  context: UpContext,
+): Promise<{ readonly observed: ObservedEnsemble; readonly check: ProgressCheck }> {
   const { engine, probe, observer, signal } = context;
-  const step = formatSaving(unsaved);
-  observer.start(step);
   const observed = await observe(engine, name);
-  const containers = unsaved.flatMap(({ id }) => observed.members.get(id)?.container ?? []);
-  const running = containers.filter(({ state }) => state === 'running');
-  const runInside = (...command: string[]): Promise<unknown> =>
-    Promise.all(running.map(({ id }) => engine.exec(id, { command })));
   // A server exits if it cannot create a file.
-  await runInside('mkdir', '-p', SNAPSHOT_FOLDER, LOG_FOLDER);
+  await execInMembers(engine, observed, unsaved, ['mkdir', '-p', SNAPSHOT_FOLDER, LOG_FOLDER]);
   let remaining = unsaved;
   const attempt = async (): Promise<ProgressCheck | undefined> => {
     const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const check = await checkProgress(engine, view);
-    const isListed = ({ id }: UnsavedMember): boolean =>
+    const wasChecked = ({ id }: UnsavedMember): boolean =>
       check.containers.includes(observed.members.get(id)?.container.id ?? '');
-    remaining = [...check.unsaved, ...unsaved.filter((member) => !isListed(member))];
+    remaining = [...check.unsaved, ...unsaved.filter((member) => !wasChecked(member))];
     if (remaining.length === 0) return check;
-    observer.update(step, `waiting for a snapshot of ${formatMemberIds(remaining.map(({ id }) => id))}`);
+    const note = `waiting for a snapshot of ${formatMemberIds(remaining.map(({ id }) => id))}`;
+    observer.update(formatSaving(unsaved), note);
     await sendEmptyWrites(view, context);
     return undefined;
   };
-  const check = await retryUntil(attempt, { timeoutMs, intervalMs: 100, signal });
-  observer.end(step, check ? 'done' : 'failed');
+  const check = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (!check) throw dataNotSavedError(name, remaining, timeoutMs);
-  // A server does not wait for the disk when it takes a snapshot, because it relies on its logs.
-  await runInside('sync', '-f', SNAPSHOT_FOLDER);
-  await saveProgress(engine, check);
+  return { observed, check };
+}
+
+/** Runs a command in each of the members that is running. */
+async function execInMembers(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  members: readonly UnsavedMember[],
+  command: readonly string[],
+): Promise<void> {
+  const containers = members.flatMap(({ id }) => observed.members.get(id)?.container ?? []);
+  const running = containers.filter(({ state }) => state === 'running');
+  await Promise.all(running.map(({ id }) => engine.exec(id, { command })));
 }
 
 async function sendEmptyWrites(

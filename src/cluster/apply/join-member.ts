@@ -3,13 +3,13 @@
  * leader without a vote then. Only after that the others may count on it: a server that is added earlier can miss the
  * change, and does not start again.
  */
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { Engine } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
 import type { Secrets } from '../member/secrets.js';
 import type { DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { placementOf } from '../placement/placement-of.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 export interface JoinRequest {
   readonly containerId: string;
@@ -34,7 +34,7 @@ const POLL_INTERVAL_MS = 100;
 export async function joinMember(engine: Engine, request: JoinRequest, waits: JoinWaits): Promise<void> {
   const { containerId, member } = request;
   const { signal, timeoutMs } = waits;
-  const startAndProbe = async (): Promise<true | undefined> => {
+  const startAndProbe = async (): Promise<boolean> => {
     // Until it is in the configuration it cannot start again with the files that ZooKeeper has written, for example
     // after a change of the leader. So its own are written each time.
     const state = (await engine.findContainer(containerId))?.state;
@@ -43,8 +43,8 @@ export async function joinMember(engine: Engine, request: JoinRequest, waits: Jo
       await placementOf(engine, request.record.settings).writeFiles(request);
       await request.start(containerId);
     }
-    return (await waits.serves(member)) ? true : undefined;
+    return waits.serves(member);
   };
-  const hasJoined = await retryUntil(startAndProbe, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  const hasJoined = await waitUntil(startAndProbe, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (!hasJoined) throw await waits.joinTimeoutError(member);
 }

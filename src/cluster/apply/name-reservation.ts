@@ -12,6 +12,7 @@ import { LABEL, replacementName } from '../model/names.js';
 import { createdAtOf, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { placementOf } from '../placement/placement-of.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface ReservationContext {
   readonly engine: Engine;
@@ -60,6 +61,7 @@ export async function createBeforeVolumes(spec: ContainerSpec, context: Reservat
 const volumesOf = ({ mounts = [] }: ContainerSpec): string[] => mounts.flatMap(({ volume }) => volume ?? []);
 
 const MAX_RENAME_RETRIES = 20;
+const RENAME_RETRY_DELAY_MS = 100;
 
 /** Gives the container its name. Waits for another zkd that has it for a moment, see `createBeforeVolumes`. */
 async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promise<void> {
@@ -73,7 +75,7 @@ async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promis
       const holder = await engine.findContainer(name);
       const isInUse = holder && volumesOf(spec).some((volume) => Object.values(holder.volumes).includes(volume));
       if (isInUse || (holder && holder.state !== 'created')) throw error;
-      await sleep(100);
+      await sleep(RENAME_RETRY_DELAY_MS);
     }
   }
 }
@@ -108,11 +110,12 @@ export async function replaceContainer(
     await takeName(engine, id, spec);
     return id;
   } catch (error) {
-    // If this fails too, the container stays in `created` and is removed by the cleanup.
-    await engine.removeContainer(id, { anonymousVolumes: true }).then(
-      () => created.splice(created.indexOf(id), 1),
-      () => undefined,
-    );
+    await engine
+      .removeContainer(id, { anonymousVolumes: true })
+      .then(
+        () => created.splice(created.indexOf(id), 1),
+        ignoreError('The container stays on the list, so the cleanup removes it'),
+      );
     if (hasReason(error, 'running')) throw concurrentChangeError(record.cluster, error);
     if (!hasReason(error, 'name-taken')) throw error;
     throw await explainNameConflict(spec.name, engine, record, error);

@@ -1,8 +1,9 @@
 /** Cuts a container off from addresses, by a side container in its network (docs/adr/0028). */
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
+import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
 import { partitionContainerName } from '../model/names.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 import SCRIPT from './partition.pl';
 
 export const PERL_PATH = '/usr/bin/perl';
@@ -54,17 +55,18 @@ async function readFirstLine(engine: Engine, id: string): Promise<string | undef
 
 /** SIGKILL would leave the routes. A first process ignores SIGTERM until it has a handler, so that is repeated. */
 export async function endPartition(engine: Engine, id: string): Promise<void> {
-  const hasExited = async (): Promise<true | undefined> => {
+  const hasExited = async (): Promise<boolean> => {
     try {
       await engine.killContainer(id, 'SIGTERM');
-      return undefined;
+      return false;
     } catch (error) {
       if (hasReason(error, 'not-running', 'no-such-container')) return true;
       if ((await engine.findContainer(id))?.state === 'running') throw error;
+      logIgnoredError('The sidecar has already exited', error);
       return true;
     }
   };
-  await retryUntil(hasExited, { timeoutMs: 10_000, intervalMs: 100 });
+  await waitUntil(hasExited, { timeoutMs: 10_000, intervalMs: 100 });
   await engine.removeContainer(id, { force: true, anonymousVolumes: true });
 }
 
@@ -81,7 +83,9 @@ export async function clearRoutes(engine: Engine, container: ContainerSummary): 
   const addresses = Array.from(stdout.toString().matchAll(/^\*\t([0-9A-F]{8})\t/gm), ([, hex = '']) =>
     Buffer.from(hex, 'hex').reverse().join('.'),
   );
-  if (addresses.length > 0)
-    await endPartition(engine, await startPartition(engine, container, { addresses, forMs: 10_000, labels: {} }));
-  return addresses.length > 0;
+  if (addresses.length === 0) return false;
+  // A new sidecar sets the same routes, and removes them when it exits.
+  const sidecar = await startPartition(engine, container, { addresses, forMs: 10_000, labels: {} });
+  await endPartition(engine, sidecar);
+  return true;
 }

@@ -3,11 +3,12 @@
  * is checked while it waits for its step, each other one while the previous one starts. If nothing has to change, no
  * file is read or written while a member is down.
  */
-import {} from '../member/configure.js';
+import type {} from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Placement } from '../placement/placement.js';
 import type { Operation, OperationPlan } from '../plan/operations.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 export type RollingOperation = Extract<Operation, { kind: 'roll-member' | 'restart-member' }>;
 
@@ -54,7 +55,7 @@ export class ReadAhead {
       ({ kind }) => kind === 'roll-member' || kind === 'restart-member',
     ) as RollingOperation[];
     const next = rollingSteps[rollingSteps.findIndex((step) => step.key === key) + 1];
-    // The next step reports the error.
-    if (next) this.isReady(next).catch(() => undefined);
+    // The next step awaits the same promise, and reports its error.
+    if (next) void markHandled(this.isReady(next));
   }
 }

@@ -25,6 +25,7 @@ export interface ReconfigFailure {
 }
 
 const AUTH_FAILURE = /insufficient permission|not authenticated|authentication is not valid|NoAuth|AuthFailed/i;
+const OTHER_FAILURE = /exception|error|denied|quorum|progress/i;
 
 /**
  * Returns undefined if the servers have committed the change. Safe to repeat. A change that removes the leader is
@@ -36,19 +37,19 @@ export async function reconfigure(
 ): Promise<ReconfigFailure | undefined> {
   const isAddition = change.action === 'add';
   const entries = isAddition ? linesToAdd(change) : change.members.map(({ id }) => String(id));
-  const reconfig = `reconfig ${change.version ? `-v ${change.version} ` : ''}-${isAddition && change.listed ? 'members' : change.action} ${entries.join(',')}`;
-  const { stdout, stderr, exitCode } = await placement.runAdmin({ container, args, credential, line: reconfig });
+  const versionFlag = change.version ? `-v ${change.version} ` : '';
+  const mode = isAddition && change.listed ? 'members' : change.action;
+  const command = `reconfig ${versionFlag}-${mode} ${entries.join(',')}`;
+  const { stdout, stderr, exitCode } = await placement.runAdmin({ container, args, credential, line: command });
   const output = `${stdout.toString('utf8')}\n${stderr.toString('utf8')}`;
   const isListed = !isAddition || entries.every((line) => output.includes(line));
   if (isListed && /Committed new configuration/i.test(output)) return undefined;
-  // Select error lines, but never one that repeats the credential.
   const errorLines = output
     .split('\n')
-    .filter(
-      (text) =>
-        (AUTH_FAILURE.test(text) || /exception|error|denied|quorum|progress/i.test(text)) && !text.includes(credential),
-    );
-  const authError = errorLines.find((text) => AUTH_FAILURE.test(text));
+    .filter((line) => AUTH_FAILURE.test(line) || OTHER_FAILURE.test(line))
+    // The credential must never appear in a message.
+    .filter((line) => !line.includes(credential));
+  const authError = errorLines.find((line) => AUTH_FAILURE.test(line));
   return {
     reason: (authError ?? errorLines.at(-1) ?? `zkCli.sh ended with ${exitCode}`).trim(),
     isCredentialRejected: authError !== undefined,

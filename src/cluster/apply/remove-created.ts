@@ -6,6 +6,7 @@ import type { ApplyRequest } from './apply-context.js';
 import { isTakenOver } from './name-reservation.js';
 import { LABEL } from '../model/names.js';
 import { SETTINGS_VOLUME } from '../model/record.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd continues to use it)';
 
@@ -36,9 +37,10 @@ export async function listCreatedVolumes({
  */
 export async function removeCreatedResources({ engine, created, observed, plan }: CleanupContext): Promise<string[]> {
   const leftovers: string[] = [];
-  if (await isTakenOver(engine, plan.record, { observed, created: created.containers }).catch(() => false)) {
-    return [LEFT_TO_ANOTHER_ZKD];
-  }
+  const hasNewOwner = await isTakenOver(engine, plan.record, { observed, created: created.containers }).catch(
+    ignoreError('The cleanup reports each resource that it cannot remove', { fallback: false }),
+  );
+  if (hasNewOwner) return [LEFT_TO_ANOTHER_ZKD];
   const attempt = async (name: string, work: () => Promise<void>): Promise<void> => {
     try {
       await work();

@@ -2,8 +2,10 @@
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { step } from '../../runtime/step-observer.js';
+import type { ActionContext } from '../../action-context.js';
 
 const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
 
@@ -34,8 +36,9 @@ export async function networkInUseError(
   conflicts: readonly ExternalContainer[],
 ): Promise<ZkdError> {
   const names = conflicts.map((other) => other.name);
-  // The rejection matters more than a failure of this lookup.
-  const composeContainers = await engine.listContainers({ [COMPOSE_PROJECT_LABEL]: true }).catch(() => []);
+  const composeContainers = await engine
+    .listContainers({ [COMPOSE_PROJECT_LABEL]: true })
+    .catch(ignoreError('The list only improves the suggestions', { fallback: [] }));
   const composeConflicts = composeContainers.filter(({ id }) => conflicts.some((other) => other.id === id));
   const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_PROJECT_LABEL] ?? ''));
   const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));
@@ -63,21 +66,19 @@ export const NO_NETWORKS: NetworkOutcome = { removed: 0, failed: [] };
 export async function removeNetworks(
   observed: ObservedEnsemble,
   conflicts: readonly ExternalContainer[],
-  { engine, observer }: { readonly engine: Engine; readonly observer: StepObserver },
+  { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
 ): Promise<NetworkOutcome> {
   const outcomes = await Promise.all(
     observed.networks.map(async ({ id, name }): Promise<string | null> => {
-      const step = `remove network ${name}`;
-      observer.start(step);
-      try {
-        await Promise.all(
-          conflicts.filter(({ network }) => network === id).map((other) => engine.disconnectNetwork(id, other.id)),
-        );
+      const remove = async (): Promise<void> => {
+        const attached = conflicts.filter(({ network }) => network === id);
+        await Promise.all(attached.map((container) => engine.disconnectNetwork(id, container.id)));
         await engine.removeNetwork(id);
-        observer.end(step, 'done');
+      };
+      try {
+        await step({ observer }, `remove network ${name}`, remove, { errorNote: messageOf });
         return null;
       } catch (error) {
-        observer.end(step, 'failed', messageOf(error));
         return `network ${name}: ${messageOf(error)}`;
       }
     }),

@@ -6,18 +6,17 @@ import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 import { placementOf } from '../placement/placement-of.js';
 
 export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[] | undefined) {
-  const own = [...observed.volumes]
+  const { settingsVolumes, restore, leftovers, oldFiles } = observed;
+  const memberVolumes = [...observed.volumes]
     .filter(([key]) => !ids || ids.includes(Number(key.split('/')[0])))
-    .map(([, { name }]) => name);
+    .map(([, volume]) => volume);
+  const isLast = memberVolumes.length === observed.volumes.size;
+  const restoreMarks = restore && !restore.isFilled ? restore.volumes : [];
   // The volumes that store the settings are removed together with the last data volume.
-  const { settingsVolumes, restore } = observed;
-  const isLast = own.length === observed.volumes.size;
-  const rest = isLast ? [...settingsVolumes, ...(restore && !restore.isFilled ? restore.volumes : [])] : [];
-  const volumeNames = [
-    ...own,
-    ...[...(ids ? [] : [...observed.leftovers, ...observed.oldFiles]), ...rest].map(({ name }) => name),
-  ];
-  return { volumeNames: volumeNames.sort(), isLast: isLast && own.length > 0 };
+  const labelVolumes = isLast ? [...settingsVolumes, ...restoreMarks] : [];
+  const unassigned = ids ? [] : [...leftovers, ...oldFiles];
+  const volumeNames = [...memberVolumes, ...unassigned, ...labelVolumes].map(({ name }) => name);
+  return { volumeNames: volumeNames.sort(), isLast: isLast && memberVolumes.length > 0 };
 }
 
 export async function removeVolumes(

@@ -4,7 +4,7 @@
  * (docs/adr/0013), and only the zkd that holds it may stop a member. A healthy member is stopped only while all others
  * are in sync, and the step then waits until it is in sync again.
  */
-import type { ContainerSpec, Engine } from '../../engine/index.js';
+import type { ContainerSpec } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { runThenCleanUp, withRollback, type Rollback } from '../../runtime/rollback.js';
@@ -16,6 +16,7 @@ import { rollContainerName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { stopImmediately } from './stop-container.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** How long a member was unavailable because it was replaced or restarted. */
 export interface Outage {
@@ -23,10 +24,8 @@ export interface Outage {
   readonly ms: number;
 }
 
-export interface RollContext {
-  readonly engine: Engine;
+export interface RollContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly record: EnsembleRecord;
-  readonly signal: AbortSignal;
   /** Waits until all members are in sync or the time is up. */
   awaitAll(): Promise<AwaitResult>;
   /** Rejects if the member may copy disputed data when it starts. Uses `view` if that is given. */
@@ -74,7 +73,7 @@ interface RollResult {
 export async function replaceMember(request: RollRequest, context: RollContext): Promise<RollResult> {
   const { engine, record } = context;
   const { old, spec } = request;
-  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
+  const { reservationId, mustAwaitSync } = await reserveStep(request, context);
   const stoppedAt = performance.now();
   let configured: Promise<void> | undefined;
   let isOldRemoved = false;
@@ -92,32 +91,30 @@ export async function replaceMember(request: RollRequest, context: RollContext):
     // member would have no container.
     if (!(await engine.findContainer(reservationId))) throw concurrentChangeError(record.cluster);
     configured = request.configure(reservationId);
-    const settled = configured.catch(() => undefined);
+    // `startAndWait` reports a failure of the configuration.
+    const settled = Promise.allSettled([configured]);
     await engine.removeContainer(old.container.id, { anonymousVolumes: true });
     isOldRemoved = true;
     // An update in podman 5 writes back the name that the container had when it began.
     await settled;
     await engine.renameContainer(reservationId, spec.name);
   }, [releaseReservation(reservationId, context), startOldContainer]);
-  return {
-    containerId: reservationId,
-    outage: await startAndWait(reservationId, { configured, stoppedAt, mustAwaitSync }, request, context),
-  };
+  const outage = await startAndWait(reservationId, { configured, stoppedAt, mustAwaitSync }, request, context);
+  return { containerId: reservationId, outage };
 }
 
 /** Stops the member's container and starts it again. A stopped one is only started. */
 export async function restartMember(request: RollRequest, context: RollContext): Promise<RollResult> {
   const { engine } = context;
   const { old } = request;
-  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
+  const { reservationId, mustAwaitSync } = await reserveStep(request, context);
   const stoppedAt = performance.now();
   const restart = async (): Promise<RollResult> => {
     await stopImmediately(engine, old.container, UNINTERRUPTIBLE);
     const { id } = old.container;
-    return {
-      containerId: id,
-      outage: await startAndWait(id, { configured: request.configure(id), stoppedAt, mustAwaitSync }, request, context),
-    };
+    const configured = request.configure(id);
+    const outage = await startAndWait(id, { configured, stoppedAt, mustAwaitSync }, request, context);
+    return { containerId: id, outage };
   };
   return runThenCleanUp(restart, releaseReservation(reservationId, context));
 }
@@ -129,15 +126,13 @@ export async function changeInPlace(
   change: NonNullable<Placement['changeInPlace']>,
 ): Promise<RollResult> {
   const { old, spec } = request;
-  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
+  const { reservationId, mustAwaitSync } = await reserveStep(request, context);
   const update = async (): Promise<RollResult> => {
     const stoppedAt = performance.now();
     const { id } = old.container;
     const configured = change(id, spec, context.signal);
-    return {
-      containerId: id,
-      outage: await startAndWait(id, { configured, stoppedAt, mustAwaitSync }, request, context),
-    };
+    const outage = await startAndWait(id, { configured, stoppedAt, mustAwaitSync }, request, context);
+    return { containerId: id, outage };
   };
   return runThenCleanUp(update, releaseReservation(reservationId, context));
 }
@@ -154,7 +149,7 @@ export const releaseReservation = (
 
 interface ReservedStep {
   /** The id of the container that reserves the step. */
-  readonly step: string;
+  readonly reservationId: string;
   /** The quorum may depend on the member, so the step waits until it is in sync again. */
   readonly mustAwaitSync: boolean;
 }
@@ -186,7 +181,7 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
     // Another zkd has assumed that this one is dead and taken over, or has already replaced this member.
     if (!reservation || !oldContainer) throw concurrentChangeError(record.cluster);
   }, [releaseReservation(reservationId, context)]);
-  return { step: reservationId, mustAwaitSync };
+  return { reservationId, mustAwaitSync };
 }
 
 interface StoppedMember {

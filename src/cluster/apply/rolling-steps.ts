@@ -1,10 +1,8 @@
 /** Defines how a roll waits for members and which errors it reports, for both replacing and restarting. */
-import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
 import { quorumOf } from '../model/members.js';
-import { isVoter } from '../health/member-view.js';
+import { isVoter, type MemberView } from '../health/member-view.js';
 import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
@@ -16,6 +14,7 @@ import { observe } from '../observe/observe.js';
 import { notReadyError } from './up-failure.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface RollingStepsRequest {
   readonly name: string;
@@ -32,28 +31,26 @@ export interface RollingStepsRequest {
   readonly skipped?: readonly number[];
 }
 
-export interface RollingStepsContext {
-  readonly engine: Engine;
-  readonly probe: ServerProbe;
-  readonly signal: AbortSignal;
-}
+export type RollingStepsContext = Omit<ActionContext, 'observer'>;
 
 export function createRollingSteps(
   request: RollingStepsRequest,
-  { engine, probe: ask, signal }: RollingStepsContext,
+  { engine, probe, signal }: RollingStepsContext,
 ): RollingSteps {
   const { name, timeoutMs, isForced, skipped = [] } = request;
   const observeEnsemble = () => observe(engine, name, { details: true });
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const examine = async (): Promise<EnsembleView> =>
-    verifyMembers(engine, await viewMembers(engine, await observeEnsemble(), probe), probe);
+  const probeOptions = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const examine = async (): Promise<EnsembleView> => {
+    const view = await viewMembers(engine, await observeEnsemble(), probeOptions);
+    return verifyMembers(engine, view, probeOptions);
+  };
   return {
     outages: [],
     async awaitAll() {
       const observed = await observeEnsemble();
       const ids = membersOf(observed).map(({ id }) => id);
       const only = ids.filter((id) => !skipped.includes(id));
-      return awaitReady(engine, observed, { timeoutMs, signal, probe: ask, only, level: 'in-sync' });
+      return awaitReady(engine, observed, { timeoutMs, signal, probe, only, level: 'in-sync' });
     },
     async refuseDispute(id, knownView) {
       if (isForced) return;
@@ -66,18 +63,24 @@ export function createRollingSteps(
       if (isForced) return false;
       const { members } = await examine();
       if (members.every((member) => skipped.includes(member.id))) return false;
-      const { evaluations } = evaluateReadiness(members);
-      const others = evaluations.filter(({ id: other, inSync }) => other !== id && inSync);
-      const voters = members.filter(isVoter);
-      const isNeeded =
-        others.filter((one) => voters.some((voter) => voter.id === one.id)).length < quorumOf(voters.length);
-      const own = evaluations.find((one) => one.id === id);
-      // Where no write succeeds there is no quorum to protect, and waiting for one would block the repair.
-      return own?.inSync === true || (own?.serves !== false && others.length > 0 && isNeeded);
+      return mayQuorumDependOn(id, members);
     },
     notReadyError: (when, member, result) => rollStoppedError(request, when, member, result),
     startFailedError: (member, error) => startFailedError(request, member, error),
   };
+}
+
+/** Returns whether the member is in sync, or may be needed for a quorum that works. */
+function mayQuorumDependOn(memberId: number, members: readonly MemberView[]): boolean {
+  const { evaluations } = evaluateReadiness(members);
+  const own = evaluations.find(({ id }) => id === memberId);
+  if (own?.inSync === true) return true;
+  const othersInSync = evaluations.filter(({ id, inSync }) => id !== memberId && inSync);
+  // If no write succeeds, there is no quorum to protect, and waiting for one would block the repair.
+  if (own?.serves === false || othersInSync.length === 0) return false;
+  const voters = members.filter(isVoter).map(({ id }) => id);
+  const votersInSync = othersInSync.filter(({ id }) => voters.includes(id));
+  return votersInSync.length < quorumOf(voters.length);
 }
 
 /**

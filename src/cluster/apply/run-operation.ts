@@ -14,7 +14,7 @@ import { joinMember, type JoinWaits } from './join-member.js';
 import { createBeforeVolumes, createContainer, replaceContainer, type ReservationContext } from './name-reservation.js';
 import { isRecreated, type RollingOperation } from './read-ahead.js';
 import { reloadUsers } from './reload-users.js';
-import { changeInPlace, replaceMember, restartMember } from './roll.js';
+import { changeInPlace, replaceMember, restartMember, type RollRequest } from './roll.js';
 import { saveRecord } from './save-record.js';
 import {
   announcePort,
@@ -26,107 +26,143 @@ import {
 import { startMember } from './start-member.js';
 import { stopImmediately } from './stop-container.js';
 import { withdrawUsers, withOwnSettings } from './withdraw-users.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+
+type OperationOf<Kind extends Operation['kind']> = Extract<Operation, { kind: Kind }>;
+
+const STOP_TIMEOUT_MS = 10_000;
 
 export async function runOperation(operation: Operation, context: ApplyContext, shared: SharedState): Promise<void> {
-  const { engine, plan } = context;
-  const { containers, secrets } = shared;
-  const idOf = (member: { id: number; container: string }): string => containers.get(member.id) ?? member.container;
+  const { engine } = context;
   switch (operation.kind) {
     case 'create-network':
       return shared.network();
     case 'remove-network':
       return engine.removeNetwork(operation.id);
-    case 'create-member': {
-      const { member, discards = [] } = operation;
-      for (const volume of discards) await engine.removeVolume(volume);
-      const isPlanned = plan.operations.some(({ kind }) => kind === 'create-network');
-      const needed = await context.placement.prerequisites();
-      // Then the network's name reserves the ensemble, as the first container's name does otherwise.
-      if (isPlanned && needed.includes('network')) await shared.network();
-      const isFirst = context.observed.record === undefined && containers.size === 0;
-      const create = isFirst && needed.includes('volumes') ? createBeforeVolumes : createContainer;
-      const spec = await buildSpec(member, context, secrets);
-      const labels = { ...spec.labels, ...(context.data && { [LABEL.restore]: context.data.id }) };
-      containers.set(member.id, await create({ ...spec, labels }, reservationOf(context)));
-      return;
-    }
-    case 'replace-member': {
-      const { member, old } = operation;
-      containers.set(
-        member.id,
-        await replaceContainer(old, await buildReplacementSpec(old, member, context, secrets), reservationOf(context)),
-      );
-      return;
-    }
+    case 'create-member':
+      return createMember(operation, context, shared);
+    case 'replace-member':
+      return replaceUnstartedMember(operation, context, shared);
     case 'remove-orphan':
       return engine.removeContainer(operation.id, { anonymousVolumes: true });
-    case 'configure-member': {
-      const { member } = operation;
-      const isNew =
-        context.observed.record === undefined || isNeverStarted(context.observed) || plan.record.settings.ephemeral;
-      await configure(idOf(member), member, isNew, context, secrets);
-      if (plan.record.settings.restart !== 'no')
-        await engine.setRestartPolicy(idOf(member), plan.record.settings.restart);
-      return;
-    }
-    case 'reconnect-member': {
-      const { member } = operation;
-      await engine.stopContainer(idOf(member), { timeoutMs: 10_000 });
-      await engine.connectNetwork(operation.network, idOf(member), networkNames(member, plan.record.settings));
-      await configure(idOf(member), member, false, context, secrets);
-      return startMember(idOf(member), member, context);
-    }
-    case 'start-member': {
-      const { member } = operation;
-      const existing = context.observed.members.get(member.id);
-      // One that joins or leaves is started as it is.
-      const isMember = plan.members.some(({ id }) => id === member.id);
-      if (isMember && existing?.container.id === idOf(member)) {
-        // Another zkd may have started it in the meantime. Running members are never configured.
-        if ((await engine.findContainer(idOf(member)))?.state === 'running') return;
-        await configure(idOf(member), member, false, context, secrets);
-        if (existing.details?.restartPolicy !== plan.record.settings.restart)
-          await engine.setRestartPolicy(idOf(member), plan.record.settings.restart);
-      }
-      return startMember(idOf(member), member, context);
-    }
+    case 'configure-member':
+      return configureNewContainer(operation.member, context, shared);
+    case 'reconnect-member':
+      return reconnectMember(operation, context, shared);
+    case 'start-member':
+      return configureAndStart(operation.member, context, shared);
     case 'record-change':
       return saveRecord(engine, operation.record);
     case 'join-member':
-      return join(operation.member, idOf(operation.member), context, secrets);
-    case 'change-servers': {
-      // From here on the servers may count on the new members, so a failure removes nothing.
-      context.created.isKept = true;
-      await changeServers(operation, createServerListContext(context, shared), requireResizeWaits(context));
-      if (operation.action === 'remove') return;
-      // A container that was started before its member was in the configuration must not start again by itself.
-      const { restart } = plan.record.settings;
-      await Promise.all(operation.members.map((member) => engine.setRestartPolicy(idOf(member), restart)));
-      return;
-    }
+      return join(operation.member, containerOf(operation.member, shared), context, shared.secrets);
+    case 'change-servers':
+      return changeServerList(operation, context, shared);
     case 'retire-member':
       return retireMember(operation.old, context);
     case 'roll-member':
     case 'restart-member':
-      containers.set(operation.member.id, await roll(operation, context, shared));
-      return;
+      return roll(operation, context, shared);
     case 'reload-users':
       return reloadUsers(operation, context);
     case 'withdraw-users': {
       const { member, old } = operation;
-      return withdrawUsers(
-        old,
-        await buildReplacementSpec(old, member, withOwnSettings(context, old), secrets),
-        context,
-      );
+      const spec = await buildReplacementSpec(old, member, withOwnSettings(context, old), shared.secrets);
+      return withdrawUsers(old, spec, context);
     }
     case 'unpause-member':
-      return engine.unpauseContainer(idOf(operation.member));
+      return engine.unpauseContainer(containerOf(operation.member, shared));
     case 'await-answer':
       return requireDataWaits(context).awaitResponse(operation.members);
     case 'await-quorum':
       return requireDataWaits(context).awaitQuorum(operation.members.map(({ id }) => id));
   }
+}
+
+/** Returns the id of the member's container, or its name if the id is unknown. */
+const containerOf = (member: DesiredMember, { containers }: SharedState): string =>
+  containers.get(member.id) ?? member.container;
+
+async function createMember(
+  { member, discards = [] }: OperationOf<'create-member'>,
+  context: ApplyContext,
+  shared: SharedState,
+): Promise<void> {
+  const { engine, plan, observed, placement, data } = context;
+  for (const volume of discards) await engine.removeVolume(volume);
+  const createsNetwork = plan.operations.some(({ kind }) => kind === 'create-network');
+  const prerequisites = await placement.prerequisites();
+  // In this case the name of the network reserves the ensemble, instead of the name of the first container.
+  if (createsNetwork && prerequisites.includes('network')) await shared.network();
+  const isFirst = observed.record === undefined && shared.containers.size === 0;
+  const create = isFirst && prerequisites.includes('volumes') ? createBeforeVolumes : createContainer;
+  const spec = await buildSpec(member, context, shared.secrets);
+  const labels = { ...spec.labels, ...(data && { [LABEL.restore]: data.id }) };
+  const containerId = await create({ ...spec, labels }, reservationOf(context));
+  shared.containers.set(member.id, containerId);
+}
+
+async function replaceUnstartedMember(
+  { member, old }: OperationOf<'replace-member'>,
+  context: ApplyContext,
+  { containers, secrets }: SharedState,
+): Promise<void> {
+  const spec = await buildReplacementSpec(old, member, context, secrets);
+  const containerId = await replaceContainer(old, spec, reservationOf(context));
+  containers.set(member.id, containerId);
+}
+
+async function configureNewContainer(member: DesiredMember, context: ApplyContext, shared: SharedState): Promise<void> {
+  const { engine, plan, observed } = context;
+  const { ephemeral, restart } = plan.record.settings;
+  const containerId = containerOf(member, shared);
+  const isNew = observed.record === undefined || isNeverStarted(observed) || ephemeral;
+  await configure(containerId, member, isNew, context, shared.secrets);
+  if (restart !== 'no') await engine.setRestartPolicy(containerId, restart);
+}
+
+async function reconnectMember(
+  { member, network }: OperationOf<'reconnect-member'>,
+  context: ApplyContext,
+  shared: SharedState,
+): Promise<void> {
+  const { engine, plan } = context;
+  const containerId = containerOf(member, shared);
+  await engine.stopContainer(containerId, { timeoutMs: STOP_TIMEOUT_MS });
+  await engine.connectNetwork(network, containerId, networkNames(member, plan.record.settings));
+  await configure(containerId, member, false, context, shared.secrets);
+  await startMember(containerId, member, context);
+}
+
+/** Starts a member. If its container existed before this run, updates its configuration first. */
+async function configureAndStart(member: DesiredMember, context: ApplyContext, shared: SharedState): Promise<void> {
+  const { engine, plan, observed } = context;
+  const { restart } = plan.record.settings;
+  const containerId = containerOf(member, shared);
+  const existing = observed.members.get(member.id);
+  // A member that is joining or leaving is started without any change.
+  const isMember = plan.members.some(({ id }) => id === member.id);
+  if (isMember && existing?.container.id === containerId) {
+    // Another zkd process may have started it in the meantime. Running members are never configured.
+    if ((await engine.findContainer(containerId))?.state === 'running') return;
+    await configure(containerId, member, false, context, shared.secrets);
+    if (existing.details?.restartPolicy !== restart) await engine.setRestartPolicy(containerId, restart);
+  }
+  await startMember(containerId, member, context);
+}
+
+async function changeServerList(
+  operation: OperationOf<'change-servers'>,
+  context: ApplyContext,
+  shared: SharedState,
+): Promise<void> {
+  const { engine, plan, created } = context;
+  // From now on the servers may depend on the new members, so a failure must not remove them.
+  created.isKept = true;
+  await changeServers(operation, createServerListContext(context, shared), requireResizeWaits(context));
+  if (operation.action === 'remove') return;
+  // The restart policy is set only now, because a member that is not in the server list must not restart by itself.
+  const { restart } = plan.record.settings;
+  await Promise.all(operation.members.map((member) => engine.setRestartPolicy(containerOf(member, shared), restart)));
 }
 
 function requireDataWaits({ waits }: ApplyContext): DataWaits {
@@ -139,8 +175,8 @@ async function retireMember({ container }: ObservedMember, { engine, signal }: A
     await stopImmediately(engine, container, signal);
     await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
   } catch (error) {
-    // Another zkd that finishes the same change was faster.
     if (!hasReason(error, 'no-such-container')) throw error;
+    logIgnoredError('Another zkd process has already removed the container', error);
   }
 }
 
@@ -174,53 +210,65 @@ function createServerListContext(context: ApplyContext, { containers, secrets }:
   };
 }
 
-async function roll(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<string> {
-  const { secrets, readAhead } = shared;
-  const { engine, plan, signal, rollingSteps } = context;
+/** Replaces or restarts one member as a step of a roll, and records its outage. */
+async function roll(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<void> {
+  const { secrets } = shared;
+  const { engine, plan, placement, signal, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that takes members down needs to know how to wait for them');
+  // From now on the ensemble uses what this run created, so a failed roll removes nothing. This does not apply to a
+  // restart, which keeps the container.
+  if (operation.kind === 'roll-member') context.created.isKept = true;
+  // Read the secrets while the containers that hold them still exist.
+  await Promise.all([secrets.credential(), secrets.keys()]);
+  const request = await createRollRequest(operation, context, shared);
+  const rollContext = { engine, record: plan.record, signal, ...rollingSteps };
+  const rollOnEngine = operation.kind === 'roll-member' ? replaceMember : restartMember;
+  const { containerId, outage } = placement.changeInPlace
+    ? await changeInPlace(request, rollContext, placement.changeInPlace)
+    : await rollOnEngine(request, rollContext);
+  if (outage) rollingSteps.outages.push(outage);
+  shared.containers.set(operation.member.id, containerId);
+}
+
+async function createRollRequest(
+  operation: RollingOperation,
+  context: ApplyContext,
+  shared: SharedState,
+): Promise<RollRequest> {
+  const { secrets, readAhead } = shared;
+  const { engine, plan } = context;
   const { member, old, isHealthy } = operation;
   const { record } = plan;
-  // From here on the ensemble uses what this run created, so a failed roll removes nothing.
-  // One that only restarts keeps its container.
-  if (operation.kind === 'roll-member') context.created.isKept = true;
-  // Read them while the containers that hold them still exist.
-  await Promise.all([secrets.credential(), secrets.keys()]);
+  const { restart } = record.settings;
   const onlyUsers = operation.kind === 'restart-member' && operation.onlyUsers === true;
-  let isReady = false;
-  const request = {
+  const specContext = onlyUsers ? withOwnSettings(context, old) : context;
+  const spec = await buildReplacementSpec(old, member, specContext, secrets);
+  let isConfigured = false;
+  return {
     id: member.id,
     old,
-    spec: await buildReplacementSpec(old, member, onlyUsers ? withOwnSettings(context, old) : context, secrets),
+    spec,
     isHealthy,
     async readAhead() {
-      isReady = await readAhead.isReady(operation);
+      isConfigured = await readAhead.isReady(operation);
     },
     async prepare() {
       if (onlyUsers) return;
-      await (omitsClientParts(record) ? dropClientParts : announcePort)(
-        member,
-        old,
-        createServerListContext(context, shared),
-      );
+      const updateServerList = omitsClientParts(record) ? dropClientParts : announcePort;
+      await updateServerList(member, old, createServerListContext(context, shared));
     },
-    async configure(id: string) {
+    async configure(id) {
       if (onlyUsers) return writeUsers(engine, id, record.security?.users ?? []);
       await Promise.all([
-        isReady || configure(id, member, isRecreated(operation, record), context, secrets),
-        record.settings.restart === 'no' || engine.setRestartPolicy(id, record.settings.restart),
+        isConfigured ? undefined : configure(id, member, isRecreated(operation, record), context, secrets),
+        restart === 'no' ? undefined : engine.setRestartPolicy(id, restart),
       ]);
     },
-    async start(id: string) {
+    async start(id) {
       await startMember(id, member, context);
       readAhead.readNext(operation);
     },
   };
-  const { changeInPlace: change } = context.placement;
-  const rollContext = { engine, record, signal, ...rollingSteps };
-  const onEngine = operation.kind === 'roll-member' ? replaceMember : restartMember;
-  const rolled = await (change ? changeInPlace(request, rollContext, change) : onEngine(request, rollContext));
-  if (rolled.outage) rollingSteps.outages.push(rolled.outage);
-  return rolled.containerId;
 }
 
 const buildSpec = (member: DesiredMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
@@ -229,9 +277,11 @@ const buildSpec = (member: DesiredMember, { placement, plan, observed }: ApplyCo
 /** The container that replaces another one. It keeps labels that only a newer zkd knows. */
 async function buildReplacementSpec(
   old: ObservedMember,
-  ...specArguments: Parameters<typeof buildSpec>
+  member: DesiredMember,
+  context: ApplyContext,
+  secrets: Secrets,
 ): Promise<ContainerSpec> {
-  const spec = await buildSpec(...specArguments);
+  const spec = await buildSpec(member, context, secrets);
   return { ...spec, labels: { ...unknownMemberLabels(old.container.labels), ...spec.labels } };
 }
 

@@ -1,7 +1,6 @@
 /** Changes the list of servers that all members share: a member's new port, members that join or leave. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { zkCliArguments } from '../member/client-settings.js';
 import type { Secrets } from '../member/secrets.js';
 import { omitsClientParts } from '../model/alias.js';
@@ -14,6 +13,8 @@ import type { Placement } from '../placement/placement.js';
 import type { RollingSteps } from './roll.js';
 import { reconfigure, type ReconfigFailure, type ServerChange } from './reconfigure.js';
 import { compare } from '../../runtime/compare.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 export interface ServerListContext {
   readonly engine: Engine;
@@ -29,31 +30,37 @@ export interface ServerListContext {
   readonly configure: (containerId: string, member: DesiredMember) => Promise<void>;
 }
 
+/** Waits for the response to `reconfig`, or stops waiting early if the result is known by other means. */
+type ResponseWait = (response: Promise<ReconfigFailure | undefined>) => Promise<ReconfigFailure | undefined>;
+
 /**
  * Asks a member that is in the list to change it. Returns why the change was not committed. `settle` can end the wait
  * for the answer early.
  */
 async function reconfigureThrough(
-  other: DesiredMember,
+  target: DesiredMember,
   change: ServerChange,
   { engine, placement, record, containers, secrets, rollingSteps, configure }: ServerListContext,
-  settle = (response: Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> => response,
+  awaitResponse: ResponseWait = (response) => response,
 ): Promise<ReconfigFailure | undefined> {
-  const container = containers.get(other.id) ?? other.container;
+  const container = containers.get(target.id) ?? target.container;
   const own = readRecord((await engine.findContainer(container))?.labels ?? {});
-  const port = own ? internalPortOf(own, other.id) : other.internalPort;
-  const args = zkCliArguments(`${serverName(other)}:${port}`, record);
-  const ask = async (): Promise<ReconfigFailure | undefined> =>
-    settle(reconfigure(placement, { container, args, credential: await secrets.credential(), change }));
-  const failure = await ask();
+  const port = own ? internalPortOf(own, target.id) : target.internalPort;
+  const args = zkCliArguments(`${serverName(target)}:${port}`, record);
+  const send = async (): Promise<ReconfigFailure | undefined> => {
+    const credential = await secrets.credential();
+    return awaitResponse(reconfigure(placement, { container, args, credential, change }));
+  };
+  const failure = await send();
   if (!failure?.isCredentialRejected) return failure;
   // Older versions of zkd wrote a digest that does not match the setting DigestAuthenticationProvider.digestAlg. Only
   // the server that is asked checks the credential, so only this one has to be restarted with the right digest.
-  await configure(container, other);
+  await configure(container, target);
   await engine.restartContainer(container, { timeoutMs: 10_000 });
   const result = await rollingSteps.awaitAll();
-  if (result.outcome !== 'ready') throw rollingSteps.notReadyError('before', change.members[0]?.id ?? other.id, result);
-  return ask();
+  if (result.outcome !== 'ready')
+    throw rollingSteps.notReadyError('before', change.members[0]?.id ?? target.id, result);
+  return send();
 }
 
 /** Tells all members a member's new port, if it changes. The member itself still runs at its old one. */
@@ -85,8 +92,8 @@ export async function dropClientParts(
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
-  const present = members.flatMap(({ observed }) => observed ?? []);
-  await Promise.all(present.map((one) => pinPort(one, context.placement)));
+  const existing = members.flatMap(({ observed }) => observed ?? []);
+  await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
   const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
   if (failure)
     throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${failure.reason}`, {
@@ -129,72 +136,93 @@ export async function changeServers(
   const last = change.members.filter(isLast);
   const { action, isOverriding } = change;
   if (others.length > 0) await commitChange({ action, members: others, isOverriding }, context, waits);
-  if (last.length > 0)
-    await commitChange(
-      { action, members: last, isOverriding: isOverriding && others.length === 0, isHandover: true },
-      context,
-      waits,
-    );
+  if (last.length === 0) return;
+  const handover = { action, members: last, isOverriding: isOverriding && others.length === 0, isHandover: true };
+  await commitChange(handover, context, waits);
 }
 
-async function commitChange(
-  {
-    isOverriding,
-    isHandover = false,
-    ...change
-  }: ServerChange & { readonly isOverriding: boolean; readonly isHandover?: boolean },
+interface PendingChange extends ServerChange {
+  /** Whether the change is sent even if the list already matches it. */
+  readonly isOverriding: boolean;
+  /** Whether the change removes the leader. */
+  readonly isHandover?: boolean;
+}
+
+/** Sends the change until the servers use it. Rejects with `timeout` if they do not use it in time. */
+async function commitChange(change: PendingChange, context: ServerListContext, waits: ServerListWaits): Promise<void> {
+  const { signal, timeoutMs } = waits;
+  const deadline = performance.now() + timeoutMs;
+  const isActive = async (): Promise<boolean> => isChangeActive(change, await viewServingMembers(context, waits));
+  const awaitEither: ResponseWait = (response) => awaitResponseOrActivation(response, isActive, signal);
+  let isConfirmed = !change.isOverriding;
+  for (let attempt = 0; !isConfirmed || !(await isActive()); attempt += 1) {
+    const failure = await sendChange(change, attempt, context, waits, isConfirmed ? awaitEither : undefined);
+    isConfirmed ||= failure === undefined;
+    // The servers reject a change while another one is in flight, or while too few of the new members are in sync.
+    const isDone = async (): Promise<boolean> => isConfirmed && isActive();
+    if (await waitUntil(isDone, { timeoutMs: ACTIVATION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal })) return;
+    if (performance.now() > deadline) throw changeTimeoutError(change, failure);
+  }
+}
+
+/** Returns the views of the members that stay in the list and serve clients. */
+async function viewServingMembers({ members }: ServerListContext, waits: ServerListWaits): Promise<MemberView[]> {
+  const staying = new Set(members.map(({ id }) => id));
+  const views = await waits.view([]);
+  return views.filter(({ id, health }) => staying.has(id) && health.status?.mode);
+}
+
+/** Returns whether all serving members use the change and, after a handover, have a new leader. */
+function isChangeActive({ action, members, isHandover }: PendingChange, serving: readonly MemberView[]): boolean {
+  const usesChange = ({ health }: MemberView): boolean =>
+    members.every(({ id }) => (health.servers?.has(id) ?? false) === (action === 'add'));
+  if (isHandover && findLeader(serving) === undefined) return false;
+  return serving.length > 0 && serving.every(usesChange);
+}
+
+/**
+ * Waits for the response, or until the servers use the change. A removed leader keeps its clients for up to a second
+ * and cannot write for them, and zkCli.sh takes just as long to exit. Returning early lets the caller stop that leader.
+ */
+async function awaitResponseOrActivation(
+  response: Promise<ReconfigFailure | undefined>,
+  isActive: () => Promise<boolean>,
+  signal: AbortSignal,
+): Promise<ReconfigFailure | undefined> {
+  const polling = new AbortController();
+  const pollSignal = AbortSignal.any([signal, polling.signal]);
+  const activation = waitUntil(isActive, { timeoutMs: Infinity, intervalMs: POLL_INTERVAL_MS, signal: pollSignal });
+  try {
+    return await Promise.race([response, activation.then(() => undefined)]);
+  } finally {
+    polling.abort();
+  }
+}
+
+/** Sends the change once, through a different serving member on each attempt. Returns the failure if there is one. */
+async function sendChange(
+  change: ServerChange,
+  attempt: number,
   context: ServerListContext,
   waits: ServerListWaits,
-): Promise<void> {
-  const { signal, timeoutMs } = waits;
-  const endsAt = performance.now() + timeoutMs;
-  const hasChange = ({ health }: MemberView): boolean =>
-    change.members.every(({ id }) => (health.servers?.has(id) ?? false) === (change.action === 'add'));
-  const staying = new Set(context.members.map(({ id }) => id));
-  const readServing = async (): Promise<readonly MemberView[]> =>
-    (await waits.view([])).filter(({ id, health }) => staying.has(id) && health.status?.mode);
-  const isDone = async (): Promise<true | undefined> => {
-    const serving = await readServing();
-    const isLed = !isHandover || findLeader(serving) !== undefined;
-    return serving.length > 0 && serving.every(hasChange) && isLed ? true : undefined;
-  };
-  // A removed leader keeps its clients for up to a second, and cannot write for them. zkCli.sh takes as long to end. So
-  // the change is done as soon as the servers use it, and the leader is stopped.
-  const settle = async (response: Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> => {
-    const responded = new AbortController();
-    const ends = AbortSignal.any([signal, responded.signal]);
-    const used = retryUntil(isDone, { timeoutMs: Infinity, intervalMs: POLL_INTERVAL_MS, signal: ends });
-    try {
-      return await Promise.race([response, used.then(() => undefined)]);
-    } finally {
-      responded.abort();
-    }
-  };
-  let isConfirmed = !isOverriding;
-  for (let attempt = 0; !isConfirmed || !(await isDone()); attempt += 1) {
-    const serving = await readServing();
-    const version = latestVersion(serving);
-    // Check after the version was read. If another change is planned later, the servers refuse this version.
-    await waits.refuseOutdated();
-    const asked = serving[attempt % serving.length]?.id;
-    const other = context.members.find(({ id }) => id === asked);
-    const listed = serving.find(({ health }) => health.serversVersion === version)?.health.servers ?? undefined;
-    const needsFullList = omitsClientParts(context.record);
-    const failure =
-      other && (listed || !needsFullList)
-        ? await reconfigureThrough(
-            other,
-            { ...change, version, ...(needsFullList && { listed }) },
-            context,
-            isConfirmed ? settle : undefined,
-          ).catch(ignoreStoppedMember)
-        : NO_SERVING_MEMBER;
-    isConfirmed ||= failure === undefined;
-    // The servers refuse while another change is under way, or while too few of the new members are in sync.
-    const isOver = async (): Promise<true | undefined> => (isConfirmed ? isDone() : undefined);
-    if (await retryUntil(isOver, { timeoutMs: ACTIVATION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal })) return;
-    if (performance.now() > endsAt) throw changeTimeoutError(change, failure);
-  }
+  awaitResponse: ResponseWait | undefined,
+): Promise<ReconfigFailure | undefined> {
+  const serving = await viewServingMembers(context, waits);
+  const version = latestVersion(serving);
+  // This check follows the read of the version. If another change is planned later, the servers reject this version.
+  await waits.refuseOutdated();
+  const targetId = serving[attempt % serving.length]?.id;
+  const target = context.members.find(({ id }) => id === targetId);
+  const listed = serving.find(({ health }) => health.serversVersion === version)?.health.servers ?? undefined;
+  const needsFullList = omitsClientParts(context.record);
+  if (!target || (needsFullList && !listed)) return NO_SERVING_MEMBER;
+  const request = { ...change, version, ...(needsFullList && { listed }) };
+  return reconfigureThrough(target, request, context, awaitResponse).catch(
+    ignoreError('The member has stopped, so the next attempt uses another one', {
+      only: (error) => hasReason(error, 'not-running'),
+      fallback: NO_SERVING_MEMBER,
+    }),
+  );
 }
 
 /** The version of the list that the servers use, in hex. */
@@ -206,19 +234,10 @@ function latestVersion(members: readonly MemberView[]): string | null {
 
 const NO_SERVING_MEMBER: ReconfigFailure = { reason: 'no member serves', isCredentialRejected: false };
 
-/** A member that has stopped meanwhile cannot be asked. Another one is asked next. */
-function ignoreStoppedMember(error: unknown): ReconfigFailure {
-  if (hasReason(error, 'not-running')) return NO_SERVING_MEMBER;
-  throw error;
-}
-
 function changeTimeoutError({ action, members }: ServerChange, failure: ReconfigFailure | undefined): ZkdError {
   const ids = members.map(({ id }) => id);
-  const what = formatMemberIds(ids);
-  const why = failure?.reason ?? 'they do not use the change';
-  return new ZkdError(
-    'timeout',
-    action === 'add' ? `The servers do not add ${what}: ${why}` : `The servers do not remove ${what}: ${why}`,
-    { details: { members: ids } },
-  );
+  const reason = failure?.reason ?? 'they do not use the change';
+  return new ZkdError('timeout', `The servers do not ${action} ${formatMemberIds(ids)}: ${reason}`, {
+    details: { members: ids },
+  });
 }

@@ -1,6 +1,5 @@
 /** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
 import { Lazy } from '../../runtime/async/lazy.js';
-import type { UpContext } from '../gather/up-context.js';
 import { formatMemberIds } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
@@ -11,12 +10,14 @@ import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { StartGate } from './apply-context.js';
 import { notReadyError } from './up-failure.js';
+import { step } from '../../runtime/step-observer.js';
+import type { ActionContext } from '../../action-context.js';
 
 export function createStartGate(
   observed: ObservedEnsemble,
   { operations }: OperationPlan,
   timeoutMs: number,
-  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
+  { engine, probe, observer, signal }: ActionContext,
 ): StartGate {
   const { name } = observed;
   const starting = syncingMembers(operations);
@@ -28,13 +29,12 @@ export function createStartGate(
       starting.includes(id) || observed.members.get(id)?.container.state === 'running';
     const voters = membersOf(observed).filter(({ role }) => role === 'participant');
     const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !late.includes(id));
-    const step = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(late)}`;
-    observer.start(step);
-    const current = await observe(engine, name, { details: true });
-    const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };
-    const result = await awaitReady(engine, current, { ...options, level: 'in-sync' });
-    observer.end(step, 'done');
-    return result;
+    const stepName = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(late)}`;
+    return step({ observer, signal }, stepName, async () => {
+      const current = await observe(engine, name, { details: true });
+      const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };
+      return awaitReady(engine, current, { ...options, level: 'in-sync' });
+    });
   }
 
   return async (member) => {

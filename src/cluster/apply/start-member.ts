@@ -5,6 +5,7 @@ import { networkNames, type DesiredMember } from '../model/members.js';
 import type { ApplyContext } from './apply-context.js';
 
 const MAX_AMBIGUOUS_NETWORK_RETRIES = 10;
+const RETRY_DELAY_MS = 100;
 
 export async function startMember(
   id: string,
@@ -18,18 +19,19 @@ export async function startMember(
       await engine.startContainer(id, signal);
       return;
     } catch (error) {
-      // Another zkd is about to remove its duplicate network.
-      if (hasReason(error, 'network-ambiguous') && attempt < MAX_AMBIGUOUS_NETWORK_RETRIES) await sleep(100);
-      else if (hasReason(error, 'no-such-network') && !isReconnected) {
-        // The network was removed while the container was stopped, and the engine still refers to the old id.
-        isReconnected = true;
-        await engine.connectNetwork(plan.network, id, networkNames(member, plan.record.settings));
-      } else if (hasReason(error, 'port-taken'))
-        throw await placement.explainPortConflict(plan.record.settings.bind, member.port, {
-          cause: error,
-          existing: observed.record && plan.record,
-        });
-      else throw error;
+      if (hasReason(error, 'port-taken')) {
+        const conflict = { cause: error, existing: observed.record && plan.record };
+        throw await placement.explainPortConflict(plan.record.settings.bind, member.port, conflict);
+      }
+      if (hasReason(error, 'network-ambiguous') && attempt < MAX_AMBIGUOUS_NETWORK_RETRIES) {
+        // Another zkd process is about to remove its duplicate network.
+        await sleep(RETRY_DELAY_MS);
+        continue;
+      }
+      if (!hasReason(error, 'no-such-network') || isReconnected) throw error;
+      // The network was removed while the container was stopped, and the engine still refers to the old id.
+      isReconnected = true;
+      await engine.connectNetwork(plan.network, id, networkNames(member, plan.record.settings));
     }
   }
 }

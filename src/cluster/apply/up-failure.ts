@@ -10,12 +10,21 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { CreatedResources } from './apply-context.js';
 import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-created.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
   readonly name: string;
   readonly mode: 'up' | 'run';
   readonly keepOnFailure: boolean;
+}
+
+/** What the failed run has planned and created. */
+interface FailedRun {
+  readonly engine: Engine;
+  readonly created: CreatedResources;
+  readonly observed: ObservedEnsemble;
+  readonly plan: OperationPlan & { readonly isCreation: boolean };
 }
 
 const MAX_LOG_LINES = 8;
@@ -63,17 +72,7 @@ export function noQuorumForRecreationError(name: string, ids: readonly number[],
 export async function cleanUpAfterFailure(
   error: unknown,
   request: FailedRequest,
-  {
-    engine,
-    created,
-    observed,
-    plan,
-  }: {
-    engine: Engine;
-    created: CreatedResources;
-    observed: ObservedEnsemble;
-    plan: OperationPlan & { readonly isCreation: boolean };
-  },
+  { engine, created, observed, plan }: FailedRun,
 ): Promise<unknown> {
   // Running members already use what was created, or another zkd continues with it.
   if (created.isKept || hasReason(error, 'claimed')) return error;
@@ -82,21 +81,26 @@ export async function cleanUpAfterFailure(
   const left = request.keepOnFailure
     ? ['everything this run made (--keep-on-failure)']
     : await removeCreatedResources({ engine, created, observed, plan });
-  const rest = left.length > 0 ? `\nLeft behind: ${left.join(', ')}` : '\nEverything that was created has been removed';
+  const footer =
+    left.length > 0 ? `\nLeft behind: ${left.join(', ')}` : '\nEverything that was created has been removed';
   const cleanup = request.keepOnFailure || left.length === 0 ? [] : suggestCleanup(request.name, left, plan.isCreation);
   if (!(error instanceof ZkdError))
-    return new ZkdError('failure', messageOf(error) + rest, { cause: error, suggestions: cleanup, details: { left } });
+    return new ZkdError('failure', messageOf(error) + footer, {
+      cause: error,
+      suggestions: cleanup,
+      details: { left },
+    });
   // A removed ensemble has no members to look at or to cure.
   const applicable =
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
       : error.suggestions.filter((suggestion) => !needsMembers(suggestion));
-  const keep =
+  const rerunToKeep =
     error.code === 'timeout' && !request.keepOnFailure
       ? [cmd`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]
       : [];
-  const suggestions = uniqueSuggestions([...cleanup, ...keep, ...applicable]);
-  return new ZkdError(error.code, error.message + rest, {
+  const suggestions = uniqueSuggestions([...cleanup, ...rerunToKeep, ...applicable]);
+  return new ZkdError(error.code, error.message + footer, {
     cause: error.cause,
     suggestions,
     details: { ...error.details, left },
@@ -114,12 +118,15 @@ function suggestCleanup(name: string, left: readonly string[], isCreation: boole
 }
 
 const needsMembers = (suggestion: Suggestion): boolean =>
-  ['status', 'logs', 'restart', 'rescue', 'restore', '--rebuild'].some((word) =>
-    suggestsCommand(suggestion, 'cluster', word),
+  ['status', 'logs', 'restart', 'rescue', 'restore', '--rebuild'].some((argument) =>
+    suggestsCommand(suggestion, 'cluster', argument),
   );
 
 /** Whether the failed creation has left volumes. Does not query an engine that is unreachable. */
 async function hasCreatedVolumes(error: unknown, context: Parameters<typeof listCreatedVolumes>[0]): Promise<boolean> {
   if (hasReason(error, 'unreachable')) return false;
-  return (await listCreatedVolumes(context).catch(() => [])).length > 0;
+  const volumes = await listCreatedVolumes(context).catch(
+    ignoreError('The original error is reported instead', { fallback: [] }),
+  );
+  return volumes.length > 0;
 }

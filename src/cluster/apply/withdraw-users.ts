@@ -33,7 +33,8 @@ export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, co
     });
   }
   const wasUp = isUp(old.container);
-  await stopImmediately(engine, (await engine.findContainer(id)) ?? old.container, signal);
+  const container = (await engine.findContainer(id)) ?? old.container;
+  await stopImmediately(engine, container, signal);
   await writeUsers(engine, id, plan.record.security?.users ?? []);
   const current = await engine.findContainer(id);
   // If somebody has started it in the meantime, it may have read the old file.

@@ -1,12 +1,12 @@
 /** Reads the names of the other containers on an ensemble's network. */
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasAlias } from '../model/alias.js';
 import { LABEL } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
 import { evaluateAliases } from '../plan/plan-alias.js';
+import type { ActionContext } from '../../action-context.js';
 
 const MAX_CONCURRENT_INSPECTIONS = 8;
 
@@ -18,7 +18,7 @@ const MAX_CONCURRENT_INSPECTIONS = 8;
 export async function checkAliasConflicts(
   plan: OperationPlan,
   observed: ObservedEnsemble,
-  { engine, observer }: { readonly engine: Engine; readonly observer: StepObserver },
+  { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
 ): Promise<void> {
   const { record, network } = plan;
   if (!hasAlias(record.settings)) return;

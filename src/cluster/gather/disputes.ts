@@ -4,13 +4,13 @@ import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { syncingMembers, refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation } from '../plan/operations.js';
-import type { UpContext } from './up-context.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** Compares the running members if the operations start any, and then checks like `refuseDisputedSync`. */
 export async function checkDisputedSync(
   observed: ObservedEnsemble,
   operations: readonly Operation[],
-  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
+  { engine, probe, observer, signal }: ActionContext,
 ): Promise<void> {
   const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
   if (running.length < 2 || syncingMembers(operations).length === 0) return;

@@ -4,15 +4,15 @@
 import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
 import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
-import { type ObservedEnsemble } from '../observe/observe.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
 import { activePartition } from '../observe/faults.js';
 import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
-import { type EnsembleRecord } from '../model/record.js';
+import type { EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, checkSettings, mergeSettings } from '../model/settings.js';
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { type EnsembleView } from '../health/view.js';
+import type { EnsembleView } from '../health/view.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 import { planSecurity } from './security.js';
@@ -27,32 +27,40 @@ export async function makePlan(
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<Plan> {
-  const { engine, probe, signal, observer } = context;
   const request =
     observed.record && originalRequest.pull === 'always'
       ? withImage(originalRequest, observed.record)
       : originalRequest;
-  const { size = 0, observers = 0, ...others } = request.explicitSettings;
-  const present = observed.record?.settings;
-  const isGrowing = present !== undefined && (size > present.size || observers > present.observers);
-  const planInput = {
-    tls: await planSecurity(request, observed, context),
-    ...(await gatherPlanRequest(present ? { ...request, explicitSettings: others } : request, observed, context)),
-    isGrowing,
-  };
+  const { size = 0, observers = 0, ...settingsWithoutSize } = request.explicitSettings;
+  const current = observed.record?.settings;
+  const isGrowing = current !== undefined && (size > current.size || observers > current.observers);
+  const tls = await planSecurity(request, observed, context);
+  const membersRequest = current ? { ...request, explicitSettings: settingsWithoutSize } : request;
+  const baseInput = await gatherPlanRequest(membersRequest, observed, context);
+  const planInput = { tls, ...baseInput, isGrowing };
   await warnAboutSettings(planInput, context);
   if (!needsHealth(planInput, observed)) return planEnsemble(planInput, observed);
+  const rollInput = await gatherRollInput(request, planInput.creation.image.id, observed, context);
+  return planEnsemble({ ...planInput, ...rollInput }, observed);
+}
+
+/** Reads the health of the members, and finds what the user has to confirm if the image changes. */
+async function gatherRollInput(
+  { name, timeoutMs }: UpRequest,
+  newImageId: string,
+  observed: ObservedEnsemble,
+  { engine, probe, signal, observer }: UpContext,
+): Promise<Required<Pick<PlanRequest, 'health' | 'upgrade'>>> {
+  const oldImageId = observed.record?.image.id;
   const readHealth = activePartition(observed) ? predictHealthAfterFault : readClusterHealth;
-  const [{ health, view }, images] = await Promise.all([
-    readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, observer }),
-    Promise.all([observed.record?.image.id ?? '', planInput.creation.image.id].map((id) => engine.findImage(id))),
+  const [{ health, view }, oldImage, newImage] = await Promise.all([
+    readHealth(engine, observed, { timeoutMs, signal, probe, observer }),
+    engine.findImage(oldImageId ?? ''),
+    engine.findImage(newImageId),
   ]);
-  const [from, to] = images.map(imageVersion);
-  const isImageChanged = observed.record?.image.id !== planInput.creation.image.id;
-  const upgrade = isImageChanged
-    ? upgradeQuestions(request.name, runningVersion(view) ?? from ?? null, to ?? null)
-    : [];
-  return planEnsemble({ ...planInput, health, upgrade }, observed);
+  if (oldImageId === newImageId) return { health, upgrade: [] };
+  const oldVersion = runningVersion(view) ?? imageVersion(oldImage);
+  return { health, upgrade: upgradeQuestions(name, oldVersion, imageVersion(newImage)) };
 }
 
 /** Warns of given zoo.cfg settings that this ZooKeeper does not know. */
@@ -105,7 +113,7 @@ async function gatherPlanRequest(
   const reachWarnings = refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer });
   for (const warning of reachWarnings) observer.warn(warning);
   // Check ports first, so that a port conflict is reported before a long pull.
-  const { questions, warnings, ...places } = await placement.placeNew(
+  const { questions, warnings, ...locations } = await placement.placeNew(
     { name, settings, explicitSettings: request.explicitSettings, preferredPort },
     refusedPorts,
   );
@@ -113,7 +121,7 @@ async function gatherPlanRequest(
   for (const warning of warnings) observer.warn(warning);
   return {
     ...base,
-    creation: { ensemble: randomBytes(8).toString('hex'), image, ...places, owner: request.owner },
+    creation: { ensemble: randomBytes(8).toString('hex'), image, ...locations, owner: request.owner },
     consent: questions,
   };
 }

@@ -22,7 +22,8 @@ export async function planRebuild(
 ): Promise<Rebuild | undefined> {
   if (ids.length === 0) return undefined;
   if (!observed.record) throw noSuchEnsemble(observed.name);
-  for (const id of ids) if (membersOf(observed).every((member) => member.id !== id)) throw noSuchMember(observed, id);
+  const unknownId = ids.find((id) => membersOf(observed).every((member) => member.id !== id));
+  if (unknownId !== undefined) throw noSuchMember(observed, unknownId);
   assertReachable(engine, observed);
   const detailed = await observe(engine, observed.name, { details: true });
   const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });

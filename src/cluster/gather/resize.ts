@@ -25,24 +25,22 @@ export async function prepareResize(
 ): Promise<Resize | undefined> {
   const { members, leaving } = membershipOf(record);
   const replaced = replaceHost && (await gatherReplacement(engine, record, replaceHost));
-  if (!replaced && !changeMembership(record, explicitSettings, new Set([...members, ...leaving].map(({ id }) => id))))
-    return undefined;
+  const recordedIds = new Set([...members, ...leaving].map(({ id }) => id));
+  if (!replaced && !changeMembership(record, explicitSettings, recordedIds)) return undefined;
   const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   // One that leaves and has no container any more cannot be called back.
   const isLost = (id: number): boolean => !observed.members.has(id) && leaving.some((member) => member.id === id);
-  const all = findListedIds(view) ?? new Set([...members, ...leaving].map(({ id }) => id));
-  const listed = new Set([...all].filter((id) => !isLost(id)));
+  const serverIds = findListedIds(view) ?? recordedIds;
+  const listed = new Set([...serverIds].filter((id) => !isLost(id)));
   const next = replaced?.next ?? changeMembership(record, explicitSettings, listed);
   if (!next) return undefined;
   // A container that was started once is started again, and keeps its port.
   const hasPort = ({ id }: MemberEntry): boolean =>
     (observed.members.get(id)?.container.state ?? 'created') !== 'created';
   const unpublished = next.joining.filter((member) => !hasPort(member)).map(({ id }) => id);
-  const places =
-    replaced?.places ??
-    (unpublished.length > 0
-      ? await placementOf(engine, record.settings).placeAdditional(record, unpublished, refusedPorts)
-      : { ports: {} });
+  let places = replaced?.places ?? { ports: {} };
+  if (!replaced && unpublished.length > 0)
+    places = await placementOf(engine, record.settings).placeAdditional(record, unpublished, refusedPorts);
   return buildResize({ observed, record, next, places, listed }, view, replaceHost);
 }
 

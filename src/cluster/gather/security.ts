@@ -17,6 +17,7 @@ import {
 } from '../plan/plan-security.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Undefined for a plain ensemble. */
 export async function planSecurity(
@@ -24,18 +25,19 @@ export async function planSecurity(
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<SecurityPlan | undefined> {
-  const { engine, probe: ask, signal } = context;
+  const { engine, probe, signal } = context;
   const { record } = observed;
   const engineName = findEngineName(request, observed, engine.endpoint, context.writesUserFiles ?? false);
   const security = nextSecurity(request, observed, engineName);
-  if (!security || !record) return security && { security, restarts: new Map(), questions: [] };
+  if (!security) return undefined;
+  if (!record) return { security, restarts: new Map(), questions: [] };
   if (!record.security) refuseUnsupportedVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const probeOptions = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const isClosing = security.goal === 'only' && record.security?.goal !== 'only';
   const [{ members }, outdatedTrust, questions] = await Promise.all([
-    viewMembers(engine, observed, probe),
+    viewMembers(engine, observed, probeOptions),
     record.security ? findMembersWithOtherUsers(engine, observed, security) : [],
-    isClosing ? buildClosingQuestions(engine, observed, probe) : [],
+    isClosing ? buildClosingQuestions(engine, observed, probeOptions) : [],
   ]);
   const withOldKeys = record.settings.ephemeral ? await findMembersWithOldKeys(engine, observed) : [];
   return buildSecurityPlan(record, observed, security, { members, outdatedTrust, withOldKeys, questions });
@@ -45,12 +47,13 @@ export async function planSecurity(
 async function buildClosingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,
-  { probe: ask, ...probeOptions }: ViewOptions,
+  { probe, ...probeOptions }: ViewOptions,
 ): Promise<Consequence[]> {
   const responses = await Promise.all(
     membersOf(observed).map(async (member) => {
       const address = await addressOf(engine, observed, member);
-      return address && ask(address, 'cons', probeOptions).catch(() => undefined);
+      if (!address) return undefined;
+      return probe(address, 'cons', probeOptions).catch(ignoreError('The question can be asked without the sessions'));
     }),
   );
   return [describeClosing(responses)];

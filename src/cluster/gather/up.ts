@@ -19,8 +19,10 @@ export async function planUp(
   context: UpContext,
 ): Promise<UpPlan> {
   const request = await checkRotation(originalRequest, observed, context);
-  const planned = await planMembers(request, observed, context);
-  return withJmxWarning(await withRotation(withConversion(planned, request), request, observed, context), observed);
+  const membersPlan = await planMembers(request, observed, context);
+  const conversionPlan = withConversion(membersPlan, request);
+  const rotationPlan = await withRotation(conversionPlan, request, observed, context);
+  return withJmxWarning(rotationPlan, observed);
 }
 
 async function planMembers(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {

@@ -4,6 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { compare } from '../../runtime/compare.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
+import { formatCount, pluralize } from '../../runtime/text/plural.js';
 
 /** What other members there are: those of this ensemble stay where they are. */
 export interface PlacedEnsemble {
@@ -28,14 +29,13 @@ const DEFAULT_CLIENT_PORT = 2181;
 export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRequest): Hosts {
   // A host that was installed again has the name of its old entry.
   refuseDuplicateNames(swarmHosts.filter((host) => !isHostUnavailable(host)));
-  const taken = hostIds(ensembles.filter((ensemble) => ensemble.name === name));
+  const ownEnsembles = ensembles.filter((ensemble) => ensemble.name === name);
+  const taken = hostIds(ownEnsembles);
   const occupiedHostIds = hostIds(ensembles);
   const own = swarmHosts.filter(({ id }) => taken.includes(id));
-  const names = ensembles.flatMap((one) =>
-    one.name === name ? Object.values(one.hosts).map((host) => host.name) : [],
-  );
+  const takenNames = ownEnsembles.flatMap(({ hosts }) => Object.values(hosts).map((host) => host.name));
   const free = swarmHosts.filter(
-    (host) => host.unavailableReason === null && !taken.includes(host.id) && !names.includes(host.name),
+    (host) => host.unavailableReason === null && !taken.includes(host.id) && !takenNames.includes(host.name),
   );
   if (free.length < ids.length) throw notEnoughHostsError(name, ids.length, free, swarmHosts, taken);
   const zoneOf = ({ labels }: SwarmHost): string => (spread === null ? '' : (labels[spread] ?? ''));
@@ -113,10 +113,11 @@ function notEnoughHostsError(
   // Fewer members are an answer only for a new ensemble: one that grows would lose some.
   const isNew = taken.length === 0 && free.length > 0;
   const size = free.length - ((free.length + 1) % 2);
-  const members = `${count} new member${count > 1 ? 's' : ''}`;
+  const members = formatCount(count, 'new member');
+  const need = pluralize(count, 'needs', 'need');
   return new ZkdError(
     'refused',
-    `${members} of ensemble "${name}" need${count > 1 ? '' : 's'} a host each, and ${free.length} of the swarm ${free.length === 1 ? 'is' : 'are'} free: ${hostStates.join(', ')}`,
+    `${members} of ensemble "${name}" ${need} a host each, and ${free.length} of the swarm ${pluralize(free.length, 'is', 'are')} free: ${hostStates.join(', ')}`,
     {
       suggestions: [
         cmd`docker node ls`,
@@ -132,6 +133,6 @@ export function checkManagerCount(swarmHosts: readonly SwarmHost[]): string[] {
   const managers = swarmHosts.filter(({ isManager }) => isManager).length;
   if (managers >= 3 && managers % 2 === 1) return [];
   return [
-    `the swarm has ${managers} manager${managers === 1 ? '' : 's'}: with three or five it can still be changed after a host is lost (docker node promote)`,
+    `the swarm has ${formatCount(managers, 'manager')}: with three or five it can still be changed after a host is lost (docker node promote)`,
   ];
 }

@@ -6,6 +6,7 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { readSwarmSecret } from '../topology/swarm-secrets.js';
 import { SECRET_PATH, superSecretName } from './placed-container.js';
 import type { CredentialCache } from './placement.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** Reads the credentials of members on one engine, which have them in a file. */
 export function readFileCredentials(
@@ -41,8 +42,9 @@ async function readCredentialFile(engine: Engine, containerId: string, path: str
     const content = await engine.readFile(containerId, path);
     return firstLine(content?.toString());
   } catch (error) {
-    if (hasReason(error, 'no-such-container', 'on-another-host', 'not-running')) return undefined;
-    throw error;
+    if (!hasReason(error, 'no-such-container', 'on-another-host', 'not-running')) throw error;
+    logIgnoredError('The credential can be read from another member or from a secret', error);
+    return undefined;
   }
 }
 

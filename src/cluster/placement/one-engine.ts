@@ -4,18 +4,19 @@ import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '
 import { memberContainerSpec } from '../member/container-spec.js';
 import { nextKeysFile } from '../member/files.js';
 import { createSecrets } from '../member/secrets.js';
-import { firstPort, memberIds, initialServerList } from '../model/members.js';
+import { firstPort, initialServerList, memberIds, type Ports } from '../model/members.js';
 import { volumeTarget, settingsVolumeName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/addresses.js';
 import { withFilesContainer } from './files-container.js';
-import type { Placement } from './placement.js';
+import type { InitialPlacement, NewEnsemble, Placement } from './placement.js';
 import {
   checkBindAddress,
   choosePorts,
-  requirePortsFrom,
   choosePortsForUnstarted,
+  requirePortsFrom,
   withAdditionalPorts,
+  type RefusedPorts,
 } from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
@@ -23,6 +24,8 @@ import { PENDING_REVISION, pendingMarkLabels } from '../model/record-file.js';
 import { writeRecordFiles } from './record-files.js';
 import { copyData } from './copy-data.js';
 import { readFileCredentials } from './credentials.js';
+import type { EnsembleRecord } from '../model/record.js';
+import type { ExplicitSettings } from '../model/settings.js';
 
 /** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
 export const mayChoosePortsAgain = (observed: ObservedEnsemble): boolean =>
@@ -36,29 +39,12 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   settings: (explicitSettings) => explicitSettings,
   image: async (choice) => choice,
 
-  async placeNew({ name, settings, explicitSettings, preferredPort: preferred }, refused) {
-    const { ports, movedFrom } = await choosePorts(engine, name, settings, explicitSettings.clientPort, {
-      refused,
-      preferred,
-    });
-    const moved = `${movedFrom} free; using ports from ${ports[1]} on instead (choose others with --client-port)`;
-    return { ports, questions: [], warnings: movedFrom === null ? [] : [moved] };
-  },
+  placeNew: (ensemble, refused) => placeNewEnsemble(engine, ensemble, refused),
 
   placeAdditional: async (record, ids, refused) => ({ ports: await withAdditionalPorts(engine, record, ids, refused) }),
 
-  async portsAfter(observed, record, { clientPort, bind = record.settings.bind }, refused) {
-    if (bind !== record.settings.bind) await checkBindAddress(engine, bind);
-    if (typeof clientPort !== 'number' && mayChoosePortsAgain(observed))
-      return choosePortsForUnstarted(engine, record, refused);
-    if (typeof clientPort !== 'number' || clientPort === firstPort(record)) return record.ports;
-    // New ports must not overlap the present ones, because members move one by one.
-    return requirePortsFrom(engine, clientPort, {
-      ids: memberIds(record),
-      bind,
-      inUse: recordInUse(observed)?.ports ?? {},
-    });
-  },
+  portsAfter: (observed, record, explicitSettings, refused) =>
+    choosePortsAfterChange(engine, observed, record, explicitSettings, refused),
 
   prerequisites: async () => ((await engine.createsDependenciesFirst()) ? ['network', 'volumes'] : []),
   spec: async (member, { members, record, network }) => memberContainerSpec(member, members, record, network),
@@ -91,12 +77,9 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
     writeMemberFiles(engine, { ...request, members: initialServerList(request.member, request.members) }),
 
   async resetServerList(request) {
-    const present = await engine.readFiles(request.containerId, volumeTarget('conf'));
-    await writeMemberFiles(
-      engine,
-      { ...request, members: initialServerList(request.member, request.members) },
-      present,
-    );
+    const currentFiles = await engine.readFiles(request.containerId, volumeTarget('conf'));
+    const members = initialServerList(request.member, request.members);
+    await writeMemberFiles(engine, { ...request, members }, currentFiles);
   },
   mountsOf: async (container) => mountsOf(container),
   runOnFiles: ({ record, member, command }) =>
@@ -109,3 +92,30 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
       stdin: `addauth digest ${credential}\n${line}\nquit\n`,
     }),
 });
+
+async function placeNewEnsemble(
+  engine: Engine,
+  { name, settings, explicitSettings, preferredPort }: NewEnsemble,
+  refused: RefusedPorts | undefined,
+): Promise<InitialPlacement> {
+  const options = { refused, preferred: preferredPort };
+  const { ports, movedFrom } = await choosePorts(engine, name, settings, explicitSettings.clientPort, options);
+  const moved = `${movedFrom} free; using ports from ${ports[1]} on instead (choose others with --client-port)`;
+  return { ports, questions: [], warnings: movedFrom === null ? [] : [moved] };
+}
+
+async function choosePortsAfterChange(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  record: EnsembleRecord,
+  { clientPort, bind = record.settings.bind }: ExplicitSettings,
+  refused: RefusedPorts | undefined,
+): Promise<Ports> {
+  if (bind !== record.settings.bind) await checkBindAddress(engine, bind);
+  if (typeof clientPort !== 'number')
+    return mayChoosePortsAgain(observed) ? choosePortsForUnstarted(engine, record, refused) : record.ports;
+  if (clientPort === firstPort(record)) return record.ports;
+  // The new ports must not overlap the current ones, because members move one at a time.
+  const inUse = recordInUse(observed)?.ports ?? {};
+  return requirePortsFrom(engine, clientPort, { ids: memberIds(record), bind, inUse });
+}

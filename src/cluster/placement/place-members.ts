@@ -27,7 +27,8 @@ export function settingsOnSwarm(explicitSettings: ExplicitSettings): ExplicitSet
 async function listPlacedEnsembles(engine: Engine): Promise<PlacedEnsemble[]> {
   const containers = await engine.listContainers({ [LABEL.cluster]: true });
   const records = containers.flatMap(({ labels }) => readRecord(labels) ?? []);
-  return [...new Map(records.map((record) => [record.cluster, record])).values()].flatMap(({ cluster, hosts, ports }) =>
+  const recordsByName = new Map(records.map((record) => [record.cluster, record]));
+  return [...recordsByName.values()].flatMap(({ cluster, hosts, ports }) =>
     hosts ? [{ name: cluster, hosts, ports }] : [],
   );
 }
@@ -73,8 +74,9 @@ export async function placeAdditionalMembers(
     ensembles: [own, ...elsewhere],
   });
   const [port = 0] = Object.values(ports);
+  const keptHosts = Object.fromEntries(placed.flatMap((id) => (known[id] ? [[id, known[id]]] : [])));
   return {
-    hosts: { ...Object.fromEntries(placed.flatMap((id) => (known[id] ? [[id, known[id]]] : []))), ...chosen },
+    hosts: { ...keptHosts, ...chosen },
     ports: Object.fromEntries(ids.map((id) => [id, port])),
   };
 }

@@ -38,40 +38,15 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
   if (!host) throw new TypeError(`Member ${member.id} has no host`);
   const spec = memberContainerSpec(member, members, record, network);
   const settings = serverSettings(record, member);
-  const servers = initialServerList(member, members);
-  const credential = await request.secrets.credential();
   const isNew = !observed.volumes.has(volumeKey(member.id, 'data')) || isNeverStarted(observed);
-  const prefix = `zkd-${record.cluster}`;
+  const secret = buildSuperSecret(record, await request.secrets.credential());
   const placement: SwarmPlacement = {
     host: host.id,
-    // So that no agent takes it for a service to register.
+    // This label keeps agents from registering the member as a service.
     labels: { [LABEL.schema]: SCHEMA },
     entrypoint: ['/bin/bash', '/zkd/start'],
-    files: [
-      { name: `${prefix}-start`, path: '/zkd/start', content: START, mode: 0o555 },
-      { name: `${prefix}-settings`, path: '/zkd/settings', content: formatSettings(settings), mode: 0o400 },
-      {
-        name: `${prefix}-servers`,
-        path: '/zkd/servers',
-        content: `${serverLines(servers, isTlsOnly(record)).join('\n')}\n`,
-        mode: 0o444,
-      },
-      ...(await confFiles(member, record, request.secrets)).map(({ path, content, mode, isSecret = false }) => ({
-        name: `${prefix}-${posix.basename(path)}`,
-        path: `/zkd${path}`,
-        content,
-        mode,
-        isSecret,
-      })),
-    ],
-    secret: {
-      name: superSecretName(record),
-      path: SECRET_PATH,
-      content: [credential, ...DIGEST_ALGORITHMS.map((name) => `${name} ${superDigest(credential, name)}`), ''].join(
-        '\n',
-      ),
-      mode: 0o400,
-    },
+    files: await buildStartFiles(member, request),
+    secret,
   };
   return {
     ...spec,
@@ -91,4 +66,34 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
     ports: [{ containerPort: port, hostAddress: '0.0.0.0', hostPort: port }],
     placement,
   };
+}
+
+/** Builds the start script, and the files from which it writes the member's configuration. */
+async function buildStartFiles(
+  member: DesiredMember,
+  { record, members, secrets }: SpecRequest,
+): Promise<SwarmPlacement['files']> {
+  const prefix = `zkd-${record.cluster}`;
+  const settings = formatSettings(serverSettings(record, member));
+  const servers = serverLines(initialServerList(member, members), isTlsOnly(record));
+  const additionalFiles = await confFiles(member, record, secrets);
+  return [
+    { name: `${prefix}-start`, path: '/zkd/start', content: START, mode: 0o555 },
+    { name: `${prefix}-settings`, path: '/zkd/settings', content: settings, mode: 0o400 },
+    { name: `${prefix}-servers`, path: '/zkd/servers', content: `${servers.join('\n')}\n`, mode: 0o444 },
+    ...additionalFiles.map(({ path, content, mode, isSecret = false }) => ({
+      name: `${prefix}-${posix.basename(path)}`,
+      path: `/zkd${path}`,
+      content,
+      mode,
+      isSecret,
+    })),
+  ];
+}
+
+/** Builds the secret that holds the super user's credential and its digests. */
+function buildSuperSecret(record: EnsembleRecord, credential: string): NonNullable<SwarmPlacement['secret']> {
+  const digests = DIGEST_ALGORITHMS.map((name) => `${name} ${superDigest(credential, name)}`);
+  const content = [credential, ...digests, ''].join('\n');
+  return { name: superSecretName(record), path: SECRET_PATH, content, mode: 0o400 };
 }

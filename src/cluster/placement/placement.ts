@@ -77,7 +77,7 @@ export interface Placement {
   readonly updatesImageConf: boolean;
 
   /** The given settings, with what always holds here. Throws `usage` for what cannot be done here. */
-  settings(given: ExplicitSettings): ExplicitSettings;
+  settings(explicitSettings: ExplicitSettings): ExplicitSettings;
   /** The image, with what is needed to run it here. */
   image(choice: ImageChoice): Promise<ImageChoice>;
   placeNew(ensemble: NewEnsemble, refused?: RefusedPorts): Promise<InitialPlacement>;
@@ -86,7 +86,7 @@ export interface Placement {
   portsAfter(
     observed: ObservedEnsemble,
     record: EnsembleRecord,
-    given: ExplicitSettings,
+    explicitSettings: ExplicitSettings,
     refused?: RefusedPorts,
   ): Promise<Ports>;
   /** Throws `refused` if the members cannot use this network of the user's. */
@@ -105,7 +105,7 @@ export interface Placement {
   explainPortConflict(
     bind: string,
     port: number,
-    about: Parameters<typeof explainPortTaken>[3] & { readonly cause: unknown },
+    conflict: Parameters<typeof explainPortTaken>[3] & { readonly cause: unknown },
   ): Promise<unknown>;
 
   /** Creates a network that connects all members, and returns its id. */

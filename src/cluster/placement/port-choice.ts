@@ -17,6 +17,8 @@ import type { Settings } from '../model/settings.js';
  * Port range for `auto`: above most registered services, below the ports that systems assign to clients (32768 and up).
  */
 const AUTO_RANGE = { first: 20_000, last: 32_000 } as const;
+/** The distance between the first ports of two ensembles in the `auto` range. */
+const PORTS_PER_BLOCK = 20;
 
 export interface PortChoice {
   readonly ports: Ports;
@@ -41,8 +43,8 @@ async function areFree(first: number, count: number, isFree: PortCheck): Promise
 /** Derives a start in the `auto` range from the name, so that the same ensemble usually gets the same ports. */
 function firstPortFor(name: string): number {
   const hash = createHash('sha1').update(name).digest().readUInt32BE(0);
-  const blocks = Math.floor((AUTO_RANGE.last - AUTO_RANGE.first) / 20);
-  return AUTO_RANGE.first + (hash % blocks) * 20 + 1;
+  const blocks = Math.floor((AUTO_RANGE.last - AUTO_RANGE.first) / PORTS_PER_BLOCK);
+  return AUTO_RANGE.first + (hash % blocks) * PORTS_PER_BLOCK + 1;
 }
 
 /** Ports that the engine has refused although they seemed free. */
@@ -53,9 +55,10 @@ export type RefusedPorts = ReadonlySet<number>;
  */
 function portsOfOthers(containers: readonly ContainerSummary[], name: string): number[] {
   const clusterOf = ({ labels }: ContainerSummary): string | undefined => labels[LABEL.cluster];
-  const activeClusters = new Set(containers.filter((one) => isUp(one) || one.state === 'created').map(clusterOf));
+  const active = containers.filter((container) => isUp(container) || container.state === 'created');
+  const activeClusters = new Set(active.map(clusterOf));
   return containers
-    .filter((one) => clusterOf(one) !== name && activeClusters.has(clusterOf(one)))
+    .filter((container) => clusterOf(container) !== name && activeClusters.has(clusterOf(container)))
     .flatMap(({ labels }) => Object.values(readRecord(labels)?.ports ?? {}));
 }
 
@@ -115,12 +118,12 @@ export async function withAdditionalPorts(
   // New members that were started keep their ports, even if they do not run now.
   const others = membershipOf(record).joining.filter(({ id }) => !ids.includes(id));
   const taken = new Set([...Object.values(kept), ...others.map(({ id }) => record.ports[id])]);
-  let port = Math.min(...Object.values(record.ports));
+  const lowestPort = Math.min(...Object.values(record.ports));
+  let port = lowestPort;
   const additional: [number, number][] = [];
   for (const id of ids) {
     while (port <= MAX_PORT && (taken.has(port) || !(await isFree(port)))) port += 1;
-    if (port > MAX_PORT)
-      throw noFreePortsError(`No port from ${Math.min(...Object.values(record.ports))} on is free for member ${id}`);
+    if (port > MAX_PORT) throw noFreePortsError(`No port from ${lowestPort} on is free for member ${id}`);
     taken.add(port);
     additional.push([id, port]);
   }
@@ -158,7 +161,7 @@ export async function choosePorts(
   }
   const start = firstPortFor(name);
   const width = AUTO_RANGE.last - AUTO_RANGE.first;
-  for (let offset = 0; offset < width; offset += 20) {
+  for (let offset = 0; offset < width; offset += PORTS_PER_BLOCK) {
     const first = AUTO_RANGE.first + ((start - AUTO_RANGE.first + offset) % width);
     if (await areFree(first, count, isFree)) {
       return {
@@ -181,7 +184,9 @@ export async function choosePortsForUnstarted(
 ): Promise<Ports> {
   const isFree = await createChoiceCheck(engine, { name: cluster, bind: settings.bind, refused });
   const results = await Promise.all(Object.values(ports).map(isFree));
-  return results.every(Boolean) ? ports : (await choosePorts(engine, cluster, settings, 'auto', { refused })).ports;
+  if (results.every(Boolean)) return ports;
+  const choice = await choosePorts(engine, cluster, settings, 'auto', { refused });
+  return choice.ports;
 }
 
 /**

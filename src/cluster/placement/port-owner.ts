@@ -6,33 +6,42 @@ import { findListeningProcess } from '../../runtime/process/listening-process.js
 import type { EnsembleRecord } from '../model/record.js';
 import { findPortHolder, suggestPortConflictFixes } from '../topology/port-holder.js';
 import { sharesHostNetwork } from '../topology/client-location.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 const ENGINE_PROXY = 'docker-proxy';
 const MAX_PROXY_CHECKS = 5;
-const NO_CONTAINER = 'for a container this engine does not have';
+const PROXY_POLL_INTERVAL_MS = 200;
 
 interface PortOwner {
   /** `container "x"` or `process 123 (nginx)`; undefined if unknown. */
   readonly name: string | undefined;
   readonly container?: ContainerSummary;
+  /** Whether the owner is a proxy of the engine that has no container. */
+  readonly isStaleProxy?: boolean;
 }
 
 async function findPortOwner(engine: Engine, address: string, port: number): Promise<PortOwner> {
   for (let attempt = 1; ; attempt += 1) {
-    const container = findPortHolder(await engine.listContainers({}).catch(() => []), address, port);
+    const containers = await engine
+      .listContainers({})
+      .catch(ignoreError('The conflict can be reported without its owner', { fallback: [] }));
+    const container = findPortHolder(containers, address, port);
     if (container) return { name: `container "${container.name}"`, container };
-    const isLocal = sharesHostNetwork({
-      endpoint: engine.endpoint,
-      ownContainer: await engine.findOwnContainer().catch(() => undefined),
-    });
+    const ownContainer = await engine
+      .findOwnContainer()
+      .catch(ignoreError('The conflict can be reported without its owner'));
+    const isLocal = sharesHostNetwork({ endpoint: engine.endpoint, ownContainer });
     const listening = isLocal ? await findListeningProcess(port) : undefined;
     // The engine's proxy starts to listen shortly before the engine lists its container with the port.
     if (listening?.command !== ENGINE_PROXY)
       return { name: listening && `process ${listening.pid} (${listening.command})` };
     // This proxy is left from a container start during which the engine was killed. Seen with Docker 20.10; restarting
     // the engine removes it.
-    if (attempt === MAX_PROXY_CHECKS) return { name: `process ${listening.pid} (${ENGINE_PROXY}) ${NO_CONTAINER}` };
-    await sleep(200);
+    if (attempt === MAX_PROXY_CHECKS) {
+      const name = `process ${listening.pid} (${ENGINE_PROXY}) for a container this engine does not have`;
+      return { name, isStaleProxy: true };
+    }
+    await sleep(PROXY_POLL_INTERVAL_MS);
   }
 }
 
@@ -49,11 +58,11 @@ export async function explainPortTaken(
   port: number,
   { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord | undefined } = {},
 ): Promise<ZkdError> {
-  const { name, container } = await findPortOwner(engine, address, port);
+  const { name, container, isStaleProxy } = await findPortOwner(engine, address, port);
   const suggestions = existing ? suggestPortConflictFixes(existing, container) : [CHOOSE_FREE_PORTS];
   return new ZkdError('conflict', `Port ${address}:${port} is taken${name ? ` by ${name}` : ''}`, {
     cause,
-    suggestions: name?.endsWith(NO_CONTAINER) ? ['sudo systemctl restart docker'] : suggestions,
+    suggestions: isStaleProxy ? ['sudo systemctl restart docker'] : suggestions,
     details: { reason: 'port-taken', address, port, owner: name ?? null },
   });
 }

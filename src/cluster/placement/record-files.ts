@@ -6,6 +6,7 @@ import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { volumesOf } from '../observe/files/stored-record.js';
 import { removeAccessContainers, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
  * Includes the volumes of members that have left, whose old record would count if no others were left. Returns whether
@@ -23,9 +24,15 @@ export async function writeRecordFiles(engine: Engine, record: EnsembleRecord): 
   const unused = record.settings.ephemeral
     ? []
     : volumesOf(record, volumes, ['data']).filter(({ name }) => !used.has(name));
+  const writeToUnused = async (): Promise<boolean | undefined> => {
+    if (unused.length === 0) return true;
+    return withVolumeAccess(engine, record, unused, write).catch(
+      ignoreError('The record stays marked as pending, so a later command copies it', { fallback: false }),
+    );
+  };
   const results = await Promise.all([
     write(containers.map(({ id }) => ({ container: id, root: '' }))),
-    unused.length === 0 || withVolumeAccess(engine, record, unused, write).catch(() => false),
+    writeToUnused(),
   ]);
   return results.every(Boolean);
 }
@@ -36,8 +43,15 @@ async function writeToMembers(
   members: readonly MemberFolders[],
 ): Promise<boolean> {
   const file: Omit<FileEntry, 'path'> = { content: formatRecordFile(record), mode: 0o600, ...FILE_OWNER };
-  const results = await Promise.allSettled(
-    members.map(({ container, root }) => engine.writeFiles(container, [{ ...file, path: `${root}${RECORD_FILE}` }])),
+  const results = await Promise.all(
+    members.map(({ container, root }) =>
+      engine
+        .writeFiles(container, [{ ...file, path: `${root}${RECORD_FILE}` }])
+        .then(
+          () => true,
+          ignoreError('The record stays marked as pending, so a later command copies it', { fallback: false }),
+        ),
+    ),
   );
-  return results.every(({ status }) => status === 'fulfilled');
+  return results.every(Boolean);
 }

@@ -22,19 +22,23 @@ export function buildSeedRecord(
   seedId: number,
   { hosts, renumber }: { readonly hosts: readonly SwarmHost[] | undefined; readonly renumber: boolean },
 ): EnsembleRecord {
-  const all = membersAndJoiners(record).map((entry) => desiredMember(record, entry));
-  const gone = all.flatMap(({ host }) => (host && !hosts?.some(({ id }) => id === host.id) ? [host] : []));
-  const successors = chooseReplacementHosts(gone, { record, hosts: hosts ?? [] });
+  const members = membersAndJoiners(record).map((entry) => desiredMember(record, entry));
+  const departedHosts = members.flatMap(({ host }) => (host && !hosts?.some(({ id }) => id === host.id) ? [host] : []));
+  const successors = chooseReplacementHosts(departedHosts, { record, hosts: hosts ?? [] });
+  const relocated = members.flatMap((member) => {
+    if (!member.host || !departedHosts.includes(member.host)) return [member];
+    const host = successors.get(member.host.id);
+    return host ? [{ ...member, host: toMemberHost(host) }] : [];
+  });
   let { nextId } = membershipOf(record);
-  const placed = all
-    .flatMap((member) => {
-      if (!member.host || !gone.includes(member.host)) return [member];
-      const host = successors.get(member.host.id);
-      return host ? [{ ...member, host: toMemberHost(host) }] : [];
-    })
-    .map((member) => (renumber && member.id !== seedId ? { ...member, id: nextId++ } : member));
+  const placed = relocated.map((member) => {
+    if (!renumber || member.id === seedId) return member;
+    const id = nextId;
+    nextId += 1;
+    return { ...member, id };
+  });
   const entries = withVoter(placed, seedId);
-  const hasFormerMembers = renumber || gone.length > 0;
+  const hasFormerMembers = renumber || departedHosts.length > 0;
   return {
     ...(hasFormerMembers ? withExposedKeys(record) : record),
     settings: { ...record.settings, size: 1, observers: 0 },
@@ -64,14 +68,13 @@ function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[
 export function checkForShrinkage(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
   const membersBefore = membersAndJoiners(before);
   const membersAfter = membersAndJoiners(after);
+  if (membersAfter.length >= membersBefore.length) return [];
   const size = membersBefore.filter(({ role }) => role === 'participant').length;
   const observers = membersBefore.length > size ? ['--observers', membersBefore.length - size] : [];
   const grow = cmd`zkd cluster up ${before.cluster} --size ${size} ${observers}`;
-  return membersAfter.length < membersBefore.length
-    ? [
-        advice`the swarm has hosts for ${membersAfter.length} of ${membersBefore.length} members. Add hosts, then: ${grow}`,
-      ]
-    : [];
+  return [
+    advice`the swarm has hosts for ${membersAfter.length} of ${membersBefore.length} members. Add hosts, then: ${grow}`,
+  ];
 }
 
 /** Throws `refused` unless each member's host can run containers, or has left the swarm. */

@@ -2,8 +2,8 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { createSecrets } from '../member/secrets.js';
-import { formatKeys, keysSecretName } from '../model/keys.js';
+import { createSecrets, type Secrets } from '../member/secrets.js';
+import { formatKeys, keysSecretName, type Keys } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
 import { volumeName, OLD_FILES_LABEL } from '../model/names.js';
 import { keyStateOf } from '../model/rotation.js';
@@ -14,6 +14,7 @@ import type { Placement } from './placement.js';
 import { buildLocalSeedRecord } from './seed-record.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
 import { readSecretCredentials } from './credentials.js';
+import type { EnsembleRecord } from '../model/record.js';
 
 /** zkCli.sh repeats what it reads, and the engine keeps the output. Arguments of programs are visible on the host. */
 const ADMIN_SCRIPT = `${TUNE_ZKCLI}
@@ -69,28 +70,9 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
   },
 
   readCredentials: (record, containers, cache) => readSecretCredentials(engine, record, containers, cache),
-  secrets: (record, containers) =>
-    createSecrets(engine, record, {
-      keyContainers: containers,
-      // The credential cannot be read, and the swarm keeps the first one.
-      credentialContainers: () => [],
-      async storeKeys(keys) {
-        const isFirst = await engine.swarm.createSecret(keysSecretName(record, keys.generation), formatKeys(keys));
-        return isFirst ? keys : ((await findKeys(engine, record, [])) ?? keys);
-      },
-    }),
-  async storeNextKeys(record, keys) {
-    const name = keysSecretName(record, keys.generation);
-    // A manager that has left may know the keys of a rotation that was killed before it began.
-    await engine.swarm.removeSecret(name);
-    await engine.swarm.createSecret(name, formatKeys(keys));
-  },
-  async removeKeys(record, generations) {
-    if (!record.security) return;
-    const { generation, trusted } = keyStateOf(record.security);
-    const removed = new Set(generations ?? [trusted, generation, generation + 1]);
-    await Promise.all(Array.from(removed, (one) => engine.swarm.removeSecret(keysSecretName(record, one))));
-  },
+  secrets: (record, containers) => createSwarmSecrets(engine, record, containers),
+  storeNextKeys: (record, keys) => replaceKeysSecret(engine, record, keys),
+  removeKeys: (record, generations) => removeKeysSecrets(engine, record, generations),
 
   // A member writes its own files at each start.
   configure: async () => [],
@@ -110,3 +92,36 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
       timeoutMs: ADMIN_TIMEOUT_MS,
     }),
 });
+
+function createSwarmSecrets(engine: Engine, record: EnsembleRecord, containers: () => readonly string[]): Secrets {
+  return createSecrets(engine, record, {
+    keyContainers: containers,
+    // The credential cannot be read back, and the swarm keeps the first one that was stored.
+    credentialContainers: () => [],
+    async storeKeys(keys) {
+      const isFirst = await engine.swarm.createSecret(keysSecretName(record, keys.generation), formatKeys(keys));
+      if (isFirst) return keys;
+      return (await findKeys(engine, record, [])) ?? keys;
+    },
+  });
+}
+
+async function replaceKeysSecret(engine: Engine, record: EnsembleRecord, keys: Keys): Promise<void> {
+  const name = keysSecretName(record, keys.generation);
+  // An existing secret is from a rotation that was killed before it started. A former manager may know its keys.
+  await engine.swarm.removeSecret(name);
+  await engine.swarm.createSecret(name, formatKeys(keys));
+}
+
+async function removeKeysSecrets(
+  engine: Engine,
+  record: EnsembleRecord,
+  generations: readonly number[] | undefined,
+): Promise<void> {
+  if (!record.security) return;
+  const { generation: current, trusted } = keyStateOf(record.security);
+  const obsolete = new Set(generations ?? [trusted, current, current + 1]);
+  await Promise.all(
+    Array.from(obsolete, (generation) => engine.swarm.removeSecret(keysSecretName(record, generation))),
+  );
+}

@@ -87,31 +87,32 @@ export function changedRecord(
 }
 
 /** Warns of a change that has an effect beyond the servers. */
-export function describeSideEffects(current: EnsembleRecord, wanted: EnsembleRecord): string[] {
-  if (digestAlgorithm(current.settings.set) === digestAlgorithm(wanted.settings.set)) return [];
+export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRecord): string[] {
+  if (digestAlgorithm(current.settings.set) === digestAlgorithm(desired.settings.set)) return [];
   return [
     'the servers will hash passwords with another algorithm: ACL entries "digest:USER:HASH" made before will match no password',
   ];
 }
 
 /** Describes how a member differs from the record, for example `heap 256m -> 512m`. Empty if it is up to date. */
-export function describeMemberChanges(own: EnsembleRecord, wanted: EnsembleRecord, id: number): string[] {
-  if (own.revision === wanted.revision) return [];
-  const changes = settingsByChangePolicy('replace').flatMap((key): string[] => {
-    const is = formatSetting(key, own.settings[key]);
-    const becomes = formatSetting(key, wanted.settings[key]);
-    return is === becomes ? [] : [`${SETTINGS[key].flag} ${is} -> ${becomes}`];
+export function describeMemberChanges(own: EnsembleRecord, desired: EnsembleRecord, id: number): string[] {
+  if (own.revision === desired.revision) return [];
+  const settingChanges = settingsByChangePolicy('replace').flatMap((key): string[] => {
+    const from = formatSetting(key, own.settings[key]);
+    const to = formatSetting(key, desired.settings[key]);
+    return from === to ? [] : [`${SETTINGS[key].flag} ${from} -> ${to}`];
   });
-  const keys = [...new Set([...Object.keys(own.settings.set), ...Object.keys(wanted.settings.set)])].sort();
-  const sets = keys.flatMap((key): string[] => {
-    const is = own.settings.set[key];
-    const becomes = wanted.settings.set[key];
-    return is === becomes ? [] : [`${key} ${is ?? 'none'} -> ${becomes ?? 'none'}`];
+  const keys = [...new Set([...Object.keys(own.settings.set), ...Object.keys(desired.settings.set)])].sort();
+  const zooCfgChanges = keys.flatMap((key): string[] => {
+    const from = own.settings.set[key];
+    const to = desired.settings.set[key];
+    return from === to ? [] : [`${key} ${from ?? 'none'} -> ${to ?? 'none'}`];
   });
-  const sameName = own.image.used === wanted.image.used ? ' (a newer image of this name)' : '';
-  const image = own.image.id === wanted.image.id ? [] : [`image ${own.image.used} -> ${wanted.image.used}${sameName}`];
-  const port = own.ports[id] === wanted.ports[id] ? [] : [`port ${own.ports[id]} -> ${wanted.ports[id]}`];
-  return [...image, ...port, ...changes, ...sets, ...securityChanges(own, wanted)];
+  const imageNote = own.image.used === desired.image.used ? ' (a newer image of this name)' : '';
+  const image =
+    own.image.id === desired.image.id ? [] : [`image ${own.image.used} -> ${desired.image.used}${imageNote}`];
+  const port = own.ports[id] === desired.ports[id] ? [] : [`port ${own.ports[id]} -> ${desired.ports[id]}`];
+  return [...image, ...port, ...settingChanges, ...zooCfgChanges, ...securityChanges(own, desired)];
 }
 
 /** Returns whether a member's new settings need a change of the server list, which only a quorum can commit. */

@@ -51,7 +51,7 @@ export function* evaluateAliases(
 }
 
 const dnsNamesOf = ({ name, hostname, networkAliases }: ContainerDetails, network: string): string[] =>
-  [name, hostname, ...(networkAliases[network] ?? [])].map((one) => one.toLowerCase());
+  [name, hostname, ...(networkAliases[network] ?? [])].map((dnsName) => dnsName.toLowerCase());
 
 const isAliasInUse = (alias: string, { members }: ObservedEnsemble): boolean =>
   [...members.values()].some(({ container }) => readRecord(container.labels)?.settings.alias.includes(alias));

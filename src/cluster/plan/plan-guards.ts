@@ -7,10 +7,11 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type OutdatedMember } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
-import { type DesiredMember } from '../model/members.js';
+import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 /** The error if `run`, which creates a new ensemble, finds an existing one. */
 export function ensembleExistsError(name: string, observed: ObservedEnsemble): ZkdError {
@@ -54,7 +55,7 @@ export function refusePortChange(
     : `The ports of ensemble "${name}" can be changed`;
   throw new ZkdError(
     'refused',
-    `${change} only while all its members run: member${down.length > 1 ? 's' : ''} ${down.join(', ')} ${down.length > 1 ? 'do' : 'does'} not`,
+    `${change} only while all its members run: ${formatMemberIds(down)} ${pluralize(down.length, 'does', 'do')} not`,
     {
       suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`],
       details: { cluster: name, notRunning: down },
@@ -80,7 +81,7 @@ export function refuseEphemeralLoss(
   const ids = lost.map(({ member }) => member.id);
   throw new ZkdError(
     'refused',
-    `Ensemble "${name}" keeps its data in its containers (--ephemeral): replacing member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} loses it`,
+    `Ensemble "${name}" keeps its data in its containers (--ephemeral): replacing ${formatMemberIds(ids)} loses it`,
     {
       suggestions: [cmd`zkd cluster start ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { cluster: name, members: ids, override: '--accept-data-loss' },

@@ -201,7 +201,8 @@ function repairMember(
 
 function stoppedCause({ container, details }: ObservedMember): string {
   if (details?.outOfMemory) return 'ran out of memory';
-  return details?.exitCode === null || details === undefined ? container.state : `exited with code ${details.exitCode}`;
+  const exitCode = details?.exitCode ?? null;
+  return exitCode === null ? container.state : `exited with code ${exitCode}`;
 }
 
 /** Recreates voting members that lost their data, after the others have formed a quorum that has the data. */

@@ -58,24 +58,13 @@ export function rollOperations(
   const rollingSteps = sortForRoll(outdated, observed, health).flatMap(
     ({ member, changes, isMoved, keepsContainer }): RollingOperation[] => {
       const old = observed.members.get(member.id);
+      if (!old) return [];
       // A new port needs a quorum, so always wait for one.
       const isHealthy = isMoved || health.healthy.has(member.id);
       const position = positionOf(member, health);
-      if (old && keepsContainer)
-        return [
-          {
-            key: `roll-${member.id}`,
-            after: [],
-            kind: 'restart-member',
-            member,
-            old,
-            isHealthy,
-            position: `${position}; ${changes.join(', ')}`,
-          },
-        ];
-      return old
-        ? [{ key: `roll-${member.id}`, after: [], kind: 'roll-member', member, old, changes, isHealthy, position }]
-        : [];
+      const base = { key: `roll-${member.id}`, after: [], member, old, isHealthy };
+      if (keepsContainer) return [{ ...base, kind: 'restart-member', position: `${position}; ${changes.join(', ')}` }];
+      return [{ ...base, kind: 'roll-member', changes, position }];
     },
   );
   return chainSteps(rollingSteps, before);
@@ -99,25 +88,16 @@ export function restartOperations(
   health: ClusterHealth,
 ): Operation[] {
   const orphans = orphanOperations(observed, []);
-  const rollingSteps = sortForRoll(
-    members.map((member) => ({ member })),
-    observed,
-    health,
-  ).flatMap(({ member }): RollingOperation[] => {
+  const entries = members.map((member) => ({ member }));
+  const rollingSteps = sortForRoll(entries, observed, health).flatMap(({ member }): RollingOperation[] => {
     const old = observed.members.get(member.id);
+    if (!old) return [];
     const isHealthy = health.healthy.has(member.id);
     const position = positionOf(member, health);
-    return old
-      ? [{ key: `restart-${member.id}`, after: [], kind: 'restart-member', member, old, isHealthy, position }]
-      : [];
+    return [{ key: `restart-${member.id}`, after: [], kind: 'restart-member', member, old, isHealthy, position }];
   });
-  return [
-    ...orphans,
-    ...chainSteps(
-      rollingSteps,
-      orphans.map(({ key }) => key),
-    ),
-  ];
+  const orphanKeys = orphans.map(({ key }) => key);
+  return [...orphans, ...chainSteps(rollingSteps, orphanKeys)];
 }
 
 /**

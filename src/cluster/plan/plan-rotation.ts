@@ -37,22 +37,31 @@ export function planRotation(plan: UpPlan, request: UpRequest, observed: Observe
   const lockout = hasNewCa ? describeLockout(security) : [];
   // Naming the lost host is the consent to an outage.
   const [first, ...others] = withConsequences(plan.stages, request.replaceHost ? lockout : [...outage, ...lockout]);
-  const rest = {
-    kind: 'plan-again',
-    request: { ...remainderOf(request), rotateKeys: false },
-    implied: outage,
-  } as const;
-  const later: Stage[] = others.some(({ kind }) => kind === 'plan-again')
-    ? others.map((stage) =>
-        stage.kind === 'plan-again' ? { ...stage, implied: [...stage.implied, ...outage] } : stage,
-      )
-    : [...others.map((stage) => withWait(stage, record)), { kind: 'rotate-keys', isRequested }, rest];
+  const laterStages = appendRotation(others, request, record, outage);
   const rotating: UpPlan = {
-    stages: [{ ...first, awaited: first.awaited ?? memberIds(first.plan.record) }, ...later],
+    stages: [{ ...first, awaited: first.awaited ?? memberIds(first.plan.record) }, ...laterStages],
     lines: [...plan.lines, ...formatSteps(states, plan.lines.length > 0)],
     warnings: [...plan.warnings, ...oldCaWarnings(name, security, generation)],
   };
   return { plan: rotating, hasNewCa };
+}
+
+/** Appends the rotation to the stages. If they already plan again, the rotation is left to that later plan. */
+function appendRotation(
+  stages: readonly Stage[],
+  request: UpRequest,
+  record: EnsembleRecord,
+  outage: readonly string[],
+): Stage[] {
+  if (stages.some(({ kind }) => kind === 'plan-again'))
+    return stages.map((stage) =>
+      stage.kind === 'plan-again' ? { ...stage, implied: [...stage.implied, ...outage] } : stage,
+    );
+  return [
+    ...stages.map((stage) => withWait(stage, record)),
+    { kind: 'rotate-keys', isRequested: request.rotateKeys ?? false },
+    { kind: 'plan-again', request: { ...remainderOf(request), rotateKeys: false }, implied: outage },
+  ];
 }
 
 /** Returns the record that the stages leave. */

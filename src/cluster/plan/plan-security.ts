@@ -26,7 +26,7 @@ export interface SecurityPlan {
 
 /** Goes one step further only when every member has taken the one before. Pure. */
 export function nextSecurity(
-  { name, explicitSettings, allowPlain, users = (same) => same }: UpRequest,
+  { name, explicitSettings, allowPlain, users = (current) => current }: UpRequest,
   { record, members }: ObservedEnsemble,
   engineName: string | null,
 ): Security | undefined {
@@ -38,7 +38,8 @@ export function nextSecurity(
     });
   if (allowPlain && !explicitSettings.secure)
     throw new ZkdError('usage', '--allow-plain can be given only with --secure');
-  const goal = explicitSettings.secure ? (allowPlain ? 'both' : 'only') : before?.goal;
+  const requestedGoal = allowPlain ? 'both' : 'only';
+  const goal = explicitSettings.secure ? requestedGoal : before?.goal;
   if (!goal) return undefined;
   const newNames = engineName ? topologyOf(record?.settings ?? explicitSettings).certificateNamesFor(engineName) : [];
   const engineNames = [...new Set([...(before?.engineNames ?? []), ...newNames])];
@@ -97,23 +98,21 @@ export function securityChanges({ security: own }: EnsembleRecord, { security, s
   if (!security) return [];
   // If zkd can write the files, a change of users does not replace the container.
   const { hasFileAccess } = topologyOf(settings);
+  const newNames = own ? security.engineNames.filter((name) => !own.engineNames.includes(name)) : [];
   return [
     ...(own?.step === security.step ? [] : [STEP_DESCRIPTIONS[security.step]]),
     ...(settings.ephemeral ? [] : describeKeyChanges(keyStateOf(own), keyStateOf(security))),
-    ...(own
-      ? security.engineNames.filter((name) => !own.engineNames.includes(name)).map((name) => `tls-name ${name}`)
-      : []),
+    ...newNames.map((name) => `tls-name ${name}`),
     ...(hasFileAccess ? [] : describeUserChanges(own?.users ?? [], security.users)),
   ];
 }
 
 /** The steps of a conversion after the record's, as lines of a plan. */
-export const formatRemainingTlsSteps = ({ security }: EnsembleRecord): string[] =>
-  security
-    ? TLS_STEPS.slice(TLS_STEPS.indexOf(security.step) + 1, TLS_STEPS.indexOf(security.goal) + 1).map(
-        (step) => `then replace each member again: ${STEP_DESCRIPTIONS[step]}`,
-      )
-    : [];
+export function formatRemainingTlsSteps({ security }: EnsembleRecord): string[] {
+  if (!security) return [];
+  const remaining = TLS_STEPS.slice(TLS_STEPS.indexOf(security.step) + 1, TLS_STEPS.indexOf(security.goal) + 1);
+  return remaining.map((step) => `then replace each member again: ${STEP_DESCRIPTIONS[step]}`);
+}
 
 /** Warns when a plain port is opened beyond the loopback address. */
 export function checkPlainExposure(

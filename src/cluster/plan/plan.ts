@@ -80,13 +80,8 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
   const network = record.settings.network ?? networkName(name);
   const outdated = outdatedMembers(record, members, observed, request);
   if (!isNeverStarted(observed)) refusePortChange(name, record, members, observed);
-  if (record.settings.ephemeral && !acceptDataLoss)
-    refuseEphemeralLoss(
-      name,
-      members,
-      outdated.filter(({ keepsContainer }) => !keepsContainer),
-      health,
-    );
+  const replaced = outdated.filter(({ keepsContainer }) => !keepsContainer);
+  if (record.settings.ephemeral && !acceptDataLoss) refuseEphemeralLoss(name, members, replaced, health);
   return {
     record,
     members,
@@ -119,7 +114,8 @@ function startChangingMembers(record: EnsembleRecord, { members: existing }: Obs
   const { members, joining, leaving } = membershipOf(record);
   const isVoter = ({ role }: { readonly role: string }): boolean => role === 'participant';
   const changingVoters = [...joining, ...leaving].filter(isVoter);
-  if (members.filter(isVoter).length >= quorumOf(members.filter(isVoter).length + changingVoters.length)) return [];
+  const stayingVoters = members.filter(isVoter).length;
+  if (stayingVoters >= quorumOf(stayingVoters + changingVoters.length)) return [];
   const stopped = changingVoters.filter(({ id }) => existing.get(id)?.container.state === 'exited');
   return stopped.map((entry) => ({
     key: `start-${entry.id}`,
@@ -146,8 +142,9 @@ const allDifferences = (
 
 /** An ensemble that was never started gets other ports if its own are no longer free. */
 function portDifference(existing: EnsembleRecord, { ports }: PlanRequest['creation']): SettingDifference[] {
-  const [is, wanted] = [firstPort(existing), firstPort({ ...existing, ports })].map(String) as [string, string];
-  return is === wanted ? [] : [{ setting: SETTINGS.clientPort.flag, is, wanted }];
+  const current = String(firstPort(existing));
+  const desired = String(firstPort({ ...existing, ports }));
+  return current === desired ? [] : [{ setting: SETTINGS.clientPort.flag, is: current, wanted: desired }];
 }
 
 /** Whether the plan needs the members' health, because some have to be replaced. */

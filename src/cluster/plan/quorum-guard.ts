@@ -26,9 +26,8 @@ const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as c
  * serve is protected, and only those that are proven to be in sync are counted on.
  */
 export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
-  const voters = evaluateReadiness(members).evaluations.filter(({ id }) =>
-    members.some((one) => one.id === id && isVoter(one)),
-  );
+  const voterIds = members.filter(isVoter).map(({ id }) => id);
+  const voters = evaluateReadiness(members).evaluations.filter(({ id }) => voterIds.includes(id));
   const serving = voters.filter(({ serves }) => serves !== false).map(({ id }) => id);
   const remaining = voters.filter(({ id, inSync }) => inSync === true && !affected.includes(id));
   const needed = quorumOf(voters.length);
@@ -39,7 +38,7 @@ export function findQuorumLoss({ name, members, affected, command }: QuorumRisk)
   const timeouts = slow.length > 0 ? `. No answer in time from ${formatMemberIds(slow)}` : '';
   return new ZkdError(
     'refused',
-    `${GERUNDS[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +
+    `${GERUNDS[command]} ${formatMemberIds(ids)} would take the quorum of ensemble "${name}" away: ` +
       `${serving.length} of ${voters.length} voting members serve, ${remaining.length} would be left in sync, ${needed} are needed${timeouts}`,
     {
       suggestions: [cmd`zkd cluster status ${name}`, 'The same command with --force'],

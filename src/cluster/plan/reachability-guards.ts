@@ -31,13 +31,10 @@ export function refuseUnreachableCreation(
 export function refuseUnreachableChange(
   { name, wait }: Pick<UpRequest, 'name' | 'wait'>,
   plan: Plan,
-  vantage: ClientLocation,
+  location: ClientLocation,
 ): void {
-  const reach = reachabilityOf(vantage, publishedEndpointOf(name, plan.record.settings));
-  const mustProbe =
-    wait ||
-    plan.operations.some(({ kind }) =>
-      ['await-answer', 'await-quorum', 'roll-member', 'restart-member'].includes(kind),
-    );
+  const reach = reachabilityOf(location, publishedEndpointOf(name, plan.record.settings));
+  const waitingKinds = ['await-answer', 'await-quorum', 'roll-member', 'restart-member'];
+  const mustProbe = wait || plan.operations.some(({ kind }) => waitingKinds.includes(kind));
   if (reach.kind === 'none' && mustProbe) throw unreachableError(name, reach);
 }

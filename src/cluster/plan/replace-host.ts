@@ -88,11 +88,8 @@ export function planReinstalledHost(
   const own = lost.find(({ host }) => host.name === replaceHost?.from && host.name === replaceHost.to);
   if (!record || !own) return undefined;
   const host = toMemberHost(requireFreeHost(record, hosts, own.host.name, false));
-  refuseDataLoss(
-    name,
-    desiredMembers(record),
-    lost.map(({ member }) => member).filter(({ role }) => role === 'participant'),
-  );
+  const lostVoters = lost.map(({ member }) => member).filter(({ role }) => role === 'participant');
+  refuseDataLoss(name, desiredMembers(record), lostVoters);
   const { id } = own.member;
   const moved = { ...record, hosts: { ...record.hosts, [id]: host }, revision: record.revision + 1 };
   return { id, record: withExposedKeys(moved) };
@@ -100,22 +97,19 @@ export function planReinstalledHost(
 
 function requireFreeHost(
   { cluster }: EnsembleRecord,
-  all: readonly SwarmHost[],
+  swarmHosts: readonly SwarmHost[],
   name: string,
   isTaken: boolean,
 ): SwarmHost {
-  const named = all.filter((host) => host.name === name);
+  const named = swarmHosts.filter((host) => host.name === name);
   const host = named.find(({ unavailableReason }) => unavailableReason === null) ?? named[0];
   if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
   if (host.unavailableReason === null && !isTaken) return host;
-  throw new ZkdError(
-    'refused',
-    `Host ${name} cannot take a member: ${isTaken ? 'it has one' : `it is ${host.unavailableReason}`}`,
-    {
-      suggestions: [cmd`docker node ls`],
-      details: { cluster, host: name },
-    },
-  );
+  const reason = isTaken ? 'it has one' : `it is ${host.unavailableReason}`;
+  throw new ZkdError('refused', `Host ${name} cannot take a member: ${reason}`, {
+    suggestions: [cmd`docker node ls`],
+    details: { cluster, host: name },
+  });
 }
 
 const noMemberOnHostError = ({ cluster, hosts = {} }: EnsembleRecord, from: string): ZkdError =>

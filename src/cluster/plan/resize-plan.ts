@@ -30,41 +30,47 @@ export type RequestedSize = Pick<ExplicitSettings, 'size' | 'observers'>;
  */
 export function changeMembership(
   record: EnsembleRecord,
-  given: RequestedSize,
+  requested: RequestedSize,
   listed: ReadonlySet<number>,
 ): Membership | undefined {
-  const { members, joining, leaving, nextId } = membershipOf(record);
-  const isListed = ({ id }: MemberEntry): boolean => listed.has(id);
-  let nextFreeId = nextId;
-  const choose = (role: Role, requestedCount: number | undefined): Omit<Membership, 'nextId'> => {
-    const withRole = (some: readonly MemberEntry[]): MemberEntry[] =>
-      some.filter((member) => member.role === role).sort((a, b) => a.id - b.id);
-    const count = requestedCount ?? withRole([...members, ...joining]).length;
-    const present = [...withRole(members), ...withRole(leaving.filter(isListed))];
-    const pending = [...withRole(joining.filter(isListed)), ...withRole(joining.filter((member) => !isListed(member)))];
-    const kept = present.slice(0, count);
-    const chosen = pending.slice(0, count - kept.length);
-    const missing = Math.max(0, count - kept.length - chosen.length);
-    const added = Array.from({ length: missing }, (): MemberEntry => ({ id: nextFreeId++, role }));
-    return {
-      members: kept,
-      joining: [...chosen, ...added],
-      leaving: [
-        ...present.slice(count),
-        ...pending.slice(chosen.length),
-        ...withRole(leaving).filter((m) => !isListed(m)),
-      ],
-    };
-  };
-  const parts = [choose('participant', given.size), choose('observer', given.observers)];
+  const current = membershipOf(record);
+  const voters = resizeRole(current, 'participant', requested.size, listed);
+  const observers = resizeRole({ ...current, nextId: voters.nextId }, 'observer', requested.observers, listed);
   const next = {
-    members: parts.flatMap((part) => part.members),
-    nextId: nextFreeId,
-    joining: parts.flatMap((part) => part.joining),
-    leaving: parts.flatMap((part) => part.leaving),
+    members: [...voters.members, ...observers.members],
+    nextId: observers.nextId,
+    joining: [...voters.joining, ...observers.joining],
+    leaving: [...voters.leaving, ...observers.leaving],
   };
-  const isPending = joining.length + leaving.length > 0;
-  return isPending || next.joining.length + next.leaving.length > 0 ? next : undefined;
+  return isChanging(current) || isChanging(next) ? next : undefined;
+}
+
+const isChanging = ({ joining, leaving }: Membership): boolean => joining.length + leaving.length > 0;
+
+/** Decides which members of one role stay, join and leave. */
+function resizeRole(
+  { members, joining, leaving, nextId }: Membership,
+  role: Role,
+  requestedCount: number | undefined,
+  listed: ReadonlySet<number>,
+): Membership {
+  const isListed = ({ id }: MemberEntry): boolean => listed.has(id);
+  const isUnlisted = ({ id }: MemberEntry): boolean => !listed.has(id);
+  const withRole = (entries: readonly MemberEntry[]): MemberEntry[] =>
+    entries.filter((member) => member.role === role).sort(byId);
+  const count = requestedCount ?? withRole([...members, ...joining]).length;
+  const current = [...withRole(members), ...withRole(leaving).filter(isListed)];
+  const pending = [...withRole(joining).filter(isListed), ...withRole(joining).filter(isUnlisted)];
+  const kept = current.slice(0, count);
+  const resumed = pending.slice(0, count - kept.length);
+  const missingCount = Math.max(0, count - kept.length - resumed.length);
+  const added = Array.from({ length: missingCount }, (_, index): MemberEntry => ({ id: nextId + index, role }));
+  return {
+    members: kept,
+    nextId: nextId + missingCount,
+    joining: [...resumed, ...added],
+    leaving: [...current.slice(count), ...pending.slice(resumed.length), ...withRole(leaving).filter(isUnlisted)],
+  };
 }
 
 /** The record with this membership; its size counts only those that stay members throughout a change. */
@@ -99,57 +105,23 @@ export interface ResizeRequest {
   readonly isStandalone: boolean;
 }
 
-export function planResize({ observed, record, next, places, listed, isStandalone }: ResizeRequest): ResizePlan {
-  const before = membershipOf(record);
-  const all = {
-    ports: { ...record.ports, ...places.ports },
-    hosts: record.hosts && { ...record.hosts, ...places.hosts },
-  };
-  const isSaved = isDeepStrictEqual([record.membership, record.ports, record.hosts], [next, all.ports, all.hosts]);
-  const planned = isSaved ? record : withMembership(record, next, all);
-  const settled: Membership = {
-    members: [...next.members, ...next.joining].sort(byId),
-    nextId: next.nextId,
-    joining: [],
-    leaving: [],
-  };
-  const ofMembers = <T>(some: Readonly<Record<number, T>>): Readonly<Record<number, T>> =>
-    Object.fromEntries(
-      Object.entries(some).filter(([id]) => settled.members.some((member) => member.id === Number(id))),
-    );
-  const result = withMembership(next.leaving.length > 0 ? withExposedKeys(planned) : planned, settled, {
-    ports: ofMembers(all.ports),
-    hosts: all.hosts && ofMembers(all.hosts),
-  });
+/** Plans the operations that take the ensemble to the membership `next`. */
+export function planResize(request: ResizeRequest): ResizePlan {
+  const { observed, record, next, places, listed, isStandalone } = request;
+  const ports = { ...record.ports, ...places.ports };
+  const hosts = record.hosts && { ...record.hosts, ...places.hosts };
+  const isSaved = isDeepStrictEqual([record.membership, record.ports, record.hosts], [next, ports, hosts]);
+  const planned = isSaved ? record : withMembership(record, next, { ports, hosts });
+  const result = buildFinalRecord(planned, next);
   const members = desiredMembers(planned);
-  const [joining, leaving] = [next.joining, next.leaving].map((some) =>
-    [...some].sort(byId).map((entry) => desiredMember(planned, entry)),
-  ) as [DesiredMember[], DesiredMember[]];
-  const restarted = isStandalone && joining.length > 0 ? members[0] : undefined;
+  const restarted = isStandalone && next.joining.length > 0 ? members[0] : undefined;
   const saved: Operation[] = isSaved
     ? []
     : [{ key: 'save-plan', after: [], kind: 'record-change', record: planned, what: 'which members join and leave' }];
   const prepared = [...saved, ...planRestart(restarted, observed, keysOf(saved))];
-  const joined = joining.flatMap((member) => planJoin(member, observed, listed, keysOf(prepared)));
-  // Another zkd may still be working on the change that this one calls off.
-  const isOverriding = !isSaved && !isStandalone && before.joining.length + before.leaving.length > 0;
-  const isReturning = ({ id }: MemberEntry): boolean => isOverriding && before.leaving.some((other) => other.id === id);
-  const returning = next.members.filter(isReturning).map((entry) => desiredMember(planned, entry));
-  const added = planServerChange(
-    'add',
-    [...returning, ...joining],
-    [...keysOf(prepared), ...keysOf(joined)],
-    isOverriding,
-  );
-  const removed = planServerChange(
-    'remove',
-    leaving,
-    [...keysOf(prepared), ...keysOf(added)],
-    isOverriding && added.length === 0,
-  );
-  const retired = leaving.flatMap((member) => planRetirement(member, observed, keysOf(removed)));
-  const operations = [...prepared, ...joined, ...added, ...removed, ...retired];
-  const isConsented = ({ id }: DesiredMember): boolean => before.leaving.some((other) => other.id === id);
+  // Another zkd process may still be working on the change that this one cancels.
+  const isOverriding = !isSaved && !isStandalone && isChanging(membershipOf(record));
+  const operations = [...prepared, ...planJoinsAndRemovals(request, planned, keysOf(prepared), isOverriding)];
   return {
     record: planned,
     members,
@@ -159,9 +131,45 @@ export function planResize({ observed, record, next, places, listed, isStandalon
       { key: 'save-result', after: keysOf(operations), kind: 'record-change', record: result, what: 'the new members' },
     ],
     result,
-    removed: leaving.filter((member) => listed.has(member.id) && !isConsented(member)),
+    removed: toSortedMembers(planned, next.leaving).filter(({ id }) => listed.has(id) && !isLeaving(record, id)),
     restarted,
   };
+}
+
+const toSortedMembers = (record: EnsembleRecord, entries: readonly MemberEntry[]): DesiredMember[] =>
+  entries.toSorted(byId).map((entry) => desiredMember(record, entry));
+
+const isLeaving = (record: EnsembleRecord, id: number): boolean =>
+  membershipOf(record).leaving.some((member) => member.id === id);
+
+/** Returns the record after the change, without the ports and hosts of the members that have left. */
+function buildFinalRecord(planned: EnsembleRecord, next: Membership): EnsembleRecord {
+  const members = [...next.members, ...next.joining].sort(byId);
+  const pickMembers = <T>(values: Readonly<Record<number, T>>): Readonly<Record<number, T>> =>
+    Object.fromEntries(Object.entries(values).filter(([id]) => members.some((member) => member.id === Number(id))));
+  const base = next.leaving.length > 0 ? withExposedKeys(planned) : planned;
+  const locations = { ports: pickMembers(planned.ports), hosts: planned.hosts && pickMembers(planned.hosts) };
+  return withMembership(base, { members, nextId: next.nextId, joining: [], leaving: [] }, locations);
+}
+
+/** Plans to start and add the joining members, and then to remove the leaving members and their containers. */
+function planJoinsAndRemovals(
+  { observed, record, next, listed }: ResizeRequest,
+  planned: EnsembleRecord,
+  after: string[],
+  isOverriding: boolean,
+): Operation[] {
+  const joining = toSortedMembers(planned, next.joining);
+  const leaving = toSortedMembers(planned, next.leaving);
+  const returning = next.members
+    .filter(({ id }) => isOverriding && isLeaving(record, id))
+    .map((entry) => desiredMember(planned, entry));
+  const joins = joining.flatMap((member) => planJoin(member, observed, listed, after));
+  const addition = planServerChange('add', [...returning, ...joining], [...after, ...keysOf(joins)], isOverriding);
+  const removalOverrides = isOverriding && addition.length === 0;
+  const removal = planServerChange('remove', leaving, [...after, ...keysOf(addition)], removalOverrides);
+  const retirements = leaving.flatMap((member) => planRetirement(member, observed, keysOf(removal)));
+  return [...joins, ...addition, ...removal, ...retirements];
 }
 
 function planRestart(member: DesiredMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
@@ -184,11 +192,10 @@ function planJoin(
     if (existing?.container.state !== 'exited') return [];
     return [{ key: `start-${member.id}`, after, kind: 'start-member', member, cause: 'it is a member already' }];
   }
-  const created: Operation[] = !existing
-    ? [{ key, after, kind: 'create-member', member, cause: 'joins the ensemble' }]
-    : existing.container.state === 'created'
-      ? [{ key, after, kind: 'replace-member', member, old: existing, cause: 'never started' }]
-      : [];
+  const created: Operation[] = [];
+  if (!existing) created.push({ key, after, kind: 'create-member', member, cause: 'joins the ensemble' });
+  else if (existing.container.state === 'created')
+    created.push({ key, after, kind: 'replace-member', member, old: existing, cause: 'never started' });
   return [...created, { key: `join-${member.id}`, after: [...after, ...keysOf(created)], kind: 'join-member', member }];
 }
 

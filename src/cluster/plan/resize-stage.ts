@@ -1,10 +1,11 @@
 /** Plans the stage of `up` in which members join and leave. */
 import { findLeader } from '../health/leader.js';
 import type { EnsembleView } from '../health/view.js';
-import type { DesiredMember } from '../model/members.js';
+import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import { refuseConflicts } from './plan-guards.js';
 import { planResize, type ResizePlan, type ResizeRequest } from './resize-plan.js';
 import type { UpRequest } from './up-request.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export interface Resize extends ResizePlan {
   /** What the user has to confirm. */
@@ -40,11 +41,9 @@ export function findListedIds({ members }: EnsembleView): ReadonlySet<number> | 
 }
 
 function describeConsequences({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
-  const ids = removed.map(({ id }) => id).join(', ');
+  const ids = removed.map(({ id }) => id);
   return [
-    ...(removed.length > 0
-      ? [`that member${removed.length > 1 ? 's' : ''} ${ids} leave${removed.length > 1 ? '' : 's'} it`]
-      : []),
+    ...(ids.length > 0 ? [`that ${formatMemberIds(ids)} ${pluralize(ids.length, 'leaves', 'leave')} it`] : []),
     ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that others can join'] : []),
   ];
 }

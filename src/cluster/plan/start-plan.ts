@@ -6,12 +6,13 @@ import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchMember } from '../observe/choose-members.js';
-import type { DesiredMember } from '../model/members.js';
+import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { membersOf, recordInUse } from '../observe/addresses.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export interface StartPlan {
   readonly plan: OperationPlan;
@@ -63,23 +64,17 @@ function operationFor(member: DesiredMember, observed: ObservedEnsemble, network
   ];
 }
 
-const formatMembers = (members: readonly { readonly id: number }[]): string =>
-  `member${members.length > 1 ? 's' : ''} ${members.map(({ id }) => id).join(', ')}`;
-
 export function missingContainersError(
   name: string,
   members: readonly DesiredMember[],
   code: 'not-found' | 'conflict',
 ): ZkdError {
-  const what = members.length > 1 ? 'The containers of' : 'The container of';
-  return new ZkdError(
-    code,
-    `${what} ${formatMembers(members)} of ensemble "${name}" ${members.length > 1 ? 'are' : 'is'} gone`,
-    {
-      suggestions: [cmd`zkd cluster up ${name}`],
-      details: { cluster: name, members: members.map(({ id }) => id) },
-    },
-  );
+  const ids = members.map(({ id }) => id);
+  const subject = `The ${pluralize(ids.length, 'container')} of ${formatMemberIds(ids)} of ensemble "${name}"`;
+  return new ZkdError(code, `${subject} ${pluralize(ids.length, 'is', 'are')} gone`, {
+    suggestions: [cmd`zkd cluster up ${name}`],
+    details: { cluster: name, members: ids },
+  });
 }
 
 /**
@@ -87,15 +82,12 @@ export function missingContainersError(
  * image's entrypoint would create a configuration of its own.
  */
 export function neverStartedError(name: string, members: readonly { readonly id: number }[]): ZkdError {
-  const was = members.length > 1 ? 'were' : 'was';
-  return new ZkdError(
-    'refused',
-    `${formatMembers(members)} of ensemble "${name}" ${was} never started`.replace(/^m/, 'M'),
-    {
-      suggestions: [cmd`zkd cluster up ${name}`],
-      details: { cluster: name, members: members.map(({ id }) => id) },
-    },
-  );
+  const ids = members.map(({ id }) => id);
+  const subject = `${pluralize(ids.length, 'Member')} ${ids.join(', ')} of ensemble "${name}"`;
+  return new ZkdError('refused', `${subject} ${pluralize(ids.length, 'was', 'were')} never started`, {
+    suggestions: [cmd`zkd cluster up ${name}`],
+    details: { cluster: name, members: ids },
+  });
 }
 
 function refuseMissingNetwork(
@@ -104,7 +96,8 @@ function refuseMissingNetwork(
   network: string,
 ): void {
   const isExternal = settings.network !== null;
-  if (isExternal ? externalNetwork : networks.length > 0) return;
+  const exists = isExternal ? externalNetwork !== undefined : networks.length > 0;
+  if (exists) return;
   throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" is gone`, {
     suggestions: [isExternal ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
     details: { cluster: name, network },

@@ -7,7 +7,7 @@ import { describeOutage } from './plan-roll.js';
 import { formatRemainingTlsSteps } from './plan-security.js';
 import { formatPlan, checkEvenSize, type Plan } from './plan.js';
 import type { Resize } from './resize-stage.js';
-import { remainderOf, withQuestions, type MembersStage, type UpPlan } from './stages.js';
+import { remainderOf, withQuestions, type MembersStage, type Stage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
 
 /** Returns the plan with the remaining steps of a conversion to TLS. */
@@ -67,7 +67,9 @@ export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
   operations: plan.operations.flatMap((operation): Operation[] => {
     if (operation.kind === 'await-quorum')
       return [{ ...operation, members: operation.members.filter(({ id }) => !ids.includes(id)) }];
-    return 'member' in operation && !('position' in operation) && ids.includes(operation.member.id) ? [] : [operation];
+    const isRollingStep = 'position' in operation;
+    const isOnLostHost = 'member' in operation && ids.includes(operation.member.id);
+    return isOnLostHost && !isRollingStep ? [] : [operation];
   }),
 });
 
@@ -77,11 +79,10 @@ function buildResizeStages(resize: Resize, { plan, ...stage }: MembersStage, req
   // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
   const { size: _, observers: __, ...explicitSettings } = request.explicitSettings;
-  return [
-    { ...stage, plan: { ...plan, operations }, awaited },
-    { kind: 'resize', plan: resize },
-    operations.length < plan.operations.length
-      ? { kind: 'plan-again', request: { ...remainderOf(request), explicitSettings }, implied: [] }
-      : { kind: 'wait', awaited: request.wait ? except(resize.lost, memberIds(resize.result)) : undefined },
-  ];
+  const awaitedAtEnd = request.wait ? except(resize.lost, memberIds(resize.result)) : undefined;
+  const hasPostponedRoll = operations.length < plan.operations.length;
+  const lastStage: Stage = hasPostponedRoll
+    ? { kind: 'plan-again', request: { ...remainderOf(request), explicitSettings }, implied: [] }
+    : { kind: 'wait', awaited: awaitedAtEnd };
+  return [{ ...stage, plan: { ...plan, operations }, awaited }, { kind: 'resize', plan: resize }, lastStage];
 }
