@@ -2,7 +2,7 @@
 import type { Engine } from '../engine/index.js';
 import { compare } from '../runtime/compare.js';
 
-/** How `bin/setup` marks the images of one program. */
+/** The repositories and the label that identify the images that `bin/setup` builds for one program. */
 export interface BuiltImages {
   readonly repositories: readonly string[];
   readonly versionLabel: string;
@@ -14,8 +14,8 @@ export interface BuiltImage {
 }
 
 /**
- * Returns the built image with the highest version. Of equal versions it prefers the shorter tag, `3.9` to `3.9.3`, and
- * then the newer image. Derived images inherit the label, so an image also needs a name that `bin/setup` gives.
+ * Returns the built image with the highest version. In a tie, it prefers the shorter tag (`3.9` over `3.9.3`), and
+ * then the newer image. Derived images inherit the label, so an image also needs a name that `bin/setup` assigns.
  */
 export async function findBuiltImage(engine: Engine, built: BuiltImages): Promise<BuiltImage | undefined> {
   const images = await engine.listImages({ [built.versionLabel]: true });
@@ -34,7 +34,7 @@ export async function findBuiltImage(engine: Engine, built: BuiltImages): Promis
   return candidates[0];
 }
 
-/** Checks that the repository is one of `bin/setup`, and that the tag is the version or its first numbers. */
+/** Returns whether `bin/setup` uses the repository, and the tag is the version or a prefix of it. */
 function isBuiltName(reference: string, version: string, { repositories }: BuiltImages): boolean {
   const tag = tagOf(reference);
   if (version !== tag && !version.startsWith(`${tag}.`)) return false;

@@ -1,6 +1,6 @@
 /**
- * Chooses the image of an ensemble, a balancer or an application. If the user gave an image, the command uses it or
- * fails. Only a default image has a fallback: an image that `bin/setup` has built, with a warning.
+ * Chooses the image of an ensemble, a balancer or an application. If the user specifies an image, the command uses it
+ * or fails. Only a default image falls back, with a warning, to an image that `bin/setup` has built.
  */
 import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../engine/index.js';
@@ -18,7 +18,7 @@ export interface ImageChoice {
   /** The reference in use. It differs from `wanted` if the default image was not available. */
   readonly used: string;
   readonly id: string;
-  /** The name with which all hosts of a swarm can pull exactly this image. */
+  /** The digest reference by which all hosts of a swarm can pull exactly this image. */
   readonly everywhere?: string;
 }
 
@@ -30,15 +30,15 @@ interface ImagePreset extends BuiltImages {
 }
 
 export interface ImageRequest {
-  /** The image the user gave; undefined for the default. */
+  /** The image that the user specified, or undefined for the default. */
   readonly explicitImage: string | undefined;
-  /** If absent, the one for ZooKeeper. */
+  /** The default image and its fallbacks. If absent, ZooKeeper's are used. */
   readonly preset?: ImagePreset;
   readonly pull: PullPolicy;
   readonly signal: AbortSignal;
-  /** Gets the pull as a step, and the warning about a fallback. */
+  /** Receives the progress of the pull, and the warning about a fallback. */
   readonly observer: StepObserver;
-  /** Suggestions if the image is unavailable. If absent, those for an ensemble. */
+  /** The suggestions for an unavailable image. The default suggests --image. */
   readonly suggestions?: readonly Suggestion[];
   /** Throws if the image cannot be used. */
   check?(reference: string, image: ImageSummary): void;
@@ -105,7 +105,7 @@ function reasonOf(failure: unknown): string {
   return typeof engineMessage === 'string' ? engineMessage : messageOf(failure);
 }
 
-/** Pulls the image as a step of the progress. Returns the error if the pull fails. */
+/** Pulls the image, and reports that as a step. Returns the error if the pull fails. */
 async function pull(
   engine: Engine,
   reference: string,

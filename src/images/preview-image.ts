@@ -3,7 +3,7 @@ import type { Engine } from '../engine/index.js';
 import { chooseImage, type ImageRequest } from './image-choice.js';
 
 interface ImagePreview {
-  /** Undefined if the engine does not have the image yet. */
+  /** The image id, or undefined if the engine does not have the image yet. */
   readonly id: string | undefined;
   /** The pull as a step of the plan, if one is needed. */
   readonly steps: readonly string[];

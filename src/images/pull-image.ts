@@ -13,7 +13,7 @@ export interface PullRequest {
 
 /** With a fallback, the engine's first message has to arrive within this time after the request. */
 const FIRST_MESSAGE_TIMEOUT_MS = 5000;
-/** The limit for each later message. Docker sends one only every 512 KB, which takes long on a slow connection. */
+/** The timeout for each later message. Docker sends one only every 512 KB, which is rare on a slow connection. */
 const NEXT_MESSAGE_TIMEOUT_MS = 120_000;
 
 /**
@@ -53,7 +53,7 @@ export async function tryPull(engine: Engine, request: PullRequest): Promise<unk
   }
 }
 
-/** The set-up has its own copy of this, in bin/lib/setup/pull-progress.js. */
+/** Formats the progress of a pull. `bin/setup` has its own copy of this, in bin/lib/setup/pull-progress.js. */
 export function formatProgress({ downloadedBytes, totalBytes, isDownloaded }: PullProgress): string {
   const downloaded = formatSize(downloadedBytes);
   if (isDownloaded) return `${downloaded} downloaded, extracting`;

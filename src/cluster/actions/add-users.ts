@@ -25,10 +25,10 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface AddUsersRequest extends UserRequest {
   readonly names: readonly string[];
-  /** Each user gets a folder in it. */
+  /** The directory in which each user gets a folder. */
   readonly out: string;
   readonly validMs: number;
-  /** Issues another certificate for a user that exists. */
+  /** Whether to issue a new certificate for a user that already exists. */
   readonly renew: boolean;
 }
 
@@ -36,27 +36,27 @@ export interface AddedUser extends User {
   readonly folder: string;
 }
 
-/** What is done for one user. */
+/** The planned change for one user. */
 interface UserAddition {
   readonly user: UserCertificate;
   readonly folder: UserFolder;
-  /** Undefined if the folder has the key already. */
+  /** The new key and certificate, or undefined if the folder already has the key. */
   readonly identity: Identity | undefined;
-  /** The key waits in a second file until the members trust it, because clients use the one in `user.pem`. */
+  /** Whether the key stays in a second file until the members trust it, because clients use the key in `user.pem`. */
   readonly isStaged: boolean;
-  /** The folder has the files of an earlier ensemble of this name. */
+  /** Whether the folder contains the files of an earlier ensemble with the same name. */
   readonly isReused: boolean;
 }
 
 interface SecureEnsemble extends Omit<FolderTarget, 'otherUsers'> {
   readonly users: readonly UserCertificate[];
-  /** The generation of `authority`. */
+  /** The generation of the current CA. */
   readonly generation: number;
 }
 
 /**
  * Adds users, or renews their certificates. The files are written after all checks and before the members change, so
- * that no certificate is trusted whose key is lost. A dry run issues no certificate, so it lists no users.
+ * that the members never trust a certificate whose key is lost. A dry run issues no certificate, so it lists no users.
  */
 export async function addUsers(request: AddUsersRequest, context: UpContext): Promise<UserChange<AddedUser>> {
   const startedAt = performance.now();
@@ -93,7 +93,7 @@ async function readEnsemble(cluster: string, { engine }: UpContext): Promise<Sec
   return { cluster, authority: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
 }
 
-/** Returns the users with the new certificates, and notes for whom the current `ca.pem` is written. */
+/** Returns the users with the new certificates added, and records which of them receive the current `ca.pem`. */
 function withAdditions(
   present: readonly UserCertificate[],
   additions: readonly UserAddition[],
@@ -117,13 +117,13 @@ async function planAddition(
   const folder = new UserFolder(resolve(out, name));
   const { own, next } = await folder.find(ensemble.users.filter((user) => user.name === name));
   const otherUsers = ensemble.users.filter((user) => user.name !== name);
-  // The user's own key shows whose folder it is, also if `ca.pem` is missing or belongs to keys that were lost.
+  // The user's key proves who owns the folder, even if `ca.pem` is missing or belongs to keys that were lost.
   const isReused = !own && (await checkFolderOwner(folder, { ...ensemble, otherUsers }, context)) === 'earlier';
   await folder.checkWritable();
   const newest = newestCertificateOf(ensemble.users, name);
   if (renew && !newest) throw userNotFoundError(cluster, name);
   const unchanged = { folder, identity: undefined, isReused };
-  // Only the newest renewal is resumed, because `user rm --old` withdraws the keys of all others.
+  // Only the newest renewal is resumed, because `user rm --old` revokes the keys of all others.
   if (next && next === newest) return { ...unchanged, user: next, isStaged: true };
   const isDeliveryUnrecorded = own === newest && own?.pendingIn !== undefined;
   if (own && (!renew || isDeliveryUnrecorded)) return { ...unchanged, user: own, isStaged: false };
@@ -155,7 +155,10 @@ async function writeFiles(
   }
 }
 
-/** After a failure, names what is recorded already. The error suggests `cluster up`, which cannot deliver a key. */
+/**
+ * Warns after a failure about the users that were already recorded. The error itself suggests `cluster up`, which
+ * cannot deliver a key.
+ */
 async function warnAboutRecordedUsers(
   additions: readonly UserAddition[],
   { cluster }: AddUsersRequest,

@@ -1,4 +1,4 @@
-/** Keeps a backup from copying a member whose files were deleted under its server. */
+/** Prevents a backup from copying a member whose files were deleted while its server was running. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { BackupMember } from '../health/backup-member.js';

@@ -27,12 +27,12 @@ import { checkRemoval, removeMembers, type RemovalContext } from './remove-membe
 export interface DownRequest {
   readonly name: string;
   readonly volumes: boolean;
-  /** Disconnects foreign containers from the ensemble's network, and gives up data that is only in memory. */
+  /** Whether to disconnect external containers from the network, and to discard data that is only in memory. */
   readonly force: boolean;
   readonly dryRun?: boolean;
 }
 
-/** Limits the removal to temporary volumes: used unless the user asked to remove data volumes. */
+/** Returns the ensemble with only its temporary volumes, for a removal that keeps the data. */
 const withoutDataVolumes = (observed: ObservedEnsemble): ObservedEnsemble => ({
   ...observed,
   volumes: new Map(),
@@ -41,7 +41,7 @@ const withoutDataVolumes = (observed: ObservedEnsemble): ObservedEnsemble => ({
   restore: undefined,
 });
 
-/** Stops and removes the whole ensemble. Succeeds without a change if it does not exist. Partial failure: exit 9. */
+/** Stops and removes the whole ensemble. Does nothing if it does not exist. A partial failure has exit code 9. */
 export async function takeDown(request: DownRequest, context: RemovalContext): Promise<RemovalResult> {
   const startedAt = performance.now();
   const { engine } = context;
@@ -89,7 +89,7 @@ async function removeAll(
   return { observed, members, volumes, networks };
 }
 
-/** Removes the containers of killed backups, which have the data, too. */
+/** Removes the containers that killed backups have left behind, because they also hold the data. */
 async function removeBackupContainers(engine: Engine, name: string): Promise<void> {
   const containers = await engine.listContainers({ [TEMPORARY_LABEL]: name });
   await Promise.all(containers.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));

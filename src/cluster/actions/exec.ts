@@ -10,7 +10,7 @@ import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } f
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
-/** The member in which a command is to run. */
+/** The member in which a command runs. */
 export interface ExecTarget {
   readonly member: number;
   readonly container: string;
@@ -21,7 +21,7 @@ export interface ExecTarget {
 }
 
 /**
- * Finds a member by its id, or else the only one. Rejects with `not-found` if the ensemble, member or container does
+ * Finds a member by its id, or the only member. Rejects with `not-found` if the ensemble, member or container does
  * not exist, and with `conflict` if the container is not running.
  */
 export async function findExecTarget(engine: Engine, name: string, member: number | undefined): Promise<ExecTarget> {
@@ -29,7 +29,7 @@ export async function findExecTarget(engine: Engine, name: string, member: numbe
   return createTarget(engine, observed, requireRunningMember(observed, member ?? requireSingleMember(observed)));
 }
 
-/** Returns the id of the only member. Otherwise throws `usage`, the released exit code for a missing --member. */
+/** Returns the id of the only member. Otherwise throws `usage`, which is the released code for a missing --member. */
 function requireSingleMember(observed: ObservedEnsemble): number {
   const { name } = observed;
   if (!observed.record) {

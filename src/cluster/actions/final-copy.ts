@@ -1,9 +1,9 @@
 /**
  * Stops an ensemble so that one member has every acknowledged write, and lets the caller copy that member.
  *
- * Any single member may lack the last writes, even the leader, and on a swarm zkd can read only one. So all members
- * beyond a bare quorum stop first. From then on no write is acknowledged without that member, and a write through it
- * shows that it has all earlier ones. Clients are served until the rest stops.
+ * Any single member, even the leader, may be missing the last writes, and on a swarm zkd can read only one member. So
+ * all members beyond a minimal quorum stop first. From then on, no write is acknowledged without the source member, and
+ * a write through that member shows that it has all earlier writes. Clients are served until the other members stop.
  */
 import { randomBytes } from 'node:crypto';
 import { isUp, type Engine } from '../../engine/index.js';
@@ -27,9 +27,9 @@ import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface FinalCopy {
-  /** One of {@link findVotingSources}. */
+  /** The member to copy, which is one of those from {@link findVotingSources}. */
   readonly source: BackupMember;
-  /** Copies the files. The member has the id of a container in which they can be read. */
+  /** Copies the files. `member.containerId` is a container in which they can be read. */
   readonly copy: (member: BackupMember) => Promise<void>;
   /** Throws unless the restore may continue after this failure. */
   readonly onFailure: (error: unknown) => void;
@@ -40,10 +40,10 @@ interface CopyTarget {
   readonly timeoutMs: number;
 }
 
-/** A stop that is still in flight during a rollback would end the member after its start. */
+/** A signal that never aborts. A stop that is in flight during a rollback would stop the member after its restart. */
 const UNINTERRUPTIBLE = new AbortController().signal;
 
-/** Like `findBackupMembers`, without observers: no write waits for them. */
+/** Finds the voting members that can be backed up. Observers are left out, because no write waits for them. */
 export async function findVotingSources(
   engine: Engine,
   name: string,
@@ -57,8 +57,8 @@ export async function findVotingSources(
 }
 
 /**
- * Leaves the ensemble stopped and marked. After a failure that `onFailure` does not accept, it runs as before. After a
- * kill, {@link restartAfterKill} makes it do so.
+ * Stops the ensemble, copies the source, and leaves the restore mark in place. After a failure that `onFailure` does
+ * not accept, the members are started again. If zkd is killed, {@link restartAfterKill} starts them.
  */
 export async function takeFinalCopy(
   target: CopyTarget,
@@ -94,12 +94,12 @@ export async function takeFinalCopy(
   );
 }
 
-/** Starts the members that a killed restore has stopped before their final copy was complete. */
+/** Starts the members that a killed restore stopped before their final copy was complete. */
 export async function restartAfterKill({ name, timeoutMs }: CopyTarget, context: UpContext): Promise<void> {
   const { engine, probe, signal } = context;
   const stopped = (await observe(engine, name)).restore?.stopped;
   if (!stopped) return;
-  // If they do not start, the user needs `up`, which the mark would refuse.
+  // The mark is removed even if the members do not start, because it would block the `up` that repairs them.
   try {
     await startStopped(name, stopped.members, context);
   } finally {
@@ -109,7 +109,7 @@ export async function restartAfterKill({ name, timeoutMs }: CopyTarget, context:
   await awaitReady(engine, observed, { timeoutMs, signal, probe, only: stopped.quorum, level: 'in-sync' });
 }
 
-/** Returns a bare quorum with the source. The leader is in it if possible, so that no election is needed. */
+/** Returns a minimal quorum that includes the source. It includes the leader if possible, to avoid an election. */
 async function chooseQuorum(
   observed: ObservedEnsemble,
   source: number,
@@ -122,7 +122,7 @@ async function chooseQuorum(
     observer,
   });
   const { leader, evaluations } = evaluateReadiness(members);
-  // During a change of size, the leader's list differs from the record.
+  // During a resize, the leader's server list differs from the record.
   const listed = members.find(({ id }) => id === leader)?.health.servers;
   const voters = listed?.size
     ? [...listed].filter(([, line]) => !line.includes(':observer')).map(([id]) => id)
@@ -132,7 +132,7 @@ async function chooseQuorum(
   const needed = quorumOf(voters.length);
   if (!inSync.includes(source) || inSync.length < needed)
     throw unavailableError(observed.name, `Member ${source} is no longer in sync with a quorum`);
-  // A member with other data stops first, so that it is not elected if the members have to start again.
+  // A member with different data stops first, so that it is not elected if the members have to start again.
   const withSameData = inSyncVoters.filter(({ sameData }) => sameData !== false).map(({ id }) => id);
   const ranked = new Set([source, ...withSameData.filter((id) => id === leader), ...withSameData, ...inSync]);
   return [...ranked].slice(0, needed);
@@ -161,7 +161,7 @@ async function stopAndCopy(
     throw unavailableError(name, `A write through member ${id} does not succeed`);
   const zxid = verified.health.status?.zxid ?? source.zxid;
   const mounts = await placementOf(engine, record.settings).mountsOf(verified.observed.container);
-  // Starting this container first keeps it out of the outage.
+  // This container starts before the members stop, to keep the outage short.
   await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
     await refuseUnexpectedStart(engine, name, quorum);
     await stopMembers(name, quorum, context);
@@ -191,13 +191,16 @@ async function startStopped(name: string, ids: readonly number[], context: UpCon
   );
 }
 
-/** Like `Promise.all`, but leaves nothing in flight when it rejects. */
+/** Waits for all tasks like `Promise.all`, but rejects only after all of them have settled. */
 async function settleAll(tasks: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(tasks);
   await Promise.all(tasks);
 }
 
-/** The mark stops zkd, but not `docker start`. Other members that run could acknowledge writes without the source. */
+/**
+ * Rejects if members other than the expected ones are running, because they could acknowledge writes without the
+ * source. The restore mark blocks zkd, but not `docker start`.
+ */
 async function refuseUnexpectedStart(engine: Engine, name: string, expected: readonly number[]): Promise<void> {
   const { members } = await observe(engine, name);
   const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));

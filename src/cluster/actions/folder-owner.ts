@@ -20,8 +20,9 @@ export interface FolderTarget {
 type ProbeContext = Pick<UpContext, 'probe' | 'signal'>;
 
 /**
- * Returns `earlier` for the files of an ensemble with the same name that seems to be removed: it was on the same host,
- * and does not answer. That is no proof, so its keys have to be saved. Rejects with `conflict` for any other keys.
+ * Finds out which ensemble the files in a folder belong to. Returns `earlier` for an ensemble with the same name that
+ * seems to have been removed: it was on the same host, and does not respond. That is not certain, so the caller has to
+ * archive its keys. Rejects with `conflict` for the keys of any other ensemble or user.
  */
 export async function checkFolderOwner(
   folder: UserFolder,
@@ -34,7 +35,7 @@ export async function checkFolderOwner(
   if (!authority?.subject.startsWith(`CN=zkd ${cluster} `))
     throw folderInUseError(folder, `certificates that are not for ensemble "${cluster}"`);
   if (authority.subject === new X509Certificate(target.authority).subject) {
-    // On macOS, "Shop" and "shop" are one folder.
+    // On macOS, "Shop" and "shop" are the same folder.
     const other = (await folder.find(target.otherUsers)).own;
     if (other) throw folderInUseError(folder, `the key of user "${other.name}"`);
     return 'same';
@@ -53,7 +54,7 @@ export async function checkFolderOwner(
   return 'earlier';
 }
 
-/** Whether one of these servers has a certificate of the folder's CA, and accepts the folder's key. */
+/** Returns whether any of the servers has a certificate from the folder's CA, and accepts the folder's key. */
 async function acceptsUser(
   folder: UserFolder,
   servers: readonly ServerAddress[],

@@ -17,12 +17,15 @@ interface HealRequest {
 export interface HealResult {
   readonly cluster: string;
   readonly changed: boolean;
-  /** What was done, in words. */
+  /** A description of each action that was taken. */
   readonly steps: readonly string[];
   readonly tookMs: number;
 }
 
-/** A member that was alone doubles its pauses between votes, up to a minute. A restart is sooner than that. */
+/**
+ * How long a member may look for its leader before it is restarted. An isolated member doubles its pause between votes
+ * up to a minute, so a restart is faster than waiting.
+ */
 const ELECTION_TIMEOUT_MS = 8000;
 const POLL_INTERVAL_MS = 250;
 const STOP_TIMEOUT_MS = 10_000;
@@ -56,14 +59,14 @@ async function clearLeftoverRoutes({ members }: ObservedEnsemble, { engine }: Ac
   return cleared.map(({ id }) => `removed routes that a fault had left in member ${id}`);
 }
 
-/** Ends a fault of the network for `up`, which does the rest itself. Also removes the containers of past faults. */
+/** Ends a network fault for `up`, which repairs everything else itself. Also removes the sidecars of past faults. */
 export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
   await endPartitions(context.engine, observed.partitionContainers);
   if (!activePartition(observed)) return;
   for (const step of await restartLeaderlessMembers(observed, context)) context.observer.warn(step);
 }
 
-/** Restarts members that have run all the time, and do not find their leader soon. Says what it has done. */
+/** Restarts the members that kept running but do not find their leader in time. Returns a line for each restart. */
 async function restartLeaderlessMembers(
   before: ObservedEnsemble,
   { engine, probe, signal }: ActionContext,

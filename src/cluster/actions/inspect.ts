@@ -12,7 +12,7 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 export interface ClusterSettings {
   readonly name: string;
   readonly settings: Settings;
-  /** What zkd writes into zoo.cfg for these settings, without the super user's digest and the members' addresses. */
+  /** The zoo.cfg entries for these settings, without the super user's digest and the members' addresses. */
   readonly zooCfg: Readonly<Record<string, string>>;
 }
 
@@ -23,7 +23,7 @@ export interface Inspection {
   readonly warnings: readonly Suggestion[];
 }
 
-/** Reads the stored settings, so it works while the ensemble is down. Rejects with `not-found` if there are none. */
+/** Reads the stored settings, even while the ensemble is down. Rejects with `not-found` if there are none. */
 export async function inspectEnsemble(engine: Engine, name: string): Promise<Inspection> {
   const observed = await observe(engine, name);
   const { record } = observed;

@@ -1,6 +1,6 @@
 /**
- * Removes users while members are unavailable. A normal roll would wait for these members for ever. This one restarts
- * the others without them, which may interrupt the quorum.
+ * Removes users while members are unavailable. A normal rolling restart would wait for these members forever. A
+ * lock-out restarts the other members without them, which may interrupt the quorum.
  */
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { executeChange } from '../../runtime/change.js';
@@ -41,7 +41,7 @@ export interface PreparedLockOut {
   readonly plan: LockOutPlan;
 }
 
-/** Plans the lock-out without changing anything. `security` is the record's, without the removed users. */
+/** Plans the lock-out without changing anything. `security` is the recorded state without the removed users. */
 export async function prepareLockOut(
   observed: ObservedEnsemble,
   currentRecord: EnsembleRecord,
@@ -68,7 +68,7 @@ export async function prepareLockOut(
 
 type LockOutOutcome = Pick<UpResult, 'changed' | 'plan' | 'outages'>;
 
-/** Asks about an outage, and then applies the plan. */
+/** Asks the user to confirm an outage if there is one, and then applies the plan. */
 export async function lockOut(
   { observed, plan }: PreparedLockOut,
   request: LockOutRequest,
@@ -127,8 +127,8 @@ async function checkRestarts(
 }
 
 /**
- * Tries to start the stopped members that have got their users. The normal roll may have failed before it reached them,
- * and an interrupted lock-out may have stopped one that the quorum needs.
+ * Tries to start the stopped members whose users were updated. The normal rolling restart may have failed before it
+ * reached them, and an interrupted lock-out may have stopped a member that the quorum needs.
  */
 async function startStopped({ observed, plan }: PreparedLockOut, timeoutMs: number, context: UpContext): Promise<void> {
   const lost = unreachableMembers(observed);
@@ -145,7 +145,7 @@ async function startStopped({ observed, plan }: PreparedLockOut, timeoutMs: numb
   }
 }
 
-/** Rejects if the record has changed while the question was open. */
+/** Rejects if the record changed while the prompt was open. */
 async function refuseChangedRecord({ name, record: before }: ObservedEnsemble, { engine }: UpContext): Promise<void> {
   const { record } = await observe(engine, name);
   if (record?.ensemble !== before?.ensemble || record?.revision !== before?.revision) throw concurrentChangeError(name);

@@ -15,7 +15,7 @@ export interface ActionResult {
   readonly cluster: string;
   readonly changed: boolean;
   readonly members: readonly MemberAction[];
-  /** Removed volumes: always empty. */
+  /** The removed volumes. This list is always empty. */
   readonly volumes: readonly string[];
   readonly tookMs: number;
 }
@@ -23,7 +23,7 @@ export interface ActionResult {
 export interface MemberTask {
   readonly id: number;
   readonly container: string;
-  /** Undefined if there is nothing to do. */
+  /** The action to run, or undefined if there is nothing to do. */
   readonly act: (() => Promise<void>) | undefined;
 }
 
@@ -36,9 +36,9 @@ export interface TaskOptions {
 }
 
 /**
- * Runs all tasks; a failure of one does not stop the others. If some succeeded, the error is exit 9 and lists both;
- * otherwise it has the code of the failure. An abort of `signal` rejects with its reason, and completed tasks are not
- * undone.
+ * Runs all tasks. A failure of one does not stop the others. If only some succeed, the error has exit code 9 and lists
+ * all results; otherwise it has the code of the failure. An abort of `signal` rejects with its reason, and completed
+ * tasks are not undone.
  */
 export async function actOnMembers(tasks: readonly MemberTask[], options: TaskOptions): Promise<ActionResult> {
   const { cluster, action, signal, startedAt } = options;

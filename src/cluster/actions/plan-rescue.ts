@@ -21,9 +21,9 @@ import { findMostRecent, readSurvivor, unknownSurvivor, type Survivor } from './
 export interface RescuePlan {
   readonly observed: ObservedEnsemble;
   readonly record: EnsembleRecord;
-  /** An earlier rescue has chosen its member, so only `up` is left to do. */
+  /** Whether an earlier rescue has already chosen its member, so that only `up` remains to be run. */
   readonly isResumed: boolean;
-  /** Only a rotation of the keys is left. Another command may have begun it, so nobody has agreed to an outage. */
+  /** Whether only a key rotation remains. Another command may have started it, so nobody has confirmed an outage. */
   readonly onlyRotates?: boolean;
   readonly lost: readonly number[];
   /** The members that may have data, voters first. */
@@ -33,7 +33,7 @@ export interface RescuePlan {
   readonly best: Survivor | undefined;
 }
 
-/** Rejects with `refused` while a quorum can still return, and if no data is left. */
+/** Plans the rescue. Rejects with `refused` if the ensemble can still regain its quorum, or if no data is left. */
 export async function planRescue(
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
   context: UpContext,
@@ -53,7 +53,8 @@ export async function planRescue(
   const observers = desiredMembers(record).filter(({ role }) => role === 'observer');
   const alive = [...voters, ...observers].filter(({ id }) => !withoutData.includes(id));
   const serving = view.members.filter(({ health }) => health.status?.mode).map(({ id }) => id);
-  // An earlier rescue was interrupted before its member ran again, while new members joined, or in the rotation.
+  // An earlier rescue may have been interrupted before its member restarted, while new members were joining, or
+  // during the key rotation.
   const isAlone = record.hosts && record.membership && voters.length === 1 && serving.length === 0;
   const isGrowing = membershipOf(record).joining.length > 0;
   const resumed = { observed, record, isResumed: true, lost, alive, survivors: [], best: undefined };
@@ -101,7 +102,7 @@ export function describeLoss({ alive, best, lost }: RescuePlan): string {
   return `that it continues with ${data}${damage}: later changes, which only ${formatMemberIds(lost)} had, are lost`;
 }
 
-/** Whether a later plan does what the user has confirmed for an earlier one. */
+/** Returns whether the current plan does what the user confirmed for an earlier plan. */
 export const matchesConfirmedPlan = (confirmed: RescuePlan, current: RescuePlan): boolean =>
   current.record.ensemble === confirmed.record.ensemble &&
   current.lost.join() === confirmed.lost.join() &&

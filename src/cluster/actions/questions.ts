@@ -1,4 +1,4 @@
-/** The questions with which the user confirms what a change of an ensemble means. */
+/** Builds the questions that ask the user to confirm the consequences of a change to an ensemble. */
 import { ZkdError } from '../../errors.js';
 import type { Question } from '../../runtime/consent.js';
 import { findDifferences } from '../model/differences.js';
@@ -21,7 +21,7 @@ function formatUnconfirmed(consequences: readonly Consequence[], confirmed: Conf
   return consequences.filter((consequence) => !isConfirmed(consequence)).map(formatConsequence);
 }
 
-/** Returns the texts of a question. One that comes after the first change must not claim that nothing has changed. */
+/** Returns the texts of a question. After the first change, they must not claim that nothing has changed. */
 function buildQuestionTexts(
   name: string,
   consequences: readonly string[],
@@ -39,7 +39,7 @@ function buildQuestionTexts(
   };
 }
 
-/** Returns the question about a change of the present members, if one is needed. */
+/** Returns the question about a change to the current members, if one is needed. */
 export function buildMemberQuestions(
   name: string,
   consequences: readonly Consequence[],
@@ -61,8 +61,8 @@ export function buildMemberQuestions(
 }
 
 /**
- * Returns the question about a change of size, if one is needed. Without a terminal this is exit 12 instead of 2,
- * because scripts rely on another size being refused.
+ * Returns the question about a resize, if one is needed. Without a terminal, the exit code is 12 instead of 2, because
+ * scripts rely on a different size being rejected with that code.
  */
 export function buildResizeQuestions(
   resize: Resize,

@@ -1,4 +1,4 @@
-/** The first stage of `up`. After a failure, only what this run created is removed; no other change is undone. */
+/** Runs the first stage of `up`. After a failure, it removes what it created, but does not undo other changes. */
 import type { CreatedResources, DataWaits, StartGate } from '../apply/apply-context.js';
 import { applyPlan } from '../apply/apply.js';
 import type { Outage, RollingSteps } from '../apply/roll.js';

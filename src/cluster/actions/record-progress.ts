@@ -1,4 +1,4 @@
-/** Records the ensemble's progress before servers are ended, and after they were found healthy. */
+/** Records how far the ensemble's data has advanced, before servers are stopped and after they are found healthy. */
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -13,10 +13,10 @@ import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { ActionContext } from '../../action-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** A server that hangs must not delay its own stop. */
+/** This timeout is short, because a server that hangs must not delay its own stop. */
 const QUICK_PROBE_TIMEOUT_MS = 500;
 
-/** Has no members if they cannot be queried, because that must not fail the command. */
+/** Probes the members with a short timeout. Returns a view without members if they cannot be queried. */
 export function viewQuickly(
   observed: ObservedEnsemble,
   { engine, probe, signal }: ActionContext,
@@ -28,14 +28,14 @@ export function viewQuickly(
 }
 
 export interface ShutdownRequest {
-  /** The members whose servers are ended. */
+  /** The members whose servers will be stopped. */
   readonly ids: readonly number[];
   readonly force: boolean;
 }
 
 /**
- * Changes nothing, and returns what to save before the servers end. Rejects with `refused` if they have data in memory
- * that no quorum has on disk.
+ * Checks that servers can stop safely, and returns the progress to save first. Changes nothing. Rejects with `refused`
+ * if they have data in memory that no quorum has on disk.
  */
 export async function checkShutdown(
   observed: ObservedEnsemble,

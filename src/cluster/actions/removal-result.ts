@@ -29,7 +29,7 @@ export interface RemovalOutcome {
 
 export const NO_VOLUMES = { removed: [], failed: [] };
 
-/** Describes what a removal does besides removing containers and volumes, which its result lists. */
+/** Describes the steps that affect the network. The result already lists the containers and volumes. */
 export function describeNetworkSteps(
   observed: ObservedEnsemble,
   networks: ObservedEnsemble['networks'],
@@ -43,7 +43,7 @@ export function describeNetworkSteps(
   ];
 }
 
-/** The result that the removal would have. */
+/** Returns the result that the removal would have. */
 export const previewRemoval = (
   observed: ObservedEnsemble,
   chosen: readonly ObservedMember[],

@@ -26,7 +26,7 @@ import { pluralize } from '../../runtime/text/plural.js';
 
 export interface RemoveContainersRequest {
   readonly name: string;
-  /** Only these members; all when empty. */
+  /** The members to remove. An empty list selects all members. */
   readonly members: readonly number[];
   readonly force: boolean;
   readonly volumes: boolean;
@@ -74,9 +74,7 @@ function withOrphans(chosen: readonly ObservedMember[], { orphans }: ObservedEns
   return chosen.flatMap((member) => [member, ...orphans.filter(({ id }) => id === member.id)]);
 }
 
-/**
- * Exit 12 for running members. The message says that the quorum would be lost, if so, or else that they are running.
- */
+/** Creates the error (exit code 12) for running members. It mentions the quorum if removing them would break it. */
 async function explainRunningMembers(
   { name, members: ids, volumes }: RemoveContainersRequest,
   running: readonly ObservedMember[],

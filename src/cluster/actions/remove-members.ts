@@ -15,7 +15,7 @@ export interface RemovalContext extends ActionContext {
   readonly show?: ChangeOptions['show'];
 }
 
-/** Checks the running members, unless their data is removed with them. */
+/** Checks that the members can stop without losing data. Skips the check if their data is removed too. */
 export async function checkRemoval(
   { volumes, force }: { readonly volumes: boolean; readonly force: boolean },
   observed: ObservedEnsemble,
@@ -27,16 +27,16 @@ export async function checkRemoval(
 }
 
 interface PendingRemoval {
-  /** Resolves when no container is connected to the networks any more; to false if one may still be. Never rejects. */
+  /** Resolves to true when all containers have left the networks, or to false if one may not have. Never rejects. */
   readonly allDetached: Promise<boolean>;
-  /** Rejects with the reason of an abort. */
+  /** The result for each member. Rejects only after an abort. */
   readonly members: Promise<MemberAction[]>;
 }
 
 /**
- * Removes members in parallel; a failure of one does not stop the others. Disconnects them from `networks`, which are
- * removed as well, while their servers are still stopping: disconnecting accounts for half of the time a stop takes,
- * and the engine does it for one container at a time.
+ * Removes members in parallel. A failure of one does not stop the others. The members are disconnected from `networks`
+ * (which the caller then removes) while their servers are still stopping, because disconnecting takes half the time of
+ * a stop, and the engine disconnects one container at a time.
  */
 export function removeMembers(
   members: readonly ObservedMember[],

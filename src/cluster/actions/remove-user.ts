@@ -1,4 +1,4 @@
-/** Removes a user from a secure ensemble, also while members are unavailable, and checks the result. */
+/** Removes a user from a secure ensemble, even while members are unavailable, and checks the result. */
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { saveRecord } from '../apply/save-record.js';
@@ -24,21 +24,21 @@ import { topologyOf } from '../topology/topology-of.js';
 
 export interface RemoveUserRequest extends UserRequest {
   readonly name: string;
-  /** The user's newest certificate stays. */
+  /** Whether to keep the user's newest certificate. */
   readonly onlyOld: boolean;
   /** Confirms an outage in advance. */
   readonly yes?: boolean;
 }
 
 export interface UserRemoval extends UserChange {
-  /** The members on lost hosts. Their servers may still let the user in. */
+  /** The members on lost hosts. Their servers may still accept the user. */
   readonly unknownMembers: readonly number[];
 }
 
 type RemovalOutcome = Pick<UserChange, 'changed' | 'plan' | 'outages'>;
 type UserFilter = (present: readonly UserCertificate[]) => UserCertificate[];
 
-/** Resolves when no member that zkd can reach trusts the removed certificates, or has a connection of them. */
+/** Removes a user. Resolves when no reachable member trusts the removed certificates or has a connection using them. */
 export async function removeUser(request: RemoveUserRequest, context: UpContext): Promise<UserRemoval> {
   const startedAt = performance.now();
   const { cluster, name, onlyOld, dryRun = false } = request;
@@ -60,7 +60,7 @@ export async function removeUser(request: RemoveUserRequest, context: UpContext)
   return { cluster, changed, plan, outages, dryRun, tookMs, users: removed.map(toUser), unknownMembers };
 }
 
-/** Returns whether an earlier removal of a user whom the record no longer has may have been interrupted. */
+/** Returns whether the removal of a user that is no longer in the record may have been interrupted. */
 async function mayBeUnfinished(
   observed: ObservedEnsemble,
   security: Security,
@@ -70,7 +70,7 @@ async function mayBeUnfinished(
   const members = [...observed.members.values()];
   const isRolling = observed.orphans.length > 0 || members.some(({ container }) => container.state === 'created');
   const wasRemoved = (security.removed ?? []).some((user) => user.name === name);
-  // Without their files, zkd cannot verify that the servers have applied an earlier removal.
+  // Without access to the members' files, zkd cannot verify that the servers have applied an earlier removal.
   const { hasFileAccess } = topologyOf(observed.record?.settings);
   if (wasRemoved && (isRolling || !hasFileAccess)) return true;
   const removals = userStates(observed, security, await readTrust(engine, observed)).filter(isRemoval);
@@ -79,8 +79,8 @@ async function mayBeUnfinished(
 }
 
 /**
- * Prefers a normal roll, which starts stopped members and so keeps the quorum. Locks the user out without the
- * unavailable members if that fails, or cannot succeed.
+ * Removes the user from all members. Prefers a normal rolling restart, which starts stopped members and therefore keeps
+ * the quorum. If that fails or cannot succeed, locks the user out without waiting for the unavailable members.
  */
 async function removeFromMembers(
   observed: ObservedEnsemble,
@@ -112,24 +112,27 @@ async function removeFromMembers(
   }
 }
 
-/** Whether a member is on a lost host or in a crash loop. A stopped member is always given a chance to start. */
+/** Returns whether a member is on a lost host or in a crash loop. A stopped member always gets a chance to start. */
 function cannotRoll(observed: ObservedEnsemble): boolean {
   if (unreachableMembers(observed).length > 0) return true;
   const states = Array.from(observed.members.values(), ({ container }) => container.state);
   return states.includes('restarting') && states.every((state) => state === 'restarting' || state === 'running');
 }
 
-/** Whether an unavailable member can have caused the error. */
+/** Returns whether an unavailable member may have caused the error. */
 const mayBeCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError && !hasCode(error, 'usage') && !hasReason(error, 'claimed');
 
-/** If the roll itself has broken its last member, nothing is left to lock out, and the failure has to be reported. */
+/**
+ * Returns whether a lock-out can help. If the rolling restart itself broke its last member, nothing is left to lock
+ * out, and the failure has to be reported.
+ */
 function isLockOutNeeded({ plan }: PreparedLockOut, before: ObservedEnsemble): boolean {
   const wasDown = (id: number): boolean => before.members.get(id)?.container.state !== 'running';
   return plan.unavailable.some((id) => plan.operations.length > 0 || wasDown(id));
 }
 
-/** Rejects with `partial` if a member still trusts a removed certificate. Returns the members that are unknown. */
+/** Rejects with `partial` if a member still trusts a removed certificate. Returns the members that it cannot check. */
 async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext): Promise<number[]> {
   const { cluster, name } = request;
   const { observed, record, security } = await observeSecureEnsemble(engine, cluster);
@@ -143,7 +146,7 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
     });
   }
   const { hasFileAccess } = topologyOf(record.settings);
-  // Otherwise the loss of a host would later cast doubt on removals that all members have confirmed.
+  // Forget the removals that all members have applied. Otherwise the loss of a host would make them look unfinished.
   if (!hasFileAccess && security.removed && removals.length === 0) {
     const { removed: _, ...confirmed } = security;
     await saveRecord(engine, { ...record, security: confirmed, revision: record.revision + 1 });
@@ -166,7 +169,7 @@ function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest,
   );
 }
 
-/** A server that has left the ensemble keeps its users, and can follow again until the keys are rotated. */
+/** Warns if the keys need a rotation. Until then, a former member keeps its users and can still follow the leader. */
 function warnAboutOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
   if (!isRotationDue(observed.record?.security)) return;
   const finish = cmd`zkd cluster up ${observed.name} --rotate-keys`;

@@ -1,6 +1,6 @@
 /**
- * `rescue`: continues an ensemble whose majority has lost its data for good. The member with the most recent data
- * becomes the only one, starts a new epoch, and the ensemble grows again to its former size with new members.
+ * `rescue`: recovers an ensemble in which a majority has permanently lost its data. The member with the most recent
+ * data becomes the only member and starts a new epoch. The ensemble then grows to its former size with new members.
  */
 import { ZkdError } from '../../errors.js';
 import { membershipOf, formatMemberIds, desiredMembers, type DesiredMember } from '../model/members.js';
@@ -46,13 +46,13 @@ export interface RescueContext extends UpContext {
 
 type RescueOutcome = Pick<RescueResult, 'cluster' | 'lost' | 'survivors' | 'from'>;
 
-/** How long a server may need to load its data before it names its last transaction. */
+/** How long a server may need to load its data before it logs its last transaction. */
 const LOAD_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
- * Refuses while a quorum can still return. Safe to repeat: if it was interrupted, the same command, or `up` later on,
- * finishes the work.
+ * Rescues the ensemble, unless it can still regain its quorum. If the rescue is interrupted, the same command finishes
+ * it, and in the later steps so does `up`.
  */
 export async function rescueEnsemble(request: RescueRequest, context: RescueContext): Promise<RescueResult> {
   const startedAt = performance.now();
@@ -85,7 +85,7 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
   return { ...outcome, changed: true, dryRun, tookMs: Math.round(performance.now() - startedAt) };
 }
 
-/** Compares the data of the survivors, and makes the best one the only member. Stops if that was not confirmed. */
+/** Compares the survivors' data, and makes the best one the only member. Rejects if it is not the confirmed one. */
 async function keepOneMember(
   request: RescueRequest,
   confirmed: RescuePlan,
@@ -120,8 +120,8 @@ const unfinishedRescueError = (error: unknown, name: string): ZkdError =>
   });
 
 /**
- * Starts the members that have data; those that run already, once more. They are no quorum, so nothing can be written,
- * and each names its last transaction. One that runs may not have noticed yet that the others are gone.
+ * Starts the members that have data, and restarts the running ones, which may not have noticed yet that the others are
+ * gone. They do not form a quorum, so nothing can be written, and each logs its last transaction.
  */
 async function startSurvivors(
   record: EnsembleRecord,
@@ -162,21 +162,22 @@ async function continueWithSurvivor(
   const placement = placementOf(engine, record.settings);
   const containerId = own.container.id;
   const secrets = placement.secrets(record, () => [containerId]);
-  // The others must not start again: with their old configuration two of them could be a quorum. Lost members stay
-  // until the record is saved, because only their logs show a repeated command that their data cannot be loaded.
+  // The other survivors must not start again, because two of them could form a quorum with their old configuration.
+  // Lost members stay until the record is saved: if the command is repeated, only their logs show that their data
+  // cannot be loaded.
   const others = alive.filter(({ id }) => id !== chosen.id).flatMap(({ id }) => members.get(id) ?? []);
   await removeMembers(others, context);
   await stopImmediately(engine, own.container, signal);
-  // First its data, then its configuration, then the record: without the last step the same command does all again.
+  // The record is saved last, so that an interrupted command repeats the changes to the data and the configuration.
   await startEpoch({ record, member: own, lastChangeAt, timeoutMs }, context);
   const voter = { ...chosen, role: 'participant' } as const;
   await placement.resetServerList({ containerId, member: voter, members: [voter], record: next, secrets });
-  // A label of its container still names it an observer.
+  // The container has to be recreated, because its label still says that the member is an observer.
   if (chosen.role === 'observer' && !record.settings.ephemeral) await engine.removeContainer(containerId);
   await saveRecord(engine, next);
 }
 
-/** Removes the containers of members that the record no longer has. New members take their ports. */
+/** Removes the containers of members that are no longer in the record, because new members take over their ports. */
 async function removeFormerMembers(name: string, context: UpContext): Promise<void> {
   const { record, members } = await observe(context.engine, name);
   if (!record) throw noSuchEnsemble(name);

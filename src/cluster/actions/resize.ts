@@ -1,6 +1,6 @@
 /**
- * Adds members to a healthy ensemble and removes some, for `up`. The ensemble stays writable: new members get the data
- * before the others count on them, and members leave the servers' configuration before they are stopped.
+ * Adds and removes members of a healthy ensemble, for `up`. The ensemble stays writable: new members get the data
+ * before the others depend on them, and members leave the server list before they are stopped.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isUp, type Engine } from '../../engine/index.js';
@@ -36,13 +36,13 @@ import type { Resize } from '../plan/resize-stage.js';
 import { buildResizeQuestions } from './questions.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
-/** The record as if all of these were its members, to ask them for their state. */
+/** Returns the record with a different list of members, so that all of them can be probed. */
 const withMembers = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({
   ...record,
   membership: { ...membershipOf(record), members },
 });
 
-/** Plans again from the present state, since making the ensemble whole may have changed it. */
+/** Resizes the ensemble. Plans again first, because the previous stage may have changed the state. */
 export async function resizeEnsemble(
   confirmedPlan: Resize,
   request: UpRequest,
@@ -81,7 +81,7 @@ interface ResizeRequest extends UpRequest {
   readonly observed: ObservedEnsemble;
 }
 
-/** Carries the plan out. After a failure, new members that the others do not count on yet are removed. */
+/** Applies the plan. After a failure, removes the new members that the others do not depend on yet. */
 async function applyResize(request: ResizeRequest, plan: ResizePlan, context: UpContext): Promise<readonly Outage[]> {
   const { name, timeoutMs, record, observed } = request;
   const { engine, observer, signal } = context;
@@ -105,7 +105,7 @@ async function applyResize(request: ResizeRequest, plan: ResizePlan, context: Up
       plan: { ...plan, isCreation: false },
     });
     const isStartedByThisRun = plan.record.revision > record.revision && !hasPendingMembers(record);
-    // Otherwise the next `up` finishes the change.
+    // A change that is not rolled back is finished by the next `up`.
     if (!isStartedByThisRun || created.isKept || request.keepOnFailure) throw failure;
     throw await rollBack(failure, [cancelChangeRollback(record, plan, engine)]);
   }
@@ -119,7 +119,7 @@ async function isConflict(error: unknown, plan: ResizePlan, engine: Engine): Pro
   );
 }
 
-/** Calls off a change of the members. As long as it stays saved, any later `up` continues it. */
+/** Returns the rollback that cancels a resize. As long as the resize stays saved, any later `up` continues it. */
 function cancelChangeRollback(record: EnsembleRecord, plan: ResizePlan, engine: Engine): Rollback {
   const { size, observers } = record.settings;
   const undo = cmd`zkd cluster up ${record.cluster} --size ${size} --observers ${observers}`;
@@ -131,8 +131,8 @@ function cancelChangeRollback(record: EnsembleRecord, plan: ResizePlan, engine: 
 }
 
 /**
- * Another zkd works on the ensemble. If it makes the same change, the error lets this one start again from the new
- * state. Otherwise the later command counts: this one ends, and removes the containers that were never started.
+ * Returns the error for a conflict with another zkd process. If that process makes the same change, the error lets this
+ * one start over from the new state. Otherwise the later command wins, and this one removes its unstarted containers.
  */
 async function resolveConflict(
   error: unknown,
@@ -195,7 +195,7 @@ function createResizeWaits(
     refuseOutdated: () => refuseOutdated(engine, plan.record),
     view: async (additional): Promise<readonly MemberView[]> => (await view(additional)).members,
     async serves(member) {
-      // Its container may be new, so the address follows from the record.
+      // The member's container may be new, so its address is derived from the record.
       const planned = {
         ...observed,
         members: new Map([...observed.members].filter(([id]) => id !== member.id)),

@@ -30,9 +30,9 @@ import type { ActionContext } from '../../action-context.js';
 
 export interface RestartRequest {
   readonly name: string;
-  /** Only these members; the whole ensemble when empty. */
+  /** The members to restart. An empty list selects all members. */
   readonly members: readonly number[];
-  /** Restarts members even if the quorum is lost, and without waiting for the others first. */
+  /** Whether to restart members without waiting for the others, even if the quorum is lost. */
   readonly force: boolean;
   readonly timeoutMs: number;
 }
@@ -44,7 +44,7 @@ export interface RestartResult extends ActionResult {
 
 /**
  * Restarts the ensemble or some of its members, and starts those that are stopped. A healthy member is restarted only
- * while all others are in sync. The command stops with exit 7 if a member does not get back in sync. Rejects with
+ * while all others are in sync. The command exits with code 7 if a member does not get back in sync. Rejects with
  * `refused` if restarting selected members would break a healthy quorum; restarting the whole ensemble is always
  * allowed.
  */
@@ -113,7 +113,7 @@ async function checkRestart(
   return { plan, chosen };
 }
 
-/** Plans the restart: first removes leftovers of a killed roll, then restarts member by member. Pure. */
+/** Plans to remove the leftovers of a killed rolling restart, and then to restart one member at a time. Pure. */
 function planRestart(
   observed: ObservedEnsemble,
   record: EnsembleRecord,
@@ -136,7 +136,7 @@ function planRestart(
   };
 }
 
-/** Lets a restart begin without waiting for the other members, as that of an unhealthy member does. */
+/** Lets a restart start without waiting for the other members, by treating the member as unhealthy. */
 function withoutWaiting(operation: Operation): Operation {
   return operation.kind === 'restart-member' ? { ...operation, isHealthy: false } : operation;
 }

@@ -1,11 +1,11 @@
-/** The volume that marks an ensemble during a restore. While it exists, only a restore starts the members. */
+/** Manages the volume that marks an ensemble during a restore. While it exists, only a restore starts the members. */
 import type { Engine } from '../../engine/index.js';
 import { restoreVolumeName } from '../model/names.js';
 import { restoreMarkLabels, type RestoreMark } from '../model/record.js';
 import { observe } from '../observe/observe.js';
 import type { Placement } from '../placement/placement.js';
 
-/** Marks the ensemble before it loses an earlier mark. */
+/** Creates the mark, and only then removes earlier marks, so that the ensemble is never unmarked. */
 export async function setRestoreMark(
   engine: Engine,
   placement: Placement,

@@ -1,8 +1,8 @@
 /**
- * Creates an ensemble whose members begin with the data of a backup, or replaces the data of one. All members get the
- * data before the first one starts; on a swarm one gets it, and the others join. A volume marks the ensemble until it
- * is ready, so that a restore that was killed cannot be mistaken for an empty ensemble: only another restore can start
- * its members.
+ * Creates an ensemble from the data of a backup, or replaces the data of an existing ensemble. All members get the data
+ * before the first one starts. On a swarm, one member gets the data and the others join it. A volume marks the ensemble
+ * until it is ready, so that a killed restore cannot be mistaken for an empty ensemble. Only another restore can start
+ * the members of a marked ensemble.
  */
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
@@ -38,19 +38,19 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface RestoreTarget {
-  /** Id of the ensemble that has this name now, if there is one. */
+  /** The id of the ensemble that currently has this name, if there is one. */
   readonly ensemble: string | undefined;
-  /** Id of the image of an ensemble that exists. */
+  /** The image id of the existing ensemble. */
   readonly image: string | undefined;
   readonly settings: Settings | undefined;
   /**
-   * What `up` has to be given so that the ensemble keeps its settings; undefined for a new one. An ephemeral ensemble
-   * loses its record with its containers.
+   * The settings to pass to `up` so that the ensemble keeps them, or undefined for a new ensemble. They are needed
+   * because an ephemeral ensemble loses its record together with its containers.
    */
   readonly kept: ExplicitSettings | undefined;
   /** Whether there are members or data that a restore would replace. */
   readonly exists: boolean;
-  /** An earlier restore that has not come to its end; `isFilled` if only its last steps are missing. */
+  /** An earlier restore that did not finish. Its `isFilled` is set if only the last steps are missing. */
   readonly earlier: ObservedRestore | undefined;
 }
 
@@ -59,15 +59,15 @@ const settingsToKeep = (record: EnsembleRecord): ExplicitSettings =>
     ? { ...record.settings, image: record.image.used, clientPort: firstPort(record) ?? 'auto' }
     : {};
 
-/** A restore has to work when `up` cannot, so a lost record of a secure ensemble does not stop it. */
+/** Observes the target. A secure ensemble may have lost its record, because a restore must work when `up` cannot. */
 const observeTarget = async (engine: Engine, name: string, networkName?: string): Promise<ObservedEnsemble> =>
   keepSecure(await observe(engine, name, { networkName, readsVolumes: true }));
 
-/** Looks at what there is under the name of an ensemble. */
+/** Finds out what currently exists under the name of the ensemble. */
 export async function findRestoreTarget(engine: Engine, name: string): Promise<RestoreTarget> {
   const observed = await observeTarget(engine, name);
   const { record, restore, members } = observed;
-  // It refuses before the data is read, and the present data backed up.
+  // This rejects an unreachable seed member early, before the backup is read and the current data is saved.
   if (record && !restore?.isFilled) await placementOf(engine, record.settings).seed?.(record, false);
   const hasOldMembers = [...members.values()].some(({ container }) => container.state !== 'created');
   const exists = record !== undefined && (!restore || restore.stopped !== undefined || hasOldMembers);
@@ -96,8 +96,8 @@ export interface MembersPlan {
 }
 
 /**
- * Plans the members as they will be created once the present ones are gone. Changes nothing, and rejects settings that
- * would otherwise be rejected after the data was removed.
+ * Plans the members as they will be created after the current ones are removed. Changes nothing, and rejects settings
+ * that would otherwise be rejected after the data was removed.
  */
 export async function planRestoredMembers(request: RestoreUpRequest, context: UpContext): Promise<MembersPlan> {
   const { name, explicitSettings } = request;
@@ -129,8 +129,8 @@ function refuseOtherEnsemble({ name, record }: ObservedEnsemble, planned: Restor
 }
 
 /**
- * Checks that the target is still the planned one. Returns the id of the image for an ensemble that exists, and pulls
- * that image if necessary, while the ensemble still has its data.
+ * Checks that the target is still the planned one. For an existing ensemble, returns the id of its image, and pulls
+ * that image if necessary while the ensemble still has its data.
  */
 export async function prepareRestoreTarget(
   request: RestoreUpRequest,
@@ -142,19 +142,19 @@ export async function prepareRestoreTarget(
   if (!observed.record) return undefined;
   const emptied = { ...observed, members: new Map<number, never>() };
   const { id } = await resolveImage(observed.record, emptied, context, asUpRequest(request, false));
-  // With an image the volumes can be read, and their record may name another one.
+  // Now that there is an image, the volumes can be read, and their record may name a different image.
   return observed.recordProblem === 'no-image' ? prepareRestoreTarget(request, planned, context) : id;
 }
 
 export interface DataReplacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<MemberData, 'id'> {
-  /** Completes the backup `saved` after writes have stopped. */
+  /** The copy that completes the backup in `saved` after writes have stopped. */
   readonly finalCopy: FinalCopy | undefined;
 }
 
 /**
- * Removes the members and their data, if there are any, and creates them again with the given data. Their settings,
- * ports, names and network stay. Safe to repeat after a SIGKILL. After another failure, a new ensemble is removed; an
- * existing one has no data, and this has to be repeated.
+ * Removes any members and their data, and recreates them with the new data. Their settings, ports, names and network
+ * stay the same. Safe to repeat after a SIGKILL. After any other failure, a new ensemble is removed, while an existing
+ * one is left without data until the restore is repeated.
  */
 export async function restoreEnsemble(
   request: RestoreUpRequest,
@@ -177,7 +177,7 @@ export async function restoreEnsemble(
     await setRestoreMark(engine, placement, name, { id: data.id, ...markFields });
     const current = finalCopy ? await observe(engine, name) : observed;
     await removeData(current, seeded, context);
-    // `--replace` is the consent: a question now would leave the work half done.
+    // `--replace` counts as consent. A question at this point could leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {
     const remaining = await observe(engine, name).catch(ignoreError('The rollback reports an engine that fails'));
@@ -199,7 +199,7 @@ async function removeUnusedMark(engine: Engine, name: string): Promise<void> {
   if (!record) await removeRestoreMark(engine, name);
 }
 
-/** Where only one member can get the data: the record in which the others join it. */
+/** Returns the record in which all members join the one that gets the data, or undefined if all can get it directly. */
 async function planSeed(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -215,7 +215,10 @@ async function planSeed(
   return { record: seeded, questions };
 }
 
-/** The configuration has the super user's password. On a swarm it has only a list of servers that is wrong now. */
+/**
+ * Returns whether a volume survives the restore. The configuration volume does, because it holds the super user's
+ * password. On a swarm it is removed, because it holds only a server list that is now out of date.
+ */
 const isKeptVolume = (key: string, isSeeded: boolean): boolean => !isSeeded && key.endsWith('/conf');
 
 async function removeData(
@@ -241,7 +244,7 @@ async function removeData(
   });
 }
 
-/** The error, with what to do about an ensemble that has lost its old data and not got the new one. */
+/** Extends the error with advice for an ensemble that has lost its old data and has not received the new data. */
 function unfinishedRestoreError(error: unknown, name: string, saved: string | null): ZkdError {
   const before = saved === null ? '' : `; the data before is in ${saved}`;
   return unfinishedError(error, `The restore of ensemble "${name}" is not finished${before}`, {

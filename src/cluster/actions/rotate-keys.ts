@@ -1,4 +1,4 @@
-/** Begins the next step of a rotation of the keys by saving it in the record. A roll then brings it to the members. */
+/** Starts the next step of a key rotation by saving it in the record. A rolling restart then applies it. */
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { createContainer, concurrentChangeError } from '../apply/name-reservation.js';
 import { releaseReservation } from '../apply/roll.js';
@@ -14,7 +14,10 @@ import { findMembersWithOldKeys } from '../observe/security/rotation.js';
 import { placementOf } from '../placement/placement-of.js';
 import { step } from '../../runtime/step-observer.js';
 
-/** Requires that all members have taken the previous step. Does nothing if another zkd has finished the rotation. */
+/**
+ * Saves the next step of the rotation. All members must have completed the previous step. Does nothing if another zkd
+ * process has finished the rotation.
+ */
 export async function advanceRotation(name: string, isRequested: boolean, context: UpContext): Promise<void> {
   const { engine, signal } = context;
   const observed = await observe(engine, name);
@@ -35,7 +38,7 @@ export async function advanceRotation(name: string, isRequested: boolean, contex
   await step(context, 'create a new CA', () => startGeneration(observed, { record, next, inUse }, context));
 }
 
-/** Whether all members have a container, and none joins or leaves. */
+/** Returns whether all members have a container, and none is joining or leaving. */
 function isSettled(record: EnsembleRecord, observed: ObservedEnsemble): boolean {
   const { members, joining, leaving } = membershipOf(record);
   return joining.length + leaving.length === 0 && members.every(({ id }) => observed.members.has(id));
@@ -49,8 +52,8 @@ interface GenerationChange {
 }
 
 /**
- * Stores new keys, and only then the record that names them, so that they are found after a kill. Holds the reservation
- * of a roll meanwhile: otherwise two zkd could give the members different keys.
+ * Stores new keys, and only then the record that refers to them, so that they can be found after a kill. Holds the
+ * roll reservation the whole time, because otherwise two zkd processes could give the members different keys.
  */
 async function startGeneration(
   observed: ObservedEnsemble,

@@ -1,4 +1,4 @@
-/** The user that `run --secure -- COMMAND` gives to its command. */
+/** Creates the temporary user that `run --secure -- COMMAND` passes to its command. */
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { requireKeys } from '../observe/security/keys.js';
 import { observe } from '../observe/observe.js';
 
 const RUN_USER_NAME = 'zkd-run';
-/** As long as `user add` gives by default: the command may run for any time. */
+/** The same validity as the default of `user add`, because the command may run for any length of time. */
 const CERTIFICATE_VALIDITY_MS = 3650 * DAY_MS;
 
 export interface RunUser {
@@ -23,13 +23,13 @@ export async function issueRunUser(): Promise<RunUser> {
   return issueUser(RUN_USER_NAME, CERTIFICATE_VALIDITY_MS);
 }
 
-/** The name has the ensemble's random id, so that a later run finds the folder of a killed one. */
+/** Returns the user's folder. Its name contains the ensemble's id, so that a later run can clean up a killed one. */
 const folderOf = (ensemble: string): string => join(tmpdir(), `zkd-run-${encodeURIComponent(ensemble)}`);
 
 export const removeRunFiles = (ensemble: string): Promise<void> =>
   rm(folderOf(ensemble), { recursive: true, force: true });
 
-/** Runs `work` with the variables of the user's files, which exist only for that time. */
+/** Writes the user's files, runs `work` with the variables that point to them, and then removes the files. */
 export async function withRunFiles<T>(
   { identity }: RunUser,
   { engine, name, connect }: { readonly engine: Engine; readonly name: string; readonly connect: string },

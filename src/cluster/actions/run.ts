@@ -1,4 +1,4 @@
-/** `run -- COMMAND`: an ensemble that exists for as long as some work takes. */
+/** `run -- COMMAND`: provides an ensemble that exists only while a command is running. */
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
@@ -20,8 +20,8 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export const generateRunName = (): string => `run-${randomBytes(4).toString('hex')}`;
 
 /**
- * `work` resolves with whether it has succeeded. If not, the logs go into the folder `logs`. The environment of a
- * secure ensemble also has the variables of a user.
+ * Creates an ensemble, runs `work`, and removes the ensemble. If `work` resolves to false, the logs are exported to the
+ * folder `logs`. For a secure ensemble, the environment also contains the variables of a user.
  */
 export async function withEnsemble(
   { logs, ...request }: UpRequest & { readonly logs: string | undefined },
@@ -90,7 +90,7 @@ async function tryExportLogs(name: string, directory: string, context: UpContext
   }
 }
 
-/** A failure is a warning: the exit code belongs to the command, and the next run tries again. */
+/** Removes the ensemble. A failure only warns: the exit code belongs to the command, and the next run retries. */
 async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void> {
   await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
     context.signal.throwIfAborted();
@@ -98,7 +98,7 @@ async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void
   });
 }
 
-/** Undefined also if the ensemble cannot be read. */
+/** Returns the process that owns the ensemble, or undefined if there is none or the ensemble cannot be read. */
 async function findOwner(name: string, { engine }: UpContext): Promise<string | undefined> {
   const observed = await observe(engine, name).catch(ignoreError('An ensemble with an unknown owner is left alone'));
   if (!observed) return undefined;
@@ -111,7 +111,7 @@ async function findOwner(name: string, { engine }: UpContext): Promise<string | 
 async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<string[]> {
   const { engine } = context;
   const labels = { [LABEL.run]: true } as const;
-  // Every member has volumes.
+  // Containers need not be listed, because every member has volumes.
   const resources = await Promise.all([engine.listVolumes({ labels }), engine.listNetworks({ labels })]);
   const names = new Set(resources.flat().flatMap((resource) => resource.labels[LABEL.cluster] ?? []));
   const found = await Promise.all(
@@ -144,7 +144,7 @@ async function validate(request: UpRequest, abandoned: readonly string[], contex
   return findImage(request, context);
 }
 
-/** Plans the run. If an abandoned ensemble is in its way, validates a request that avoids that conflict. */
+/** Plans the run. If it conflicts with an abandoned ensemble, validates a similar request without that conflict. */
 async function preview(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
   const substitute = await avoidAbandoned(request, abandoned, context);
   const result = await bringUp(substitute, context);

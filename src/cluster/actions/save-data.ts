@@ -1,4 +1,4 @@
-/** The steps of `up` that get data from the servers' memory onto disk, and record the progress. */
+/** Contains the steps of `up` that write data from the servers' memory to disk, and record the progress. */
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
 import type { UpContext } from '../gather/up-context.js';
@@ -16,13 +16,13 @@ import { viewQuickly, warnAboutDataProblems } from './record-progress.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface SaveContext extends UpContext {
-  /** Does what `up --rebuild` does. */
+  /** Rebuilds a member, like `up --rebuild`. */
   rebuild(id: number): Promise<unknown>;
 }
 
 /**
- * A rebuilt member gets a snapshot from the leader's memory. That is the quickest way, but needs a quorum of the
- * others. So members are rebuilt one at a time, the leader last.
+ * Saves the data by rebuilding the members, which gives each a snapshot from the leader's memory. That is the quickest
+ * way, but needs a quorum of the other members, so they are rebuilt one at a time with the leader last.
  */
 export async function saveUnsavedData(
   unsaved: readonly UnsavedMember[],
@@ -41,7 +41,7 @@ export async function saveUnsavedData(
   }
 }
 
-/** Records the progress after a change. Data that could not be saved before, for lack of a quorum, is saved now. */
+/** Records the progress after a change. Also saves data that could not be saved earlier without a quorum. */
 export async function recordAfterUp(request: UpRequest, ready: Cluster | null, context: SaveContext): Promise<void> {
   let check = await checkAndRecord(request, context, ready?.members);
   if (request.wait && check && check.unsaved.length > 0) {
@@ -51,7 +51,7 @@ export async function recordAfterUp(request: UpRequest, ready: Cluster | null, c
   if (check) warnAboutDataProblems(request.name, check, context);
 }
 
-/** Undefined if the engine does not answer. */
+/** Checks and records the members' progress. Returns undefined if the engine does not respond. */
 async function checkAndRecord(
   request: UpRequest,
   context: UpContext,

@@ -12,7 +12,7 @@ import WRITE_EPOCH from './write-epoch.sh';
 import { MIB } from '../../runtime/bytes.js';
 
 interface MemberState {
-  /** The highest one that the member knows. */
+  /** The highest epoch that the member knows. */
   readonly epoch: number;
   readonly sessions: readonly bigint[];
 }
@@ -25,12 +25,12 @@ export type PlanEpoch = (state: MemberState & { readonly lastChangeAt: string | 
 
 type ScriptTarget = Omit<FilesCommand, 'command'>;
 
-/** Linux limits the length of each argument to 128 KB. */
+/** Splits a text into arguments, because Linux limits the length of each argument to 128 KB. */
 const ARGUMENT_CHUNK = /.{1,65536}/g;
-/** The time that a host of a swarm gets to start a script, in addition to the time for the work. */
+/** How long a swarm host may take to start a script, in addition to the time that the script runs. */
 const SCRIPT_START_TIMEOUT_MS = 30_000;
 
-/** Safe to repeat: the member then gets a higher epoch again. */
+/** Starts a new epoch in the member's data. Safe to repeat, which raises the epoch again. */
 export async function startEpoch(
   { lastChangeAt, ...target }: ScriptTarget & { readonly lastChangeAt: string | null },
   { engine, planEpoch }: { readonly engine: Engine; readonly planEpoch: PlanEpoch },
@@ -52,7 +52,7 @@ async function readState(engine: Engine, target: ScriptTarget): Promise<MemberSt
   const [accepted] = valuesOf('Epoch');
   const [count] = valuesOf('Sessions');
   const sessions = valuesOf('Session');
-  // The output of a swarm's job is not always complete.
+  // The output of a swarm job is not always complete.
   if (zxid === undefined || accepted === undefined || count !== BigInt(sessions.length))
     throw scriptError(action, target, 'the answer is incomplete');
   return { epoch: Math.max(epochOf(zxid), Number(accepted)), sessions };

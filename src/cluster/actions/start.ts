@@ -17,16 +17,16 @@ import { awaitMembers } from './up-waits.js';
 
 export interface StartRequest {
   readonly name: string;
-  /** Only these members; the whole ensemble when empty. */
+  /** The members to start. An empty list selects all members. */
   readonly members: readonly number[];
   readonly wait: boolean;
   readonly timeoutMs: number;
 }
 
 /**
- * Starts the ensemble or some of its members; safe to repeat. Waits until the ensemble is ready, or until the selected
- * members are in sync. A timeout is exit 7 with the cause for each member; started members keep running. If too few
- * members run for a quorum, it reports that and does not wait. Partial failure: exit 9.
+ * Starts the ensemble or some of its members. Safe to repeat. Waits until the ensemble is ready, or until the selected
+ * members are in sync. A timeout has exit code 7 and lists a cause for each member; started members keep running. If
+ * too few members are running for a quorum, warns and does not wait. A partial failure has exit code 9.
  */
 export async function startMembers(request: StartRequest, context: ActionContext): Promise<ActionResult> {
   const startedAt = performance.now();
@@ -47,7 +47,7 @@ export async function startMembers(request: StartRequest, context: ActionContext
   return { ...result, tookMs: Math.round(performance.now() - startedAt) };
 }
 
-/** Plans the start without changing anything. Rejects if these members, or all, cannot be started. */
+/** Plans the start without changing anything. Rejects if the selected members (all by default) cannot be started. */
 export async function checkStart(
   observed: ObservedEnsemble,
   members: readonly number[],
@@ -61,7 +61,7 @@ export async function checkStart(
   return planned;
 }
 
-/** Waits for the started members, provided that enough members run to form a quorum. */
+/** Waits for the started members, provided that enough members are running to form a quorum. */
 export async function awaitStarted(
   request: Pick<StartRequest, 'name' | 'members' | 'timeoutMs'>,
   before: ObservedEnsemble,

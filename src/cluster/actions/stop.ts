@@ -1,5 +1,5 @@
 /**
- * `stopMember`: stops members' containers in parallel. Containers, data and identity are kept, and the engine does not
+ * `stop`: stops members' containers in parallel. Containers, data and identity are kept, and the engine does not
  * restart them.
  */
 import { isUp } from '../../engine/index.js';
@@ -19,16 +19,16 @@ import { step } from '../../runtime/step-observer.js';
 
 export interface StopRequest {
   readonly name: string;
-  /** Only these members; the whole ensemble when empty. */
+  /** The members to stop. An empty list selects all members. */
   readonly members: readonly number[];
-  /** Stops members even if the quorum, or data in their memory, is lost. */
+  /** Whether to stop members even if that loses the quorum, or data that is only in their memory. */
   readonly force: boolean;
 }
 
 /**
  * Stops the ensemble or some of its members; safe to repeat, also after an interruption. Rejects with `refused` before
  * any change if stopping selected members would break a healthy quorum, or if data is only in their memory.
- * Partial failure: exit 9.
+ * A partial failure has exit code 9.
  */
 export async function stopMembers(request: StopRequest, context: ActionContext): Promise<ActionResult> {
   const startedAt = performance.now();
@@ -54,7 +54,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
     container: member.container.name,
     act: isUp(member.container) ? () => stopMember(member, context) : undefined,
   }));
-  // The engine writes files into stopped containers, too.
+  // The progress can be saved at the same time, because the engine also writes files into stopped containers.
   const [result] = await Promise.all([
     actOnMembers(tasks, { cluster: name, action: 'stopped', signal, startedAt }),
     saveProgress(engine, check),

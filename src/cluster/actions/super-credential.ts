@@ -1,4 +1,4 @@
-/** Lets zkd past the ACLs of its own ensembles. The password goes only to addresses of members that are running. */
+/** Lets zkd bypass the ACLs of its own ensembles. The password is sent only to the addresses of running members. */
 import type { Access } from '../../connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -45,7 +45,7 @@ async function readCurrentAccess(
   if (running.length === 0) throw unavailableError(name, `No member of ensemble "${name}" is running`);
   const containers = running.map(({ found }) => found.container);
   const perMember = await placementOf(engine, record.settings).readCredentials(record, containers, cache);
-  // The credentials differ during a rotation. A server ignores those that are not its own.
+  // The credentials differ during a key rotation. A server ignores those that do not match its own.
   const credentials = [...new Set(perMember.flatMap((credential) => credential ?? []))];
   if (credentials.length === 0)
     throw unavailableError(name, `No member of ensemble "${name}" has the password of the super user`);

@@ -7,20 +7,20 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface Survivor {
   readonly member: number;
-  /** The last transaction that the member has; null if it has none, or its server does not tell. */
+  /** The member's last transaction, or null if it has none or its server does not report it. */
   readonly zxid: string | null;
-  /** When it was written. */
+  /** The time at which the last transaction was written. */
   readonly lastChangeAt: string | null;
-  /** Its server has reported that its tree does not match the digests in its files. */
+  /** Whether the server has reported that its tree does not match the digests in its files. */
   readonly damaged: boolean;
 }
 
 const MAX_LOG_LINES = 20_000;
 const POLL_INTERVAL_MS = 500;
-/** A server that looks for a leader names the last transaction that it has. An observer names a negative number. */
+/** Matches the last transaction, which a server logs during an election. An observer logs a negative number. */
 const PROPOSED_ZXID = /New election\. My id = \d+, proposed zxid=(0x[0-9a-f]+)/;
 const LOADED_ZXID = /Snapshot loaded in \d+ ms, highest zxid is (0x[0-9a-f]+)/;
-/** The tree is not the one that its files describe. The server starts nevertheless. */
+/** Matches the warnings that the tree differs from what its files describe. The server starts despite them. */
 const DIGEST_MISMATCH = /Digests are not matching|First digest mismatch|is not covering the snapshot digest/;
 const LAST_WRITE_TIME_COMMAND = 'stat -c %Y /datalog/version-2/log.* 2>/dev/null | sort -n | tail -n 1';
 
@@ -35,7 +35,7 @@ export const unknownSurvivor = (member: number): Survivor => ({
 
 const toSignedZxid = (zxid: string): bigint => BigInt.asIntN(64, BigInt(zxid));
 
-/** Reads what a server has logged about its data since its last start; undefined until it looks for a leader. */
+/** Reads what a server has logged about its data since it last started. Returns undefined until an election starts. */
 async function readLoggedState(engine: Engine, container: string): Promise<LoggedState | undefined> {
   const since = (await engine.findContainer(container))?.startedAt;
   if (!since) return undefined;
@@ -55,7 +55,7 @@ async function readLoggedState(engine: Engine, container: string): Promise<Logge
 
 /**
  * Reads how recent the data of a running member is. Waits up to `timeoutMs` for a server that has just been started.
- * What its earlier runs have written into the log does not count: the member may have got more data since.
+ * Log lines of earlier runs are ignored, because the member may have received more data since.
  */
 export async function readSurvivor(
   engine: Engine,
@@ -89,8 +89,8 @@ async function readLastWriteTime(engine: Engine, container: string): Promise<str
 }
 
 /**
- * Returns the survivor with the most recent data; undefined if no server tells. Of several, it returns the first that
- * is not known to be damaged.
+ * Returns the survivor with the most recent data, or undefined if no server reports its zxid. In a tie, returns the
+ * first that is not known to be damaged.
  */
 export function findMostRecent(survivors: readonly Survivor[]): Survivor | undefined {
   const zxidOf = ({ zxid }: Survivor): bigint => BigInt(zxid ?? 0);

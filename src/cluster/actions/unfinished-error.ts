@@ -1,9 +1,9 @@
-/** The error of a command that has failed after its first change. */
+/** Creates the error for a command that failed after it had made its first change. */
 import { hasCode, messageOf, ZkdError, type ZkdErrorOptions } from '../../errors.js';
 
 /**
- * Adds a line about what is left behind to an error. A rejection becomes `partial`, because its exit code would mean
- * that nothing was changed.
+ * Adds a line to an error that describes the state left behind. A rejection becomes `partial`, because its own exit
+ * code would mean that nothing was changed.
  */
 export function unfinishedError(
   error: unknown,

@@ -1,4 +1,4 @@
-/** The waits of `up`, and the ensemble as it is after them. */
+/** Waits for members during `up` and `start`, and describes the ensemble afterwards. */
 import type { Engine } from '../../engine/index.js';
 import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
@@ -16,7 +16,7 @@ import { waitUntil } from '../../runtime/async/retry-until.js';
 import type { ActionContext } from '../../action-context.js';
 import type { MemberCause } from '../health/readiness.js';
 
-/** Waits until the ensemble, or only these members, are in sync, and shows the reasons for waiting. */
+/** Waits until all members, or those in `only`, are in sync. Shows what it is waiting for as the progress. */
 export function awaitMembers(
   { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
   context: ActionContext,
@@ -41,7 +41,7 @@ export const formatCauses = (causes: readonly MemberCause[]): string[] =>
 
 const POLL_INTERVAL_MS = 100;
 
-/** Also resolves after a timeout; the wait for readiness that follows reports the failure. */
+/** Waits until the members respond. Also resolves after a timeout, which the following readiness check reports. */
 export async function awaitResponse(
   members: readonly DesiredMember[],
   observed: ObservedEnsemble,

@@ -49,12 +49,12 @@ const MAX_ATTEMPTS = 5;
 
 /**
  * Creates the ensemble, or updates it to the requested settings. Safe to repeat at any time, even after a SIGKILL or
- * while another zkd runs. After a failure or interruption, removes what this run created, unless `keepOnFailure` is
- * set; everything else stays.
+ * while another zkd process is running. After a failure or interruption, removes only what this run created, and
+ * nothing if `keepOnFailure` is set.
  */
 export async function bringUp(request: UpRequest, context: UpContext): Promise<UpResult> {
   const startedAt = performance.now();
-  // The plan may be made more than once.
+  // The plan may be made more than once, and must not repeat its warnings.
   const observer = warnOnce(context.observer);
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -63,8 +63,8 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
         await recordAfterUp(request, result.cluster, withRebuild(request, context));
       return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
-      // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new
-      // ensemble, so they fail. A member that has not reloaded its users needs a new plan, too.
+      // Start over if another zkd process is working on the same name, or if a member has not reloaded its users.
+      // `run` and a restore fail instead, because they must create a new ensemble.
       const isNew = request.mode === 'run' || context.data !== undefined;
       if (isNew || attempt === MAX_ATTEMPTS || !hasReason(error, 'claimed', 'not-reloaded')) throw error;
       logIgnoredError('The next attempt plans again from the new state', error);
@@ -79,7 +79,7 @@ const withRebuild = ({ name, timeoutMs }: UpRequest, context: UpContext): SaveCo
 
 type UpOutcome = Omit<UpResult, 'dryRun' | 'tookMs'>;
 
-/** Observes, plans and validates without any change. The first change comes after the last question. */
+/** Makes one attempt to observe, plan, confirm and apply. Nothing changes before the last question is answered. */
 async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOutcome> {
   const observed = await observeEnsemble(request, context, { waitsUntilIdle: !request.dryRun && !context.data });
   const preparation = await planPreparation(request, observed, context);
@@ -136,7 +136,7 @@ async function applyConfirmedPlan(
   return { ...outcome, changed: true, plan: [...preparationSteps, ...outcome.plan] };
 }
 
-/** Observes the ensemble, and corrects its members by what the servers say. */
+/** Observes the ensemble, and corrects its membership to match what the servers report. */
 async function observeEnsemble(
   request: UpRequest,
   context: UpContext,
@@ -186,8 +186,8 @@ function questionsOf(
 }
 
 /**
- * Observes again after a prompt, which may have been open for long. If the settings or the preparation differ, `up`
- * starts again, and so asks again. The answer does not count for another ensemble of the same name.
+ * Observes the ensemble again after a prompt, which may have been open for a long time. If the settings or the
+ * preparation differ, `up` starts over and asks again. The answer is not valid for another ensemble with the same name.
  */
 async function observeAfterPrompt(
   before: ObservedEnsemble,
@@ -209,7 +209,7 @@ function ensembleReplacedError(name: string): ZkdError {
   return new ZkdError('conflict', message, { suggestions: [cmd`zkd cluster ls`], details: { cluster: name } });
 }
 
-/** Plans the other stages again from the real state. Asks only about consequences that were not confirmed. */
+/** Plans the remaining stages again from the actual state, and applies them. Asks only about new consequences. */
 async function continueAfterPreparation(
   confirmedPlan: UpPlan,
   request: UpRequest,
@@ -295,7 +295,7 @@ async function applyStage(
   }
 }
 
-/** An `up` that another command runs to finish its work. */
+/** The base request for an `up` that another command runs to finish its work. */
 export const UP_WITH_STORED_SETTINGS = {
   mode: 'up',
   explicitSettings: {},

@@ -1,4 +1,4 @@
-/** The folder with a user's files. It is the only place that has the user's key. */
+/** Reads and writes the folder with a user's files, which holds the only copy of the user's key. */
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const KEY_FILE = 'user.pem';
 const CA_FILE = 'ca.pem';
-/** A renewed key until all members trust it: Java clients read theirs again for each connection. */
+/** Holds a renewed key until all members trust it, because Java clients reread `user.pem` for each connection. */
 const NEXT_KEY_FILE = 'user.next.pem';
 
 const filesIn = (folder: string): ClientFiles => ({ identity: join(folder, KEY_FILE), ca: join(folder, CA_FILE) });
@@ -29,7 +29,7 @@ const readCertificate = (file: string): Promise<X509Certificate | undefined> =>
 export class UserFolder {
   constructor(readonly path: string) {}
 
-  /** Those of these certificates whose keys are here. */
+  /** Finds the certificates that match the folder's current key (`own`) and its renewed key (`next`). */
   async find(users: readonly UserCertificate[]): Promise<Record<'own' | 'next', UserCertificate | undefined>> {
     const findInFile = async (name: string): Promise<UserCertificate | undefined> => {
       const certificate = await readCertificate(join(this.path, name));
@@ -46,7 +46,7 @@ export class UserFolder {
     return { own, authority };
   }
 
-  /** Returns the addresses in `zkd.env`; none if it is missing or not valid. */
+  /** Returns the addresses in `zkd.env`, or an empty list if that file is missing or invalid. */
   async readServers(): Promise<readonly ServerAddress[]> {
     try {
       const variables = await readFile(join(this.path, VARIABLES_FILE), 'utf8');
@@ -69,7 +69,7 @@ export class UserFolder {
     return zkdVariables(filesIn(this.path), connect);
   }
 
-  /** Copies the keys and their CA into a new subfolder, and returns its path. Undefined if there is no key. */
+  /** Copies the keys and their CA into a new subfolder. Returns its path, or undefined if there is no key. */
   async archiveKeys(): Promise<string | undefined> {
     const keys = [KEY_FILE, NEXT_KEY_FILE].filter((name) => existsSync(join(this.path, name)));
     if (keys.length === 0) return undefined;
@@ -124,11 +124,12 @@ export class UserFolder {
   }
 }
 
-/** Where containers have the files of their user. */
+/** The folder in a container that holds the files of its user. */
 const CONTAINER_FOLDER = '/zkd-user';
 
 /**
- * A user's files and variables for a container. Every user of the container can read them: that of an image is unknown.
+ * Returns a user's files and variables for a container. Every account in the container can read the files, because zkd
+ * does not know which account the image uses.
  */
 export async function readUserFolder(
   folder: string,
@@ -152,7 +153,7 @@ function toContainerEntries(files: Iterable<readonly [string, string | Buffer]>)
   return [folderEntry, ...fileEntries].map((entry) => ({ ...entry, uid: 0, gid: 0 }));
 }
 
-/** From one container into another, if it has these files. */
+/** Copies a user's files from one container to another. Does nothing if the source has none. */
 export async function copyUserFolder(engine: Engine, from: string, to: string): Promise<void> {
   const files = await engine.readFiles(from, CONTAINER_FOLDER);
   if (files.size > 0) await engine.writeFiles(to, toContainerEntries(files));

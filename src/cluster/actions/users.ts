@@ -1,6 +1,6 @@
 /**
  * Lists and changes the users of a secure ensemble. A change is stored in the record before it reaches the members, so
- * `up` finishes one that was interrupted.
+ * `up` can finish a change that was interrupted.
  */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -40,7 +40,7 @@ export async function observeSecureEnsemble(engine: Engine, name: string) {
   });
 }
 
-/** Lists the certificates of the record, and removed ones that a member may still accept. */
+/** Lists the recorded certificates, and the removed ones that a member may still accept. */
 export async function listUsers(engine: Engine, cluster: string): Promise<UserState[]> {
   const { observed, security } = await observeSecureEnsemble(engine, cluster);
   return userStates(observed, security, await readTrust(engine, observed));
@@ -51,7 +51,7 @@ export async function changeUsers(
   context: UpContext,
   users: NonNullable<UpRequest['users']>,
 ) {
-  // The command itself is the consent, for example to the restart of the only voter.
+  // Running the command counts as consent, for example to a restart of the only voter.
   const confirm = async (question: string): Promise<boolean> => {
     context.observer.warn(question.replace(/^This/, 'this').replace(QUESTION_SUFFIX, ''));
     return true;

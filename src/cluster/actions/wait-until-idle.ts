@@ -1,4 +1,4 @@
-/** Waits until no other zkd is working on an incomplete ensemble. */
+/** Waits until no other zkd process is working on an incomplete ensemble. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rollContainerName } from '../model/names.js';
@@ -10,7 +10,7 @@ import type { ActionContext } from '../../action-context.js';
 
 /** An incomplete ensemble counts as abandoned after this time without a change. */
 const IDLE_MS = 2000;
-/** The same during a rolling step. Stopping a server may take ten seconds without any visible change. */
+/** The idle time during a rolling restart, in which stopping a server may take ten seconds with no visible change. */
 const IDLE_DURING_ROLL_MS = 12_000;
 const POLL_INTERVAL_MS = 200;
 
@@ -27,8 +27,8 @@ const requiredIdleMs = (observed: ObservedEnsemble): number =>
     : IDLE_MS;
 
 /**
- * Whether the ensemble looks incomplete: a container was never started, or a member has neither container nor data. The
- * latter can also be a snapshot taken between the listings of volumes and containers.
+ * Returns whether the ensemble looks incomplete: a container was never started, or a member has neither a container nor
+ * data. The latter can also happen if the member was created between the listing of volumes and that of containers.
  */
 function isIncomplete(observed: ObservedEnsemble): boolean {
   const hasData = (id: number): boolean =>
@@ -47,9 +47,9 @@ const fingerprintOf = (observed: ObservedEnsemble): string =>
   ]);
 
 /**
- * Observes the ensemble. If it is incomplete, another zkd may be working on it or was killed, so this waits until it is
- * complete or nothing has changed for a while. A zkd that is merely slow is treated as dead and locked out; see
- * name-reservation.ts.
+ * Observes the ensemble, and waits until it is complete or nothing has changed for a while. If it is incomplete,
+ * another zkd process may be working on it, or may have been killed. A process that is merely slow is treated as dead
+ * and locked out; see name-reservation.ts.
  */
 export async function waitUntilIdle(
   observeEnsemble: () => Promise<ObservedEnsemble>,

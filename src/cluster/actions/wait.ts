@@ -36,9 +36,9 @@ export interface WaitResult {
 /**
  * Waits until the ensemble is
  * - `ready`, as for `up`. Also waits for stopped members; a crash loop ends the wait at once.
- * - `stopped`: no container of a member runs, or it has been removed.
+ * - `stopped`: the container of each member is stopped or removed.
  * - `gone`: no container, network or data volume is left, so that `ls` no longer lists the ensemble.
- * A timeout is exit 7 with the causes. If the ensemble does not exist, this is exit 3, or success for `gone`.
+ * A timeout has exit code 7 and lists the causes. A missing ensemble has exit code 3, or counts as success for `gone`.
  */
 export async function waitForEnsemble(request: WaitRequest, context: ActionContext): Promise<WaitResult> {
   const startedAt = performance.now();
@@ -84,8 +84,8 @@ function suggestStart(observed: ObservedEnsemble): Suggestion[] {
 }
 
 /**
- * Each check needs three engine requests: check often at first, when the end is likely to be near, and less often
- * later.
+ * Returns the pause between polls. Each poll takes three engine requests, so polls are frequent only at first, when
+ * the wait is most likely to end.
  */
 const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
 

@@ -1,4 +1,4 @@
-/** What the operations of a plan work with. */
+/** Defines the context in which the operations of a plan run. */
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { MemberData } from '../gather/up-context.js';
 import type { Secrets } from '../member/secrets.js';
@@ -12,11 +12,11 @@ import type { RollingSteps } from './roll.js';
 import type { ServerListWaits } from './server-list.js';
 import type { ActionContext } from '../../action-context.js';
 
-/** Ids of the resources a run has created, in order of creation. */
+/** The ids of the resources that a run has created, in order of creation. */
 export interface CreatedResources {
   readonly containers: string[];
   readonly networks: string[];
-  /** Nothing is removed, even if the run fails. */
+  /** Whether the resources are kept even if the run fails. */
   isKept?: boolean;
 }
 
@@ -28,23 +28,23 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
   readonly observed: ObservedEnsemble;
   /** Created resources are added here, for callers that remove them after a failure. */
   readonly created?: CreatedResources;
-  /** How to wait for members whose data others need. Required only for plans that restore members. */
+  /** The waits for members whose data others need. Required only for plans that restore members. */
   readonly waits?: DataWaits;
   readonly startGate?: StartGate;
   /** Required only for plans that add users to running members. */
   readonly probe?: ServerProbe;
   /** Data for the members of a new ensemble, from a backup. */
   readonly data?: MemberData;
-  /** How to wait for members that are restarted or replaced; required only for such plans. Adds to `outages`. */
+  /** The waits for members that are restarted or replaced. Required only for such plans. Collects the outages. */
   readonly rollingSteps?: RollingSteps;
-  /** How to wait for members that join or leave; required only for such plans. */
+  /** The waits for members that join or leave. Required only for such plans. */
   readonly resizeWaits?: JoinWaits & ServerListWaits;
 }
 
 export interface DataWaits {
   /** Waits until these members are in sync; rejects with `refused` if that does not happen. */
   awaitQuorum(ids: readonly number[]): Promise<void>;
-  /** Waits until these members answer on their client ports, with or without a quorum. Resolves after a timeout too. */
+  /** Waits until these members respond on their client ports, even without a quorum. Also resolves on a timeout. */
   awaitResponse(members: readonly DesiredMember[]): Promise<void>;
 }
 
@@ -59,6 +59,6 @@ export interface SharedState {
   readonly containers: Map<number, string>;
   readonly secrets: Secrets;
   readonly readAhead: ReadAhead;
-  /** Creates the ensemble's network at the first call. */
+  /** Creates the ensemble's network. Later calls wait for the first one. */
   readonly network: () => Promise<void>;
 }

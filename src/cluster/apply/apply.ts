@@ -22,8 +22,8 @@ import { summarizeOperation } from './summarize-operation.js';
 const CONFIGURING_OPERATIONS: readonly Operation['kind'][] = ['configure-member', 'roll-member'];
 
 /**
- * Runs the plan. After the first failure no further operation starts; running ones are awaited, then the first error is
- * thrown. An abort of `signal` counts as a failure with its reason.
+ * Runs the plan. After the first failure, no more operations start, the running ones are awaited, and the first error
+ * is thrown. An abort of `signal` counts as a failure with its reason.
  */
 export async function applyPlan(request: ApplyRequest): Promise<void> {
   const placement = placementOf(request.engine, request.plan.record.settings);
@@ -127,7 +127,7 @@ class PlanRun {
   }
 }
 
-/** Users trust the CA that was lost, so their files no longer work. */
+/** Warns that the users' files no longer work, because they trust the CA that was lost. */
 function warnAboutLostKeys({ observed, observer }: ApplyContext): void {
   const { name, record } = observed;
   const users = [...new Set(record?.security?.users.map((user) => user.name))];
@@ -138,7 +138,7 @@ function warnAboutLostKeys({ observed, observer }: ApplyContext): void {
   );
 }
 
-/** Explains why a container has disappeared: another zkd took over the ensemble, or someone is removing it. */
+/** Explains why a container disappeared: another zkd process took over the ensemble, or someone is removing it. */
 async function explainMissingContainer(
   error: unknown,
   { engine, plan, observed, created }: ApplyContext,
@@ -149,7 +149,7 @@ async function explainMissingContainer(
     : concurrentRemovalError(plan.record.cluster, error);
 }
 
-/** Exit 4: someone is removing the ensemble while it is being set up. */
+/** Creates the error (exit code 4) for an ensemble that someone is removing while it is being set up. */
 export function concurrentRemovalError(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Somebody else, perhaps another zkd, is removing containers of ensemble "${name}"`, {
     cause,

@@ -1,10 +1,10 @@
-/** Tells the user which configuration of an image does not take effect in the members. */
+/** Warns about the parts of an image's configuration that do not take effect in the members. */
 import { imageConfWarnings } from '../member/image-conf.js';
 import { readImageConf } from '../member/read-image-conf.js';
 import { variableWarnings } from '../model/image-layout.js';
 import type { ApplyContext } from './apply-context.js';
 
-/** Reads the image's /conf and warns about it. The members are configured from the same reading. */
+/** Reads the image's /conf and warns about it. The members are later configured from the same cached files. */
 export async function checkImageConf({ engine, plan, observed, observer, placement }: ApplyContext): Promise<void> {
   const { record } = plan;
   const [files, image] = await Promise.all([readImageConf(engine, record), engine.findImage(record.image.id)]);

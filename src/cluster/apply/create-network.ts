@@ -11,13 +11,13 @@ import { concurrentChangeError } from './name-reservation.js';
 interface NetworkContext {
   readonly engine: Engine;
   readonly plan: OperationPlan;
-  /** The id is added here. */
+  /** The list to which the id of the new network is added. */
   readonly created: { readonly networks: string[] };
 }
 
 /**
- * Engines allow two networks with the same name, and then every attempt to connect fails as ambiguous. So create the
- * network, list all of that name, and remove the new one unless it is the oldest.
+ * Creates the network, and removes it again if an older one has the same name. Engines allow two networks with the same
+ * name, and then reject every attempt to connect as ambiguous.
  */
 export async function createNetwork(name: string, { engine, plan, created }: NetworkContext): Promise<void> {
   const { subnet } = plan.record.settings;

@@ -1,7 +1,7 @@
 /**
  * Makes running servers write the data in their memory to disk, after their files were deleted. ZooKeeper has no
  * command for that, but it takes a snapshot and starts a new log after at most `snapCount` transactions. So zkd sends
- * empty ones. They change no znode, and the ensemble serves all the time.
+ * empty transactions. They do not change any znode, and the ensemble keeps serving clients.
  */
 import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
@@ -28,7 +28,10 @@ const WRITES_PER_BATCH = 5000;
 const BATCH_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 100;
 
-/** Safe to repeat: the servers keep counting. Rejects with `timeout` if files are still missing. */
+/**
+ * Makes the members write a snapshot. Safe to repeat, because the servers keep counting transactions. Rejects with
+ * `timeout` if files are still missing.
+ */
 export async function forceSnapshots(
   unsaved: readonly UnsavedMember[],
   request: Pick<UpRequest, 'name' | 'timeoutMs'>,

@@ -1,7 +1,7 @@
 /**
- * Starts a member that is not in the servers' configuration yet, and waits until it has their data. It follows the
- * leader without a vote then. Only after that the others may count on it: a server that is added earlier can miss the
- * change, and does not start again.
+ * Starts a member that is not in the server list yet, and waits until it has the data. At that point it follows the
+ * leader without a vote. It may be added to the list only after that: a server that is added earlier can miss the
+ * change, and then fails to start again.
  */
 import type { Engine } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
@@ -14,7 +14,7 @@ import { waitUntil } from '../../runtime/async/retry-until.js';
 export interface JoinRequest {
   readonly containerId: string;
   readonly member: DesiredMember;
-  /** The members in the servers' configuration. */
+  /** The members in the server list. */
   readonly members: readonly DesiredMember[];
   readonly record: EnsembleRecord;
   readonly secrets: Secrets;
@@ -35,8 +35,8 @@ export async function joinMember(engine: Engine, request: JoinRequest, waits: Jo
   const { containerId, member } = request;
   const { signal, timeoutMs } = waits;
   const startAndProbe = async (): Promise<boolean> => {
-    // Until it is in the configuration it cannot start again with the files that ZooKeeper has written, for example
-    // after a change of the leader. So its own are written each time.
+    // The member's files are rewritten before each start. Until it is in the server list, it cannot restart with the
+    // files that ZooKeeper has written, for example after a leader change.
     const state = (await engine.findContainer(containerId))?.state;
     if (state === 'paused') await engine.unpauseContainer(containerId);
     else if (state !== 'running') {

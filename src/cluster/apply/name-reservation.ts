@@ -1,7 +1,7 @@
 /**
  * Decides which of several zkd processes may work on an ensemble that was never started (docs/adr/0004). The operations
- * here succeed for only one of them. The others get a `conflict` with `details.reason` `claimed`, and start again from
- * the new state.
+ * here succeed for only one of them. The others get a `conflict` with the reason `claimed`, and start over from the new
+ * state.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,11 +17,11 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface ReservationContext {
   readonly engine: Engine;
   readonly record: EnsembleRecord;
-  /** Ids of the containers this run has created. Those created here are added. */
+  /** The ids of the containers that this run has created. The functions in this file add to the list. */
   readonly created: string[];
 }
 
-/** Creates a member's container. If several zkd try this, only one gets the name. */
+/** Creates a member's container. If several zkd processes try this, only one gets the name. */
 export async function createContainer(
   spec: ContainerSpec,
   { engine, record, created }: ReservationContext,
@@ -37,9 +37,9 @@ export async function createContainer(
 }
 
 /**
- * Creates the first container of an ensemble on an engine that creates the volumes before it. A container without
- * volumes takes the name first. So a SIGKILL never leaves volumes alone: they would look like the rest of an ensemble
- * that has lost the data of its other members.
+ * Creates the first container of an ensemble on an engine that creates volumes before their container. A container
+ * without volumes takes the name first, so that a SIGKILL never leaves only volumes behind. Those would look like the
+ * remains of an ensemble whose other members have lost their data.
  */
 export async function createBeforeVolumes(spec: ContainerSpec, context: ReservationContext): Promise<string> {
   const { engine, record, created } = context;
@@ -50,7 +50,7 @@ export async function createBeforeVolumes(spec: ContainerSpec, context: Reservat
   ]);
   if (!container) throw concurrentChangeError(record.cluster);
   if (volumes.length > 0) {
-    // Another zkd has made them, and is about to give its second container this name.
+    // Another zkd process has created the volumes, and is about to give this name to its second container.
     await engine.removeContainer(id, { anonymousVolumes: true });
     created.splice(created.indexOf(id), 1);
     throw concurrentChangeError(record.cluster);
@@ -63,7 +63,7 @@ const volumesOf = ({ mounts = [] }: ContainerSpec): string[] => mounts.flatMap((
 const MAX_RENAME_RETRIES = 20;
 const RENAME_RETRY_DELAY_MS = 100;
 
-/** Gives the container its name. Waits for another zkd that has it for a moment, see `createBeforeVolumes`. */
+/** Renames the container. Retries while another zkd process briefly holds the name; see `createBeforeVolumes`. */
 async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promise<void> {
   const { name } = spec;
   for (let attempt = 1; ; attempt += 1) {
@@ -81,9 +81,9 @@ async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promis
 }
 
 /**
- * Replaces a container that was never started. The zkd that created the old one can no longer configure or start it; if
- * it has already started it, the replacement fails. One of the two containers exists at any time, so that a SIGKILL
- * loses none of the information in their labels.
+ * Replaces a container that was never started. The zkd process that created it can then no longer configure or start
+ * it. If that process has already started it, the replacement fails. One of the two containers exists at all times, so
+ * that a SIGKILL does not lose the information in their labels.
  */
 export async function replaceContainer(
   old: Pick<ObservedMember, 'container'>,
@@ -95,7 +95,7 @@ export async function replaceContainer(
   const labels = { ...spec.labels, [LABEL.since]: createdAtOf(old) };
   const { changeInPlace } = placementOf(engine, record.settings);
   if (changeInPlace) {
-    // Both zkd would make the same of it.
+    // No reservation is needed, because both zkd processes would apply the same spec.
     await changeInPlace(container.id, { ...spec, labels });
     return container.id;
   }
@@ -123,7 +123,8 @@ export async function replaceContainer(
 }
 
 /**
- * Whether the ensemble has containers that this run neither found nor created. If so, another zkd has taken it over.
+ * Returns whether another zkd process has taken over the ensemble, which shows in containers that this run neither
+ * found nor created.
  */
 export async function isTakenOver(
   engine: Engine,
@@ -139,7 +140,7 @@ export async function isTakenOver(
   return containers.some(({ id }) => !known.has(id));
 }
 
-/** Exit 4, unless the caller retries from the new state. */
+/** Creates the error for a change by another zkd process. It has exit code 4, unless the caller starts over. */
 export function concurrentChangeError(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Another zkd is changing ensemble "${name}"`, {
     cause,

@@ -1,4 +1,4 @@
-/** Cuts a container off from addresses, by a side container in its network (docs/adr/0028). */
+/** Isolates a container from a list of addresses, using a sidecar that shares its network (docs/adr/0028). */
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
@@ -14,7 +14,7 @@ interface PartitionRequest {
   readonly labels: Labels;
 }
 
-/** Resolves with the id of the side container when the cut is in force. */
+/** Starts the sidecar, and returns its id when the partition is in effect. */
 export async function startPartition(
   engine: Engine,
   container: ContainerSummary,
@@ -29,7 +29,7 @@ export async function startPartition(
     labels,
     user: '0:0',
     network: `container:${container.id}`,
-    // In place of the image's volumes, which take time.
+    // These replace the image's volumes, which are slow to create.
     tmpfs: { '/data': 'size=4k', '/datalog': 'size=4k', '/logs': 'size=4k' },
     dropAllCapabilities: true,
     addedCapabilities: ['NET_ADMIN'],
@@ -53,7 +53,10 @@ async function readFirstLine(engine: Engine, id: string): Promise<string | undef
   return undefined;
 }
 
-/** SIGKILL would leave the routes. A first process ignores SIGTERM until it has a handler, so that is repeated. */
+/**
+ * Stops and removes the sidecar. It needs SIGTERM, because SIGKILL would leave the routes in place. The signal is
+ * repeated, because PID 1 ignores it until it has installed a handler.
+ */
 export async function endPartition(engine: Engine, id: string): Promise<void> {
   const hasExited = async (): Promise<boolean> => {
     try {
@@ -77,7 +80,7 @@ export async function endPartitions(
   await Promise.all(sidecars.map(({ id }) => endPartition(engine, id)));
 }
 
-/** Removes the routes of a side container that was killed. Returns whether there were any. */
+/** Removes the routes that a killed sidecar has left behind. Returns whether there were any. */
 export async function clearRoutes(engine: Engine, container: ContainerSummary): Promise<boolean> {
   const { stdout } = await engine.exec(container.id, { command: ['cat', '/proc/net/route'] });
   const addresses = Array.from(stdout.toString().matchAll(/^\*\t([0-9A-F]{8})\t/gm), ([, hex = '']) =>

@@ -1,7 +1,7 @@
 /**
  * Checks in advance whether the members of a roll need configuration changes before they start again. The first member
- * is checked while it waits for its step, each other one while the previous one starts. If nothing has to change, no
- * file is read or written while a member is down.
+ * is checked while it waits for its turn, and each later member while the previous one starts. If nothing has to
+ * change, no file is read or written while a member is down.
  */
 import type {} from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
@@ -12,7 +12,7 @@ import { markHandled } from '../../runtime/ignore-error.js';
 
 export type RollingOperation = Extract<Operation, { kind: 'roll-member' | 'restart-member' }>;
 
-/** Whether the member's new container gets new, empty volumes. */
+/** Returns whether the member's new container gets new, empty volumes. */
 export const isRecreated = (operation: RollingOperation, { settings }: EnsembleRecord): boolean =>
   settings.ephemeral && operation.kind === 'roll-member';
 
@@ -29,8 +29,8 @@ export class ReadAhead {
   }
 
   /**
-   * Whether the member needs no configuration changes. Reads this once: later changes come from the member's own server
-   * or from a person.
+   * Returns whether the member needs no configuration changes. The result is cached, because any later change comes
+   * from the member's own server or from a person.
    */
   isReady(operation: RollingOperation): Promise<boolean> {
     const { key, member, old } = operation;

@@ -5,22 +5,22 @@ import type { AdminCommand, Placement } from '../placement/placement.js';
 export type ReconfigureRequest = Omit<AdminCommand, 'line'> & { readonly change: ServerChange };
 
 export interface ServerChange {
-  /** `add` also gives a member another address. */
+  /** The kind of change. `add` also changes the address of an existing member. */
   readonly action: 'add' | 'remove';
   readonly members: readonly DesiredMember[];
-  /** The version of the list, in hex. The servers refuse if it has changed since. */
+  /** The expected version of the list, in hex. The servers reject the change if the version differs. */
   readonly version?: string | null;
   /**
-   * Set if the list has no client parts: the list of that version. Servers without a client part can be added only
-   * together with all others.
+   * The full list at that version. It is set only if the list has no client parts, because servers without a client
+   * part can be added only together with all others.
    */
   readonly listed?: ReadonlyMap<number, string> | undefined;
 }
 
-/** Why a change was not committed. */
+/** The reason why a change was not committed. */
 export interface ReconfigFailure {
   readonly reason: string;
-  /** The servers do not accept the super-user credential. */
+  /** Whether the servers rejected the super user's credential. */
   readonly isCredentialRejected: boolean;
 }
 
@@ -28,8 +28,8 @@ const AUTH_FAILURE = /insufficient permission|not authenticated|authentication i
 const OTHER_FAILURE = /exception|error|denied|quorum|progress/i;
 
 /**
- * Returns undefined if the servers have committed the change. Safe to repeat. A change that removes the leader is
- * carried out although the answer is lost, so then the caller has to read the servers' configuration.
+ * Runs `reconfig`, and returns undefined if the servers committed the change. Safe to repeat. A change that removes the
+ * leader is committed although the response is lost, so in that case the caller has to read the server list.
  */
 export async function reconfigure(
   placement: Placement,

@@ -1,6 +1,6 @@
 /**
- * Adds users to a running member, and verifies that its server has loaded them. zkd has no key of a user, so it adds a
- * temporary certificate along with them, and connects with that.
+ * Adds users to a running member, and verifies that its server has loaded them. zkd does not have the users' keys, so
+ * it adds a temporary certificate along with them, and connects with that.
  */
 import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
@@ -19,10 +19,13 @@ import { concurrentChangeError } from './name-reservation.js';
 const RELOAD_TIMEOUT_MS = 15_000;
 const PROBE_CERTIFICATE_VALIDITY_MS = 3_600_000;
 
-/** Each refused connection adds a stack trace to the server's log. */
+/** Returns the pause between polls. It grows, because each rejected connection adds a stack trace to the server log. */
 const pollIntervalMs = (waitedMs: number): number => (waitedMs < 1000 ? 100 : 1000);
 
-/** Rejects with the reason `not-reloaded` if the server ignores the file. The next plan then restarts the member. */
+/**
+ * Adds the users to the member's trust store. Rejects with the reason `not-reloaded` if the server ignores the file, so
+ * that the next plan restarts the member.
+ */
 export async function reloadUsers(
   { member, trustStore }: Extract<Operation, { kind: 'reload-users' }>,
   context: ApplyContext,
@@ -36,7 +39,7 @@ export async function reloadUsers(
     replaceTrustStore(engine, member.container, { from, to });
   if (!(await replace(trustStore, unverified))) throw concurrentChangeError(cluster);
   if (await waitUntilAccepted(member, probe.identity, unverified, context)) {
-    // If another zkd has written the file since, it has kept these users, and verifies them itself.
+    // If another zkd process has rewritten the file since, it has kept these users and verifies them itself.
     await replace(unverified, verified);
     return;
   }
@@ -59,7 +62,7 @@ async function waitUntilAccepted(
   const own = await addressOf(engine, observed, member);
   const address = own && { ...own, tls: { ...own.tls, key: Buffer.from(key), cert: Buffer.from(certificate) } };
   const check = async (): Promise<boolean | undefined> => {
-    // A handshake proves nothing: the server checks the certificate again afterwards, against what it has loaded.
+    // A handshake is not enough, because the server then checks the certificate again against what it has loaded.
     if (await isServing(address, { probe, timeoutMs: RELOAD_TIMEOUT_MS, signal })) return true;
     const present = await engine.readFile(member.container, TLS_FILE.users);
     return present?.toString() === written ? undefined : false;

@@ -32,8 +32,8 @@ export async function listCreatedVolumes({
 
 /**
  * Removes what this run created: containers with their anonymous volumes, named volumes that did not exist before, and
- * the network. Continues after failures and returns what is left, by name. Removes nothing if another zkd has taken
- * over the ensemble.
+ * the network. Continues after failures, and returns the names of what is left. Removes nothing if another zkd process
+ * has taken over the ensemble.
  */
 export async function removeCreatedResources({ engine, created, observed, plan }: CleanupContext): Promise<string[]> {
   const leftovers: string[] = [];

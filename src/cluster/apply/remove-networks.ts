@@ -15,7 +15,7 @@ export interface ExternalContainer {
   readonly network: string;
 }
 
-/** Running containers on the ensemble's own network that are not its members. */
+/** Finds the running containers on the ensemble's own network that are not its members. */
 export async function findExternalContainers(engine: Engine, observed: ObservedEnsemble): Promise<ExternalContainer[]> {
   const memberContainerIds = new Set([...observed.members.values()].map(({ container }) => container.id));
   const attached = await Promise.all(
@@ -29,7 +29,7 @@ export async function findExternalContainers(engine: Engine, observed: ObservedE
     .map(({ containerName, containerId, network }) => ({ name: containerName, id: containerId, network }));
 }
 
-/** Returns the error for other containers on the ensemble's network, with the ways to remove or to keep them. */
+/** Creates the error for other containers on the ensemble's network, with suggestions to remove or keep them. */
 export async function networkInUseError(
   engine: Engine,
   name: string,
@@ -62,7 +62,7 @@ export interface NetworkOutcome {
 
 export const NO_NETWORKS: NetworkOutcome = { removed: 0, failed: [] };
 
-/** Disconnects foreign containers and removes the networks. A failure of one does not stop the others. */
+/** Disconnects external containers and removes the networks. A failure of one does not stop the others. */
 export async function removeNetworks(
   observed: ObservedEnsemble,
   conflicts: readonly ExternalContainer[],

@@ -1,10 +1,11 @@
-/** Removes volumes of some members or all. Only volumes with the ensemble's labels are removed. */
+/** Removes the volumes of some or all members. Only volumes with the ensemble's labels are removed. */
 import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 import { placementOf } from '../placement/placement-of.js';
 
+/** Returns the names of the volumes to remove, and whether they include the ensemble's last data volume. */
 export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[] | undefined) {
   const { settingsVolumes, restore, leftovers, oldFiles } = observed;
   const memberVolumes = [...observed.volumes]
@@ -26,7 +27,7 @@ export async function removeVolumes(
 ): Promise<{ removed: string[]; failed: string[] }> {
   const { volumeNames, isLast } = chooseVolumes(observed, ids);
   const { record } = observed;
-  // Before the volumes, whose labels have the record: the same command has to find them after a kill.
+  // The keys are removed first. After a kill, the same command needs the record in the volumes' labels to find them.
   if (record && isLast) await placementOf(engine, record.settings).removeKeys?.(record);
   const outcomes = await Promise.all(
     volumeNames.map((name) =>

@@ -1,8 +1,8 @@
 /**
  * Replaces or restarts one member of a running ensemble; its data, identity and name are kept. At most one member is
  * down at a time, even with several zkd processes: each step reserves a container name that exists once per ensemble
- * (docs/adr/0013), and only the zkd that holds it may stop a member. A healthy member is stopped only while all others
- * are in sync, and the step then waits until it is in sync again.
+ * (docs/adr/0013), and only the process that holds it may stop a member. A healthy member is stopped only while all
+ * others are in sync, and the step then waits until it is in sync again.
  */
 import type { ContainerSpec } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -28,9 +28,9 @@ export interface RollContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly record: EnsembleRecord;
   /** Waits until all members are in sync or the time is up. */
   awaitAll(): Promise<AwaitResult>;
-  /** Rejects if the member may copy disputed data when it starts. Uses `view` if that is given. */
+  /** Rejects if the member may copy disputed data when it starts. Probes the members unless `view` is passed. */
   refuseDispute(member: number, view?: EnsembleView): Promise<void>;
-  /** Whether a member is in sync now, or a quorum that works may depend on it. */
+  /** Returns whether a member is in sync now, or a working quorum may depend on it. */
   serves(member: number): Promise<boolean>;
   /** Creates the error for a wait that failed. */
   notReadyError(when: 'before' | 'after', member: number, result: AwaitResult): ZkdError;
@@ -38,7 +38,7 @@ export interface RollContext extends Pick<ActionContext, 'engine' | 'signal'> {
   startFailedError(member: number, error: unknown): unknown;
 }
 
-/** How a plan that restarts or replaces members waits for them. */
+/** The waits and errors for a plan that restarts or replaces members, and the outages that it has caused. */
 export type RollingSteps = Pick<
   RollContext,
   'awaitAll' | 'refuseDispute' | 'serves' | 'notReadyError' | 'startFailedError'
@@ -49,19 +49,19 @@ export type RollingSteps = Pick<
 export interface RollRequest {
   readonly id: number;
   readonly old: ObservedMember;
-  /** The member's future container. The container that reserves the step is created from it. */
+  /** The spec of the member's new container. The container that reserves the step is created from it. */
   readonly spec: ContainerSpec;
   readonly isHealthy: boolean;
   /** Reads what `configure` needs while the old container still runs, to keep the downtime short. */
   readAhead(): Promise<void>;
-  /** Runs while the old container still runs, for changes that need a quorum. */
+  /** Makes the changes that need a quorum, while the old container is still running. */
   prepare(): Promise<void>;
   /** Prepares the container for its start, while the member is down. */
   configure(containerId: string): Promise<void>;
   start(containerId: string): Promise<void>;
 }
 
-/** Never aborts: after an interruption, a stopped member is still started again first. */
+/** A signal that never aborts. After an interruption, a stopped member must still be started again. */
 const UNINTERRUPTIBLE = new AbortController().signal;
 
 interface RollResult {
@@ -87,15 +87,15 @@ export async function replaceMember(request: RollRequest, context: RollContext):
   };
   await withRollback(async () => {
     await stopImmediately(engine, old.container, UNINTERRUPTIBLE);
-    // Stopping takes time. If another zkd has removed the step's container since, do not remove the old one, or the
-    // member would have no container.
+    // Stopping takes time. If another zkd process has removed the reservation since, keep the old container, or the
+    // member would have none.
     if (!(await engine.findContainer(reservationId))) throw concurrentChangeError(record.cluster);
     configured = request.configure(reservationId);
     // `startAndWait` reports a failure of the configuration.
     const settled = Promise.allSettled([configured]);
     await engine.removeContainer(old.container.id, { anonymousVolumes: true });
     isOldRemoved = true;
-    // An update in podman 5 writes back the name that the container had when it began.
+    // Wait before renaming, because an update in podman 5 restores the name that the container had when it started.
     await settled;
     await engine.renameContainer(reservationId, spec.name);
   }, [releaseReservation(reservationId, context), startOldContainer]);
@@ -119,7 +119,7 @@ export async function restartMember(request: RollRequest, context: RollContext):
   return runThenCleanUp(restart, releaseReservation(reservationId, context));
 }
 
-/** The engine ends the old container and starts the new one, also if zkd has gone meanwhile. */
+/** Updates the member in place. The engine stops the old container and starts the new one, even if zkd has exited. */
 export async function changeInPlace(
   request: RollRequest,
   context: RollContext,
@@ -137,7 +137,7 @@ export async function changeInPlace(
   return runThenCleanUp(update, releaseReservation(reservationId, context));
 }
 
-/** Removes the container that reserves the step. */
+/** Returns the rollback that removes the container that reserves the step. */
 export const releaseReservation = (
   reservationId: string,
   { engine, record }: Pick<RollContext, 'engine' | 'record'>,
@@ -150,7 +150,7 @@ export const releaseReservation = (
 interface ReservedStep {
   /** The id of the container that reserves the step. */
   readonly reservationId: string;
-  /** The quorum may depend on the member, so the step waits until it is in sync again. */
+  /** Whether the step waits until the member is in sync again, because the quorum may depend on it. */
   readonly mustAwaitSync: boolean;
 }
 
@@ -170,7 +170,7 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
       request.readAhead(),
       mustAwaitSync ? requireAllInSync('before', id, context) : undefined,
     ]);
-    // A member that was restarted in an earlier step may have come back with other data.
+    // A member that was restarted in an earlier step may have come back with different data.
     await context.refuseDispute(id, view);
     if (mustAwaitSync) await request.prepare();
     signal.throwIfAborted();
@@ -178,7 +178,7 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
       engine.findContainer(reservationId),
       engine.findContainer(old.container.id),
     ]);
-    // Another zkd has assumed that this one is dead and taken over, or has already replaced this member.
+    // Another zkd process has taken over because it assumed that this one is dead, or has already replaced the member.
     if (!reservation || !oldContainer) throw concurrentChangeError(record.cluster);
   }, [releaseReservation(reservationId, context)]);
   return { reservationId, mustAwaitSync };

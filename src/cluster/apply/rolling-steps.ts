@@ -25,7 +25,7 @@ export interface RollingStepsRequest {
   readonly order: readonly number[];
   /** Suggested commands to continue or to undo the change. */
   readonly recoveryCommands: readonly Suggestion[];
-  /** Restart members without waiting for the others first. */
+  /** Whether to restart members without waiting for the others first. */
   readonly isForced: boolean;
   /** Unavailable members that no step waits for. */
   readonly skipped?: readonly number[];
@@ -84,8 +84,8 @@ function mayQuorumDependOn(memberId: number, members: readonly MemberView[]): bo
 }
 
 /**
- * Exit 7: the roll timed out. The quorum is as healthy as before. Suggests how to continue and, if possible, how to
- * undo the change.
+ * Creates the error (exit code 7) for a roll that timed out. The quorum is as healthy as before. The error suggests how
+ * to continue and, if possible, how to undo the change.
  */
 function rollStoppedError(
   request: RollingStepsRequest,
@@ -108,7 +108,7 @@ function rollStoppedError(
   );
 }
 
-/** Keeps the original error code, for example of a port conflict or a missing image. */
+/** Creates the error for a member that did not start. Keeps the original code, for example that of a port conflict. */
 function startFailedError(request: RollingStepsRequest, member: number, error: unknown): unknown {
   if (!(error instanceof ZkdError)) return error;
   const { verb, recoveryCommands } = request;

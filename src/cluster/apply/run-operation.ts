@@ -1,4 +1,4 @@
-/** Carries out one operation of a plan. A step that another zkd has completed in the meantime counts as done. */
+/** Runs one operation of a plan. A step that another zkd process has completed in the meantime counts as done. */
 import type { ContainerSpec } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import type { Secrets } from '../member/secrets.js';
@@ -274,7 +274,7 @@ async function createRollRequest(
 const buildSpec = (member: DesiredMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
   placement.spec(member, { ...plan, observed, secrets });
 
-/** The container that replaces another one. It keeps labels that only a newer zkd knows. */
+/** Builds the spec of a container that replaces another one. Keeps labels that only a newer zkd version knows. */
 async function buildReplacementSpec(
   old: ObservedMember,
   member: DesiredMember,
@@ -301,7 +301,7 @@ async function configure(
   const { members } = plan;
   const present = observed.members.get(member.id)?.container;
   const own = present?.id === containerId ? readRecord(present.labels) : undefined;
-  // While a change of the settings is unfinished, a container still has its old port and image.
+  // While a change to the settings is unfinished, a container still has its old port and image.
   const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
   const record = { ...plan.record, image: own?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };

@@ -1,6 +1,6 @@
 /**
- * Saves a changed record of an ensemble. Existing labels cannot be changed, so it goes into the labels of a new volume.
- * A prune removes that volume, so it also goes into the members' data volumes.
+ * Saves a changed record of an ensemble. Labels cannot be changed, so the record goes into the labels of a new volume.
+ * A prune would remove that volume, so the record is also copied into the members' data volumes.
  */
 import type { Engine, VolumeSummary } from '../../engine/index.js';
 import { LABEL, settingsVolumeName } from '../model/names.js';
@@ -23,7 +23,7 @@ const listRecordVolumes = (engine: Engine, { cluster }: EnsembleRecord): Promise
 const hasLaterRevision = ({ labels }: VolumeSummary, { ensemble, revision }: EnsembleRecord): boolean =>
   labels[LABEL.ensemble] === ensemble && Number(labels[LABEL.revision]) > revision;
 
-/** Whether another zkd has saved a later record, so that a plan for this one is out of date. */
+/** Returns whether another zkd process has saved a later record, which makes a plan for this one out of date. */
 export const isOutdated = async (engine: Engine, record: EnsembleRecord): Promise<boolean> =>
   (await listRecordVolumes(engine, record)).some((volume) => hasLaterRevision(volume, record));
 
@@ -32,9 +32,10 @@ export async function refuseOutdated(engine: Engine, record: EnsembleRecord): Pr
 }
 
 /**
- * Creating a volume succeeds if it exists, so the labels are read back: if they differ, another zkd has saved a
- * different change under this revision first. Only then do the members get the record. A mark exists from before the
- * first step until after the last, so that {@link ensureRecordSaved} can finish the work after a kill.
+ * Saves the record. Creating a volume also succeeds if it exists, so the labels are read back. If they differ, another
+ * zkd process has saved a different change under this revision first. The members get the record only after that check.
+ * A mark exists from before the first step until after the last, so that {@link ensureRecordSaved} can finish the work
+ * after a kill.
  */
 export async function saveRecord(engine: Engine, record: EnsembleRecord): Promise<void> {
   const name = settingsVolumeName(record.cluster, record.revision);
@@ -57,12 +58,12 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
   await finishSaving(engine, record);
 }
 
-/** Copies the record to the members, and removes earlier ones. The mark stays if a member did not get its copy. */
+/** Copies the record to the members, and removes earlier records. The mark stays if a member did not get its copy. */
 async function finishSaving(engine: Engine, record: EnsembleRecord): Promise<void> {
   const isCopied = await placementOf(engine, record.settings).copyRecordToMembers(record);
   const saved = volumesOf(record, await listRecordVolumes(engine, record), [SETTINGS_VOLUME]);
   const latest = latestRecord(saved.map(({ labels }) => labels));
-  // The copies of a faster zkd may have been overwritten.
+  // This run may have overwritten the copies of a faster zkd process.
   if (latest && latest.revision > record.revision) return finishSaving(engine, latest);
   const earlier = saved.filter((volume) => revisionOf(volume) < record.revision);
   const obsolete = earlier.filter((volume) => isCopied || revisionOf(volume) !== PENDING_REVISION);

@@ -1,4 +1,4 @@
-/** Changes the list of servers that all members share: a member's new port, members that join or leave. */
+/** Changes the server list that all members share, when a member gets a new port, joins or leaves. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { zkCliArguments } from '../member/client-settings.js';
@@ -20,7 +20,7 @@ export interface ServerListContext {
   readonly engine: Engine;
   readonly placement: Placement;
   readonly record: EnsembleRecord;
-  /** Members that are in the list and stay there; one of them is asked. */
+  /** The members that are in the list and stay there. Changes are sent through one of them. */
   readonly members: readonly DesiredMember[];
   /** Container ids by member id. */
   readonly containers: ReadonlyMap<number, string>;
@@ -34,8 +34,8 @@ export interface ServerListContext {
 type ResponseWait = (response: Promise<ReconfigFailure | undefined>) => Promise<ReconfigFailure | undefined>;
 
 /**
- * Asks a member that is in the list to change it. Returns why the change was not committed. `settle` can end the wait
- * for the answer early.
+ * Sends a change through a member that is in the list. Returns the failure if the change was not committed.
+ * `awaitResponse` can end the wait for the response early.
  */
 async function reconfigureThrough(
   target: DesiredMember,
@@ -54,7 +54,7 @@ async function reconfigureThrough(
   const failure = await send();
   if (!failure?.isCredentialRejected) return failure;
   // Older versions of zkd wrote a digest that does not match the setting DigestAuthenticationProvider.digestAlg. Only
-  // the server that is asked checks the credential, so only this one has to be restarted with the right digest.
+  // the target checks the credential, so only the target has to be restarted with the right digest.
   await configure(container, target);
   await engine.restartContainer(container, { timeoutMs: 10_000 });
   const result = await rollingSteps.awaitAll();
@@ -63,7 +63,7 @@ async function reconfigureThrough(
   return send();
 }
 
-/** Tells all members a member's new port, if it changes. The member itself still runs at its old one. */
+/** Announces a member's new port to all members, if it changes. The member itself still uses its old port. */
 export async function announcePort(
   member: DesiredMember,
   old: ObservedMember,
@@ -80,7 +80,7 @@ export async function announcePort(
 
 /**
  * Removes the client addresses from the list, before the first member restarts with TLS only or with an alias. Running
- * servers keep their ports. After that a member's port is in its own configuration alone.
+ * servers keep their ports. After that, a member's port is only in its own configuration.
  */
 export async function dropClientParts(
   member: DesiredMember,
@@ -110,15 +110,15 @@ async function pinPort({ id, container }: ObservedMember, { pinClientPort }: Pla
 export interface ServerListWaits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** Refuses if another zkd has planned another change meanwhile. */
+  /** Rejects if another zkd process has planned a different change in the meantime. */
   refuseOutdated(): Promise<void>;
-  /** Asks these members, and those that stay, for their state. */
+  /** Probes the additional members and the members that stay. */
   view(additional: readonly DesiredMember[]): Promise<readonly MemberView[]>;
 }
 
 /**
- * How long to wait for the servers to use a change before it is asked for again. A removed leader hands over to another
- * one first, and the answer is lost although the change is committed.
+ * How long to wait for the servers to use a change before it is sent again. A removed leader first hands over to
+ * another member, and the response is lost although the change is committed.
  */
 const ACTIVATION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 100;
@@ -225,7 +225,7 @@ async function sendChange(
   );
 }
 
-/** The version of the list that the servers use, in hex. */
+/** Returns the highest version of the list that any server uses, in hex. */
 function latestVersion(members: readonly MemberView[]): string | null {
   const versions = members.flatMap(({ health }) => health.serversVersion ?? []).map((hex) => BigInt(`0x${hex}`));
   const [first = null] = versions.sort((a, b) => compare(b, a));

@@ -1,4 +1,4 @@
-/** Takes a member's data away without destroying it: the files move to a volume of their own. */
+/** Removes a member's data without destroying it, by moving the files to a separate volume. */
 import { isUp } from '../../engine/index.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -8,7 +8,7 @@ import { stopImmediately } from './stop-container.js';
 import { placementOf } from '../placement/placement-of.js';
 import { step } from '../../runtime/step-observer.js';
 
-/** Afterwards the member has neither a container nor data volumes. Safe to repeat. */
+/** Sets the member's data aside, which leaves it without a container and data volumes. Safe to repeat. */
 export async function setAside(removal: SetAsidePlan, observed: ObservedEnsemble, context: UpContext): Promise<void> {
   const { engine, signal } = context;
   const placement = placementOf(engine, observed.record?.settings);

@@ -1,4 +1,4 @@
-/** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
+/** Delays the members that must start last, until a quorum of the others has shown that its leader can be trusted. */
 import { Lazy } from '../../runtime/async/lazy.js';
 import { formatMemberIds } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
@@ -41,7 +41,7 @@ export function createStartGate(
     if (ensembleReachability(engine, observed).kind === 'none') return;
     const late = await lateStarters.get(() => findLateStarters(engine, observed, starting));
     if (!late.includes(member)) return;
-    // If the others form no quorum, they need this member.
+    // If the others do not form a quorum in time, this member starts anyway, because they need it.
     const { ensemble } = await quorum.get(() => awaitOthers(late));
     if (!mayCopyDisputedData(ensemble.members, [member])) return;
     const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });

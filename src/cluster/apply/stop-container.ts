@@ -14,9 +14,9 @@ export function stopContainer(engine: Engine, container: ContainerSummary, signa
 }
 
 /**
- * Like {@link stopContainer}, but kills the server at once, for containers that are removed or started again. That is
- * safe: a server does nothing on exit, and acknowledged writes are on disk. It saves the 300 ms that Java waits for its
- * network threads.
+ * Stops the container like {@link stopContainer}, but kills the server at once. This is for containers that will be
+ * removed or restarted. It is safe, because a server does nothing on exit and acknowledged writes are on disk. It saves
+ * the 300 ms that Java waits for its network threads.
  */
 export function stopImmediately(engine: Engine, container: ContainerSummary, signal: AbortSignal): Promise<void> {
   return stopWithTimeout(engine, container, 0, signal);

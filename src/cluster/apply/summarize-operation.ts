@@ -1,10 +1,10 @@
-/** Shortens the operations of a plan for the summary of the progress. Pure. */
+/** Shortens the operations of a plan for the progress summary. Pure. */
 import type { StepSummary } from '../../runtime/step-observer.js';
 import { formatMemberIds } from '../model/members.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyRequest } from './apply-context.js';
 
-/** The members of a new or restored ensemble are created and started as one group. Otherwise each gets its own line. */
+/** Summarizes an operation. The members of a new or restored ensemble form one group; otherwise each gets a line. */
 export function summarizeOperation(
   operation: Operation,
   { plan, observed }: Pick<ApplyRequest, 'plan' | 'observed'>,
@@ -15,7 +15,7 @@ export function summarizeOperation(
     case 'create-member': {
       const title = `create member ${operation.member.id}`;
       if (isNew) return { title, group: `create ${members}` };
-      // The full text names the volumes that are removed.
+      // The full text is kept if volumes are removed, because it names them.
       return operation.discards ? {} : { title: `${title} (${operation.cause})` };
     }
     case 'configure-member':

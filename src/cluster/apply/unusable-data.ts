@@ -14,7 +14,7 @@ import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
 
-/** Moves the planned files away. After a failure, starts the members again that it has stopped and not removed. */
+/** Moves the files as planned. After a failure, restarts the members that it stopped but did not remove. */
 export async function setAsideUnusableData(
   { rebuild, removals, moved }: Preparation,
   { name, timeoutMs }: UpRequest,
@@ -30,10 +30,10 @@ export async function setAsideUnusableData(
     run: () => engine.startContainer(container.id),
   }));
   await withRollback(async () => {
-    // One at a time, so that no stop is in flight when the rollback begins.
+    // The members stop one at a time, so that no stop is in flight when the rollback starts.
     for (const { container } of running) await stopImmediately(engine, container, signal);
     if (rebuild?.sources) {
-      // If one of them led, this is the first time that the others compare their digests with each other.
+      // If a stopped member was the leader, this is the first time that the others compare digests with each other.
       const stopped = await observe(engine, name, { details: true });
       const { ensemble } = await awaitReady(engine, stopped, { timeoutMs, signal, probe, only: rebuild.sources });
       await requireSources(engine, ensemble, rebuild.ids);
@@ -43,7 +43,10 @@ export async function setAsideUnusableData(
   if (moved) await saveRecord(engine, moved.record);
 }
 
-/** For commands that only start containers. Only `up` keeps a member without data out of the election. */
+/**
+ * Rejects if a member has lost its data. This guards the commands that only start containers, because only `up` keeps
+ * such a member out of the election.
+ */
 export async function refuseEmptiedMembers(
   observed: ObservedEnsemble,
   context: Pick<UpContext, 'engine' | 'probe' | 'signal'>,

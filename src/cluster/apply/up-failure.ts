@@ -28,10 +28,13 @@ interface FailedRun {
 }
 
 const MAX_LOG_LINES = 8;
-/** Log lines without useful information: blank ones, stack frames, and what zkServer.sh prints at every start. */
+/** Matches log lines without useful information: blank lines, stack frames, and the banner of zkServer.sh. */
 const NOISE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by default|Using config: )/;
 
-/** Exit 7, with the cause and the last log lines of each member. `first` contains the suggestions to list first. */
+/**
+ * Creates the error (exit code 7) for an ensemble that is not ready, with the cause and the last log lines of each
+ * member. `first` contains the suggestions to list first.
+ */
 export function notReadyError(
   name: string,
   timeoutMs: number,
@@ -53,7 +56,7 @@ export function notReadyError(
   });
 }
 
-/** Exit 12: the other members do not get in sync, so a member without data must not join them. */
+/** Creates the error (exit code 12) for a member without data that must not join while the others are out of sync. */
 export function noQuorumForRecreationError(name: string, ids: readonly number[], { readiness }: AwaitResult): ZkdError {
   return new ZkdError(
     'refused',
@@ -66,15 +69,15 @@ export function noQuorumForRecreationError(name: string, ids: readonly number[],
 }
 
 /**
- * Removes what the run created, unless the user wants to keep it or another zkd works on it. Returns the error,
- * extended by what was removed or left.
+ * Removes what the run created, unless the user wants to keep it or another zkd process is using it. Returns the error
+ * with an additional line about what was removed or left behind.
  */
 export async function cleanUpAfterFailure(
   error: unknown,
   request: FailedRequest,
   { engine, created, observed, plan }: FailedRun,
 ): Promise<unknown> {
-  // Running members already use what was created, or another zkd continues with it.
+  // Running members already use what was created, or another zkd process continues with it.
   if (created.isKept || hasReason(error, 'claimed')) return error;
   const hasCreated = created.containers.length + created.networks.length > 0;
   if (!hasCreated && !(await hasCreatedVolumes(error, { engine, observed, plan }))) return error;
@@ -90,7 +93,7 @@ export async function cleanUpAfterFailure(
       suggestions: cleanup,
       details: { left },
     });
-  // A removed ensemble has no members to look at or to cure.
+  // A removed ensemble has no members to inspect or repair.
   const applicable =
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
@@ -122,7 +125,7 @@ const needsMembers = (suggestion: Suggestion): boolean =>
     suggestsCommand(suggestion, 'cluster', argument),
   );
 
-/** Whether the failed creation has left volumes. Does not query an engine that is unreachable. */
+/** Returns whether the failed creation has left volumes behind. Does not query an engine that is unreachable. */
 async function hasCreatedVolumes(error: unknown, context: Parameters<typeof listCreatedVolumes>[0]): Promise<boolean> {
   if (hasReason(error, 'unreachable')) return false;
   const volumes = await listCreatedVolumes(context).catch(

@@ -1,6 +1,6 @@
 /**
- * Gives a member the record's users, and changes nothing else. An unfinished change of the settings may be the reason
- * why another member does not start, so a lock-out must not spread it.
+ * Updates a member's users to match the record, and changes nothing else. An unfinished change to the settings may be
+ * the reason why another member does not start, so a lock-out must not spread that change.
  */
 import { isUp, type ContainerSpec } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
@@ -10,18 +10,18 @@ import type { ObservedMember } from '../observe/observe.js';
 import type { ApplyContext } from './apply-context.js';
 import { stopImmediately } from './stop-container.js';
 
-/** Returns the context in which the member's container is described with its own settings and the record's users. */
+/** Returns a context whose record combines the member's own settings with the ensemble's current users. */
 export function withOwnSettings(context: ApplyContext, { container }: ObservedMember): ApplyContext {
   const { plan } = context;
   const own = readRecord(container.labels);
   if (!own?.security || !plan.record.security) return context;
-  // A new container always gets the newest keys, so its labels have to name these.
+  // A new container always gets the newest keys, so its labels have to refer to them.
   const { users, keys } = plan.record.security;
   const security = { ...own.security, users, ...(keys && { keys }) };
   return { ...context, plan: { ...plan, record: { ...own, security } } };
 }
 
-/** Changes the users of a member that does not serve, so that it has them whenever and however it starts again. */
+/** Updates the users of a member that is not serving, so that they apply however it is started again. */
 export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, context: ApplyContext): Promise<void> {
   const { engine, placement, plan, observer, signal } = context;
   const { id } = old.container;
@@ -37,6 +37,6 @@ export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, co
   await stopImmediately(engine, container, signal);
   await writeUsers(engine, id, plan.record.security?.users ?? []);
   const current = await engine.findContainer(id);
-  // If somebody has started it in the meantime, it may have read the old file.
+  // If someone has started the member in the meantime, it may have read the old file.
   if (wasUp || (current && isUp(current))) await engine.restartContainer(id, { timeoutMs: 0 });
 }

@@ -23,7 +23,7 @@ export async function readClusterHealth(
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
   const timeoutMs = Math.min(options.timeoutMs, HEALTH_TIMEOUT_MS);
   const { ensemble: firstView } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
-  // The wait ends early if a member has exited, also while the others elect a new leader.
+  // The wait ends early if a member has exited, even while the others are electing a new leader.
   const ensemble = isElecting(firstView.members)
     ? await viewAfterElection(engine, firstView.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
     : firstView;
@@ -32,7 +32,7 @@ export async function readClusterHealth(
   return { view: ensemble, health: { ...healthOf(evaluateReadiness(ensemble.members)), late } };
 }
 
-/** Predicts the health after a fault of the network has been ended: every member that runs will be in sync again. */
+/** Predicts the health after a network fault has ended, when every running member will be in sync again. */
 export async function predictHealthAfterFault(
   engine: Engine,
   observed: ObservedEnsemble,
@@ -46,7 +46,10 @@ export async function predictHealthAfterFault(
   };
 }
 
-/** One that says that it serves, but is not in sync, is replaced early. A rolling step still protects it. */
+/**
+ * Returns the leader and the healthy members. A member that claims to serve but is not in sync counts as unhealthy, so
+ * it is replaced early. Its rolling step still protects the quorum.
+ */
 function healthOf({ leader, evaluations }: ReadinessResult): ClusterHealth {
   const healthyMembers = evaluations.filter(({ inSync, problem }) => inSync === true || !problem);
   return { leader, healthy: new Set(healthyMembers.map(({ id }) => id)) };

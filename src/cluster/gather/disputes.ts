@@ -6,7 +6,7 @@ import { syncingMembers, refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation } from '../plan/operations.js';
 import type { ActionContext } from '../../action-context.js';
 
-/** Compares the running members if the operations start any, and then checks like `refuseDisputedSync`. */
+/** Probes the running members if the operations start any member, and passes the result to `refuseDisputedSync`. */
 export async function checkDisputedSync(
   observed: ObservedEnsemble,
   operations: readonly Operation[],

@@ -1,4 +1,4 @@
-/** Finds the image that an ensemble is to run. */
+/** Finds the image that an ensemble will run. */
 import type { ImageSummary } from '../../engine/index.js';
 import { checkLayout } from '../model/image-layout.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -8,7 +8,7 @@ import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../images/index
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** The given image, or the default. A dry run pulls nothing. */
+/** Finds or pulls the requested image, or the default image. A dry run does not pull. */
 export async function findImage(
   { explicitSettings, pull, dryRun }: UpRequest,
   { engine, observer, signal }: UpContext,
@@ -26,7 +26,10 @@ export async function findImage(
   return chooseImage(engine, { explicitImage: explicitSettings.image, pull, signal, observer, check });
 }
 
-/** The recorded image, unless another is given. Pulls it again if a container is missing and the engine has lost it. */
+/**
+ * Returns the recorded image, unless the user requests a different one. Pulls the recorded image again if a container
+ * has to be created and the engine no longer has it.
+ */
 export async function resolveImage(
   { image }: EnsembleRecord,
   observed: ObservedEnsemble,

@@ -1,5 +1,5 @@
 /**
- * Collects the input of the plan beside the observed state: image, ports and, if members are replaced, their health.
+ * Collects what the plan needs besides the observed state: the image, the ports and, for a roll, the members' health.
  */
 import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
@@ -19,8 +19,8 @@ import { planSecurity } from './security.js';
 import type { UpContext } from './up-context.js';
 
 /**
- * Makes the plan for the members that the ensemble has; others join later. If some have to be replaced, checks their
- * health first.
+ * Makes the plan for the current members; new members join in a later stage. If some members have to be replaced,
+ * checks their health first.
  */
 export async function makePlan(
   originalRequest: UpRequest,
@@ -63,7 +63,7 @@ async function gatherRollInput(
   return { health, upgrade: upgradeQuestions(name, oldVersion, imageVersion(newImage)) };
 }
 
-/** Warns of given zoo.cfg settings that this ZooKeeper does not know. */
+/** Warns about requested zoo.cfg settings that this version of ZooKeeper does not support. */
 async function warnAboutSettings(
   { explicitSettings, creation }: PlanRequest,
   { engine, observer }: UpContext,
@@ -77,7 +77,7 @@ async function warnAboutSettings(
   }
 }
 
-/** `--pull always` without an image means the newest image of the name that the ensemble was created with. */
+/** Defaults the image to the name that the ensemble was created with, so that `--pull always` pulls that name. */
 const withImage = (request: UpRequest, { image }: EnsembleRecord): UpRequest => ({
   ...request,
   explicitSettings: { image: image.wanted, ...request.explicitSettings },

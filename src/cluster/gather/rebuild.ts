@@ -1,4 +1,4 @@
-/** Reads the state of the members that pass their data on to those that the user wants to rebuild. */
+/** Reads the state of the members from which the rebuilt members will copy their data. */
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { diagnoseMembers } from '../health/checks/diagnose.js';
@@ -14,7 +14,7 @@ import { isValidChoice, noSourcesError, type Rebuild } from '../plan/plan-rebuil
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Returns undefined if no member is to be rebuilt. Throws `refused` if the others may have the wrong data. */
+/** Plans the rebuild, if one is requested. Rejects with `refused` if the other members may have the wrong data. */
 export async function planRebuild(
   { rebuild: ids = [], acceptDataLoss }: UpRequest,
   observed: ObservedEnsemble,
@@ -33,7 +33,7 @@ export async function planRebuild(
   return { ids, sources };
 }
 
-/** Returns the other voting members that have the same data. Throws `refused` if they are no quorum. */
+/** Returns the other voting members that have the same data. Rejects with `refused` if they do not form a quorum. */
 export async function requireSources(engine: Engine, view: EnsembleView, ids: readonly number[]): Promise<number[]> {
   const voters = view.members.filter(isVoter).map(({ id }) => id);
   const sources = evaluateReadiness(view.members).evaluations.filter(

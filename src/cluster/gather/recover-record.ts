@@ -7,7 +7,10 @@ import { resolveImage } from './image.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Pulls the image if the volumes cannot be read without it. Rejects with `refused` if TLS would be dropped. */
+/**
+ * Returns the ensemble with the record to continue with. Pulls the image if the volumes cannot be read without it.
+ * Rejects with `refused` if TLS would be turned off.
+ */
 export async function recoverRecord(
   found: ObservedEnsemble,
   request: UpRequest,

@@ -1,4 +1,4 @@
-/** Collects the input for a change of the members: which the servers count on, and places for new ones. */
+/** Collects the input for a resize: the members in the server list, and the ports and hosts for new members. */
 import type { Engine } from '../../engine/index.js';
 import { membershipOf, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -16,7 +16,7 @@ import { findListedIds, buildResize, type Resize } from '../plan/resize-stage.js
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Plans the change; undefined if the ensemble has the members that it should have. */
+/** Plans the resize. Returns undefined if the ensemble already has the desired members. */
 export async function prepareResize(
   { explicitSettings, replaceHost }: UpRequest,
   observed: ObservedEnsemble,
@@ -28,7 +28,7 @@ export async function prepareResize(
   const recordedIds = new Set([...members, ...leaving].map(({ id }) => id));
   if (!replaced && !changeMembership(record, explicitSettings, recordedIds)) return undefined;
   const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  // One that leaves and has no container any more cannot be called back.
+  // A leaving member whose container has been removed cannot be brought back.
   const isLost = (id: number): boolean => !observed.members.has(id) && leaving.some((member) => member.id === id);
   const serverIds = findListedIds(view) ?? recordedIds;
   const listed = new Set([...serverIds].filter((id) => !isLost(id)));
@@ -44,7 +44,7 @@ export async function prepareResize(
   return buildResize({ observed, record, next, places, listed }, view, replaceHost);
 }
 
-/** Plans the replacement of a lost host, if it is not done yet. Lists the swarm's hosts only to start a new one. */
+/** Plans the replacement of a lost host, unless it is done. Lists the swarm's hosts only for a new replacement. */
 async function gatherReplacement(
   engine: Engine,
   record: EnsembleRecord,

@@ -10,7 +10,7 @@ import type { UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Returns the request with `rotateKeys` only if a new rotation has to begin: a repeated command finishes its own. */
+/** Keeps `rotateKeys` set only if a new rotation has to start. A repeated command just finishes the one it started. */
 export async function checkRotation(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -40,7 +40,7 @@ export async function withRotation(
   return { ...plan, warnings: [...plan.warnings, ...warnings] };
 }
 
-/** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
+/** Returns a warning about the clients that cannot verify a chain through the current CA (docs/adr/0032). */
 async function findPathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
   const security = observed.record?.security;
   const keys = await loadKeys(engine, observed);

@@ -1,4 +1,4 @@
-/** Reads what the plan of TLS needs: certificates, trusted users, keys and sessions. */
+/** Reads what the TLS plan needs: certificates, trusted users, keys and sessions. */
 import type { Engine } from '../../engine/index.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from '../health/view.js';
 import { imageVersion } from '../model/image-version.js';
@@ -19,7 +19,7 @@ import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Undefined for a plain ensemble. */
+/** Plans the TLS changes. Returns undefined for a plain ensemble. */
 export async function planSecurity(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -43,7 +43,7 @@ export async function planSecurity(
   return buildSecurityPlan(record, observed, security, { members, outdatedTrust, withOldKeys, questions });
 }
 
-/** Servers do not say which of their clients are plain, so all are named. */
+/** Describes closing the plain ports. Lists all sessions, because servers do not report which clients use TLS. */
 async function buildClosingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,

@@ -1,4 +1,4 @@
-/** Reads the members' files, to find those that were emptied and data that is only in memory. */
+/** Reads the members' files, to find members that have lost data and members whose data is only in memory. */
 import type { Engine } from '../../engine/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { checkProgress } from '../health/checks/check-progress.js';
@@ -9,7 +9,7 @@ import { evaluateData, type DataCheck } from '../plan/unusable-data.js';
 import { onlyInMemoryError } from '../plan/unsaved-guards.js';
 import type { UpContext } from './up-context.js';
 
-/** Compares the members' files with what the ensemble had. Throws `refused` if no quorum has all of that. */
+/** Compares the members' files with the recorded progress. Rejects with `refused` if no quorum has all the data. */
 export async function checkMemberData(
   observed: ObservedEnsemble,
   { engine, probe, signal }: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
@@ -23,7 +23,7 @@ export async function checkMemberData(
   return evaluateData(observed, { view, running, emptied }, acceptDataLoss);
 }
 
-/** A rescue restarts the members that are left. */
+/** Rejects a rescue while data is only in memory, because a rescue restarts the remaining members. */
 export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): Promise<void> {
   const { name } = view.observed;
   const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);

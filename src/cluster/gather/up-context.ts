@@ -1,4 +1,4 @@
-/** The context of `up` and `run`: the engine, the user, and what earlier attempts have found. */
+/** Defines the context of `up` and `run`: the engine, the prompts, and the findings of earlier attempts. */
 import type { ActionContext } from '../../action-context.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
@@ -7,13 +7,13 @@ import type { RefusedPorts } from '../placement/port-choice.js';
 import type { Consequence } from '../plan/consequence.js';
 import type { UpRequest } from '../plan/up-request.js';
 
-/** Data that the members of a new ensemble begin with. */
+/** The initial data for the members of a new ensemble. */
 export interface MemberData {
-  /** Marks the containers, so that members with data can be told from others. */
+  /** The label value that distinguishes containers with this data from others. */
   readonly id: string;
   /**
-   * Writes the data into these containers, when all are configured and before the first one starts. Called again if all
-   * are created again, with other ports.
+   * Writes the data into these containers, after all are configured and before the first one starts. It is called again
+   * if the containers are recreated with other ports.
    */
   write(containerIds: readonly string[]): Promise<void>;
 }
@@ -23,17 +23,17 @@ export interface UpContext extends ActionContext {
   readonly confirm?: ((message: string) => Promise<boolean>) | undefined;
   /** Shows the plan before the first question. */
   readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
-  /** Set once `up` has begun its changes: the consequences that the user has confirmed. */
+  /** The consequences that the user has confirmed. It is set once `up` has started to make changes. */
   readonly confirmed?: readonly Consequence[] | undefined;
   /** The image of an earlier plan of the same command, so that it stays the same and is not pulled twice. */
   readonly plannedImage?: ImageChoice | undefined;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
   readonly beforeChange?: () => Promise<void>;
-  /** Set by `user add`: the members' certificates have to name the addresses in the user's files. */
+  /** Whether `user add` is writing files, whose addresses the members' certificates must then include. */
   readonly writesUserFiles?: boolean;
-  /** Set by a restore, which has created its mark before. */
+  /** The data of a restore. The restore has already created its mark. */
   readonly data?: MemberData | undefined;
-  /** Set when zkd tries again with other ports. */
+  /** The ports that the engine rejected in earlier attempts. */
   readonly refusedPorts?: RefusedPorts;
 }
 
@@ -41,13 +41,13 @@ export const changeOptionsOf = ({ dryRun, yes }: UpRequest, { confirm, showPlan 
   dryRun,
   yes,
   confirm,
-  // The result of a dry run contains the plan, and so does the progress of a change that is confirmed already.
+  // The plan is shown only before a prompt. A dry run has it in its result, and a confirmed change in its progress.
   show: dryRun || yes || !confirm ? undefined : showPlan,
 });
 
 /**
- * What to try again with if the engine has refused a port that seemed free: another zkd was faster, or a program on the
- * engine's machine has it. Undefined after other errors, and if the port was refused before.
+ * Returns the context for another attempt if the engine rejected a port that seemed free, because another zkd process
+ * or a program on the engine's host took it. Returns undefined for other errors, or if the port was rejected before.
  */
 export function contextForPortRetry(error: unknown, context: UpContext): UpContext | undefined {
   if (!(error instanceof ZkdError) || !hasReason(error, 'port-taken')) return undefined;

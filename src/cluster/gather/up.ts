@@ -1,4 +1,4 @@
-/** Gathers the input for all stages of `up`, and calls their planners. Changes nothing of the ensemble. */
+/** Gathers the input for all stages of `up`, and calls their planners. Does not change the ensemble. */
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { mayChoosePortsAgain } from '../placement/one-engine.js';
 import { withJmxWarning } from '../plan/jmx-warning.js';

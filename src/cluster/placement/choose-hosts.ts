@@ -1,4 +1,4 @@
-/** Chooses hosts of a Docker Swarm for new members: one host each, so that no host takes two of them away. Pure. */
+/** Chooses a separate swarm host for each new member, so that the loss of a host takes down only one member. Pure. */
 import { isHostUnavailable, type SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -6,7 +6,7 @@ import { compare } from '../../runtime/compare.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
 import { formatCount, pluralize } from '../../runtime/text/plural.js';
 
-/** What other members there are: those of this ensemble stay where they are. */
+/** The hosts and ports of an ensemble's existing members, which stay where they are. */
 export interface PlacedEnsemble {
   readonly name: string;
   readonly hosts: Hosts;
@@ -25,9 +25,9 @@ export interface HostRequest {
 
 const DEFAULT_CLIENT_PORT = 2181;
 
-/** Throws `refused` if there are not enough hosts, and names them. */
+/** Chooses a host for each new member. Throws `refused`, with the state of each host, if there are not enough. */
 export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRequest): Hosts {
-  // A host that was installed again has the name of its old entry.
+  // A reinstalled host has the same name as its old entry, so unavailable hosts are ignored here.
   refuseDuplicateNames(swarmHosts.filter((host) => !isHostUnavailable(host)));
   const ownEnsembles = ensembles.filter((ensemble) => ensemble.name === name);
   const taken = hostIds(ownEnsembles);
@@ -58,8 +58,8 @@ const hostIds = (ensembles: readonly PlacedEnsemble[]): string[] =>
   ensembles.flatMap(({ hosts }) => Object.values(hosts).map(({ id }) => id));
 
 /**
- * The port that all members of a new ensemble use, each on its host: the one that the user gave, or the first free one
- * from 2181 on. Programs that are no ensembles are noticed when the members start.
+ * Chooses the port that all members of a new ensemble use on their hosts: the requested port, or the first free one
+ * from 2181 upwards. A conflict with a program other than an ensemble is noticed only when the members start.
  */
 export function chooseHostPort(
   requestedPort: number | 'auto' | undefined,
@@ -85,7 +85,7 @@ export function chooseHostPort(
   return port;
 }
 
-/** Members find each other by the names of their hosts. */
+/** Rejects two hosts with the same name, because members find each other by host name. */
 function refuseDuplicateNames(swarmHosts: readonly SwarmHost[]): void {
   const duplicate = swarmHosts.find((host, index) => swarmHosts.findIndex(({ name }) => name === host.name) !== index);
   if (!duplicate) return;
@@ -110,7 +110,7 @@ function notEnoughHostsError(
     const state = taken.includes(host.id) ? 'has a member already' : (host.unavailableReason ?? 'free');
     return `${host.name} (${state})`;
   });
-  // Fewer members are an answer only for a new ensemble: one that grows would lose some.
+  // A smaller size is suggested only for a new ensemble, because an existing one would lose members.
   const isNew = taken.length === 0 && free.length > 0;
   const size = free.length - ((free.length + 1) % 2);
   const members = formatCount(count, 'new member');
@@ -128,7 +128,7 @@ function notEnoughHostsError(
   );
 }
 
-/** What is worth knowing of a swarm before it is relied on. */
+/** Returns a warning unless the swarm has an odd number of managers, and at least three. */
 export function checkManagerCount(swarmHosts: readonly SwarmHost[]): string[] {
   const managers = swarmHosts.filter(({ isManager }) => isManager).length;
   if (managers >= 3 && managers % 2 === 1) return [];

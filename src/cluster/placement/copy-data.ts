@@ -8,7 +8,7 @@ import { removeFilesContainer } from '../observe/files/volume-access.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
 
-/** The copy ends by itself after this time, if zkd is killed. */
+/** The time after which the container exits by itself, in case zkd is killed. */
 const CONTAINER_LIFETIME_SECONDS = 3600;
 
 export async function copyData(
@@ -25,7 +25,7 @@ export async function copyData(
     network: 'none',
     noNewPrivileges: true,
     labels: { [TEMPORARY_LABEL]: name },
-    // Not at their usual places, where the image's entrypoint would write into them.
+    // The volumes are not mounted at their usual paths, where the image's entrypoint would write into them.
     mounts: [
       ...mounts.map(({ volume, target }) => ({ volume, target: `/from${target}` })),
       { volume: to, target: '/to' },

@@ -16,7 +16,7 @@ export function readFileCredentials(
   return Promise.all(containers.map(({ id }) => readCredentialFile(engine, id, CREDENTIAL_FILE)));
 }
 
-/** Reads the credentials of members on a swarm. Prefers the file of a local member, because a secret takes a job. */
+/** Reads the credentials of members on a swarm. Prefers a local member's file, because reading a secret needs a job. */
 export async function readSecretCredentials(
   engine: Engine,
   record: EnsembleRecord,
@@ -36,7 +36,7 @@ export async function readSecretCredentials(
   return names.map((name) => cache.get(name));
 }
 
-/** Returns undefined if the container is gone, stopped or on another host. */
+/** Reads a credential from a file. Returns undefined if the container is removed, stopped or on another host. */
 async function readCredentialFile(engine: Engine, containerId: string, path: string): Promise<string | undefined> {
   try {
     const content = await engine.readFile(containerId, path);

@@ -1,4 +1,4 @@
-/** A temporary container of this engine through which zkd reaches the data of a member that does not run. */
+/** Runs a temporary container on this engine, through which zkd accesses the data of a stopped member. */
 import type { Engine, VolumeMount } from '../../engine/index.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -7,7 +7,7 @@ import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, volumeTarget } from '.
 import type { EnsembleRecord } from '../model/record.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 
-/** The container ends by itself after this time, if zkd is killed. */
+/** The time after which the container exits by itself, in case zkd is killed. */
 const LIFETIME_SECONDS = 3600;
 
 export interface MemberVolumes {
@@ -16,7 +16,7 @@ export interface MemberVolumes {
   readonly mounts: readonly VolumeMount[];
 }
 
-/** Calls `work` with the id of a running container that has no network, and the member's /data and /datalog. */
+/** Calls `work` with the id of a running container that mounts the member's /data and /datalog, and has no network. */
 export async function withFilesContainer<T>(
   engine: Engine,
   { record, id, mounts }: MemberVolumes,
@@ -29,7 +29,7 @@ export async function withFilesContainer<T>(
     image: record.image.id,
     command: ['sleep', String(LIFETIME_SECONDS)],
     user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
-    // The image's entrypoint writes it into /data if it is missing there.
+    // The image's entrypoint writes this id into /data if it is missing there.
     env: { ZOO_MY_ID: String(id) },
     network: 'none',
     dropAllCapabilities: true,

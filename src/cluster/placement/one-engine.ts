@@ -1,4 +1,4 @@
-/** Members as containers of one engine, each with a port of its own. zkd writes their files itself. */
+/** Runs members as containers on one engine, each with its own port. zkd writes their files itself. */
 import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainerSpec } from '../member/container-spec.js';
@@ -27,7 +27,7 @@ import { readFileCredentials } from './credentials.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ExplicitSettings } from '../model/settings.js';
 
-/** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
+/** Returns whether zkd may choose the ports again: the user has not specified any, and no member has used them yet. */
 export const mayChoosePortsAgain = (observed: ObservedEnsemble): boolean =>
   observed.record === undefined || (observed.record.settings.clientPort === 'auto' && isNeverStarted(observed));
 

@@ -1,4 +1,4 @@
-/** Gives new members of an ensemble on a Docker Swarm their hosts and ports. */
+/** Assigns hosts and ports to the new members of an ensemble on a Docker Swarm. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
@@ -10,10 +10,10 @@ import type { ExplicitSettings } from '../model/settings.js';
 import { chooseHostPort, chooseHosts, checkManagerCount, type PlacedEnsemble } from './choose-hosts.js';
 import type { NewEnsemble, InitialPlacement } from './placement.js';
 
-/** Ports of a swarm are published on all addresses of the hosts. */
+/** A swarm publishes ports on all addresses of its hosts. */
 const ALL_ADDRESSES = '0.0.0.0';
 
-/** The given settings, with what holds on each swarm. Throws `usage` for what no swarm can do. */
+/** Adds the settings that every swarm requires. Throws `usage` for settings that a swarm does not support. */
 export function settingsOnSwarm(explicitSettings: ExplicitSettings): ExplicitSettings {
   if (explicitSettings.bind !== undefined && explicitSettings.bind !== ALL_ADDRESSES)
     throw new ZkdError(
@@ -33,13 +33,13 @@ async function listPlacedEnsembles(engine: Engine): Promise<PlacedEnsemble[]> {
   );
 }
 
-/** Hosts and ports of a new ensemble. */
+/** Chooses the hosts and ports of a new ensemble. */
 export async function placeEnsemble(
   engine: Engine,
   { name, settings, explicitSettings }: NewEnsemble,
 ): Promise<InitialPlacement> {
   const [swarmHosts, found] = await Promise.all([engine.swarm.listHosts(), listPlacedEnsembles(engine)]);
-  // Another zkd may create this ensemble now. Then one of the two will find the names of the containers taken.
+  // Another zkd process may be creating this ensemble too. One of the two will then find the container names taken.
   const ensembles = found.filter((ensemble) => ensemble.name !== name);
   const ids = memberIds({ settings });
   const hosts = chooseHosts({ name, ids, spread: settings.spread, swarmHosts, ensembles });
@@ -54,7 +54,7 @@ export async function placeEnsemble(
   };
 }
 
-/** Hosts and ports of further members of an ensemble. */
+/** Chooses the hosts and ports for additional members of an ensemble. */
 export async function placeAdditionalMembers(
   engine: Engine,
   record: EnsembleRecord,
@@ -81,7 +81,7 @@ export async function placeAdditionalMembers(
   };
 }
 
-/** Clients that read the list of servers need to know the names of the hosts. */
+/** Returns a warning for host names that do not resolve, because clients that read the server list need them. */
 async function checkHostNames(hosts: Hosts): Promise<string[]> {
   const unresolved = await Promise.all(
     Object.values(hosts).map(async ({ name, address }) => ((await resolvesTo(name, address)) ? [] : [name])),
@@ -94,7 +94,8 @@ async function checkHostNames(hosts: Hosts): Promise<string[]> {
 }
 
 /**
- * Other hosts do not have this engine's images. One that came from a registry has a name with which they pull the same.
+ * Adds the image's digest reference if it came from a registry. Other hosts do not have this engine's images, and pull
+ * the same image by that reference.
  */
 export async function imageForHosts(engine: Engine, image: ImageChoice): Promise<ImageChoice> {
   const found = await engine.findImage(image.id || image.used);

@@ -1,6 +1,6 @@
 /**
- * Describes the container of a member on a Docker Swarm (docs/adr/0023). A manager cannot write into its
- * volumes: it writes its own configuration at each start, from files that the swarm gives it.
+ * Describes the container of a member on a Docker Swarm (docs/adr/0023). A manager cannot write into the member's
+ * volumes, so the member writes its own configuration at each start, from files that the swarm provides.
  */
 import { posix } from 'node:path';
 import type { ContainerSpec, SwarmPlacement } from '../../engine/index.js';
@@ -23,7 +23,7 @@ export const SECRET_PATH = '/run/secrets/zkd-super';
 /** How long a new member may start without data. */
 const EMPTY_START_WINDOW_MS = 15 * 60_000;
 
-/** Those that can be set, by node's name. The file has a digest for each, because the setting may change. */
+/** The supported algorithms, by their Node.js names. The secret has a digest for each, as the setting may change. */
 const DIGEST_ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'md5'];
 
 /** Returns the name of the secret that has the super user's password. */
@@ -55,9 +55,9 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
     env: {
       ...spec.env,
       ZKD_HOST: host.id,
-      // Where it really is: the service may have been moved by hand.
+      // This is the node on which the member actually runs. Someone may have moved the service by hand.
       ZKD_NODE: '{{.Node.ID}}',
-      // Until when it may start without data, in seconds since 1970.
+      // The member may start without data until this Unix time.
       ZKD_NEW_UNTIL: String(isNew ? Math.ceil((Date.now() + EMPTY_START_WINDOW_MS) / 1000) : 0),
       ZKD_ELSEWHERE_EXIT: String(DATA_ELSEWHERE_EXIT_CODE),
       ZKD_DIGEST: digestAlgorithm(settings.set),

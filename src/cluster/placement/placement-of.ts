@@ -1,4 +1,4 @@
-/** The one place that decides between the placements. */
+/** Selects the placement for an ensemble. No other code decides between one engine and a swarm. */
 import type { Engine } from '../../engine/index.js';
 import type { ExplicitSettings } from '../model/settings.js';
 import { createOneEnginePlacement } from './one-engine.js';

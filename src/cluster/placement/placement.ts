@@ -1,6 +1,6 @@
 /**
- * The operations that create and change an ensemble, and that differ between one engine and a swarm. Planning and
- * applying call them without knowing which it is. The operations that `observe/` and `health/` need are in `Topology`.
+ * Defines the operations that create and change an ensemble, and that differ between one engine and a swarm. Callers
+ * need not know which implementation they use. The operations that `observe/` and `health/` need are in `Topology`.
  */
 import type {
   ContainerSpec,
@@ -30,12 +30,12 @@ export interface NewEnsemble {
 }
 
 export interface InitialPlacement extends MemberLocations {
-  /** What the user has to confirm before the ensemble is created there. */
+  /** The consequences that the user has to confirm before the ensemble is created. */
   readonly questions: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** The ensemble that a member's container is made for. */
+/** The ensemble for which a member's container is created. */
 export interface SpecRequest {
   readonly record: EnsembleRecord;
   readonly members: readonly DesiredMember[];
@@ -44,16 +44,16 @@ export interface SpecRequest {
   readonly secrets: Secrets;
 }
 
-/** A command for `zkCli.sh`, which runs at a member as the super user. */
+/** A `zkCli.sh` command that runs on a member as the super user. */
 export interface AdminCommand {
   readonly container: string;
-  /** Where and how it connects. */
+  /** The arguments that tell `zkCli.sh` where and how to connect. */
   readonly args: readonly string[];
   readonly credential: string;
   readonly line: string;
 }
 
-/** A command that reads or changes the data of a stopped member. It finds them in /data and /datalog. */
+/** A command that reads or changes the files of a stopped member, which are mounted at /data and /datalog. */
 export interface FilesCommand {
   readonly record: EnsembleRecord;
   readonly member: ObservedMember;
@@ -61,7 +61,7 @@ export interface FilesCommand {
   readonly timeoutMs: number;
 }
 
-/** The data of a member that is taken away from it, but kept. */
+/** Data that is removed from a member, but kept in another volume. */
 export interface DataToSetAside {
   readonly id: number;
   readonly mounts: readonly { readonly volume: string; readonly target: string }[];
@@ -76,32 +76,32 @@ export interface Placement {
   /** Whether members get the files in /conf of a later image, and not only of their first one. */
   readonly updatesImageConf: boolean;
 
-  /** The given settings, with what always holds here. Throws `usage` for what cannot be done here. */
+  /** Adds the settings that this placement requires. Throws `usage` for settings that it does not support. */
   settings(explicitSettings: ExplicitSettings): ExplicitSettings;
-  /** The image, with what is needed to run it here. */
+  /** Adds to the image choice whatever this placement needs to run the image. */
   image(choice: ImageChoice): Promise<ImageChoice>;
   placeNew(ensemble: NewEnsemble, refused?: RefusedPorts): Promise<InitialPlacement>;
   placeAdditional(record: EnsembleRecord, ids: readonly number[], refused?: RefusedPorts): Promise<MemberLocations>;
-  /** The ports of the present members after a change of the settings. */
+  /** Returns the ports of the current members after a change to the settings. */
   portsAfter(
     observed: ObservedEnsemble,
     record: EnsembleRecord,
     explicitSettings: ExplicitSettings,
     refused?: RefusedPorts,
   ): Promise<Ports>;
-  /** Throws `refused` if the members cannot use this network of the user's. */
+  /** Throws `refused` if the members cannot use this external network. */
   checkNetwork?(network: NetworkSummary): void;
   /**
-   * Set if zkd can write data into one member only. Returns the record in which the others join that one. Throws
-   * `refused` if no member is within reach.
+   * Returns the record in which all members join the one that gets the data. It is defined only if zkd can write data
+   * into just one member. Rejects with `refused` if no member is reachable.
    */
   readonly seed?: (record: EnsembleRecord, isNew: boolean) => Promise<EnsembleRecord>;
-  /** What has to exist before a container is created. */
+  /** Returns the resources that have to exist before a container is created. */
   prerequisites(): Promise<readonly ('network' | 'volumes')[]>;
   spec(member: DesiredMember, request: SpecRequest): Promise<ContainerSpec>;
-  /** Set if a container can get another description, so that no second one has to take its place. */
+  /** Applies a new spec to a container. It is defined only if that works without a replacement container. */
   readonly changeInPlace?: (containerId: string, spec: ContainerSpec, signal?: AbortSignal) => Promise<void>;
-  /** The error of a member whose port is taken, with who has it if that can be known. */
+  /** Returns the error for a member whose port is taken, with the owner of the port if that can be found. */
   explainPortConflict(
     bind: string,
     port: number,
@@ -116,9 +116,9 @@ export interface Placement {
   markRecordPending(record: EnsembleRecord): Promise<void>;
   /** Copies a saved record to where a prune cannot remove it. Returns false if a copy is still missing. */
   copyRecordToMembers(record: EnsembleRecord): Promise<boolean>;
-  /** Keeps the data of a stopped member before `releaseVolumes` takes it away. */
+  /** Saves the data of a stopped member before `releaseVolumes` removes it. */
   preserveData(data: DataToSetAside, observed: ObservedEnsemble): Promise<void>;
-  /** Takes the data volumes away from a member that has no container, so that it gets new ones. */
+  /** Releases the data volumes of a member that has no container, so that it gets new ones. */
   releaseVolumes(data: DataToSetAside, cluster: string): Promise<void>;
 
   /** Reads the super user's credential from each running member. Keep `cache` for repeated reads. */
@@ -127,26 +127,29 @@ export interface Placement {
     containers: readonly ContainerSummary[],
     cache: CredentialCache,
   ): Promise<(string | undefined)[]>;
-  /** `containers`: those that may have them already. */
+  /** Returns the ensemble's secrets. `containers` lists the containers that may already have them. */
   secrets(record: EnsembleRecord, containers: () => readonly string[]): Secrets;
-  /** Stores the keys of the next generation where `secrets` finds them. `containers`: those of all members. */
+  /** Stores the keys of the next generation where `secrets` finds them. `containers` lists those of all members. */
   storeNextKeys(record: EnsembleRecord, keys: Keys, containers: readonly string[]): Promise<void>;
-  /** Removes what keeps the keys apart from the members' volumes: these generations, or all. */
+  /** Removes the keys that are stored outside the members' volumes, for these generations or for all. */
   removeKeys?(record: EnsembleRecord, generations?: readonly number[]): Promise<void>;
   /** Makes sure that a stopped member can start. Returns the keys of its configuration that were edited by hand. */
   configure(request: ConfigureRequest): Promise<readonly string[]>;
-  /** Set if zkd can write a running member's files. Makes it keep its port without a client part in the server list. */
+  /**
+   * Makes a running member keep its port when the server list has no client part. It is defined only if zkd can write
+   * the files of a running member.
+   */
   readonly pinClientPort?: (containerId: string, port: number) => Promise<void>;
-  /** Whether `configure` would have nothing to do. */
+  /** Returns whether `configure` would have nothing to do. */
   isConfigured(request: ConfigureRequest): Promise<boolean>;
-  /** Gives a stopped member the files of a first start, whatever it has. */
+  /** Writes the files for a first start into a stopped member, and replaces any that it has. */
   writeFiles(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
-  /** Makes a stopped member forget the list of servers that ZooKeeper has stored. It may lose its container. */
+  /** Discards the server list that ZooKeeper has stored in a stopped member. This may remove the member's container. */
   resetServerList(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
-  /** The mounts that give a container of this engine a member's volumes. Rejects if they are on another host. */
+  /** Returns the mounts for a member's volumes on this engine. Rejects if the volumes are on another host. */
   mountsOf(container: ContainerSummary): Promise<readonly VolumeMount[]>;
   /** Runs the command on the member's host, as ZooKeeper's user. Its output must not contain secrets. */
   runOnFiles(command: FilesCommand): Promise<ExecResult>;
-  /** The credential appears in no argument and in nothing that the engine keeps. */
+  /** Runs a command as the super user. The credential never appears in an argument or in anything the engine keeps. */
   runAdmin(command: AdminCommand): Promise<ExecResult>;
 }

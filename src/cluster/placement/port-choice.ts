@@ -22,13 +22,13 @@ const PORTS_PER_BLOCK = 20;
 
 export interface PortChoice {
   readonly ports: Ports;
-  /** Set if the user gave no ports and the default ones are not free; the command then prints a notice. */
+  /** The start of a notice that the default ports are not free, if the user specified none. Otherwise null. */
   readonly movedFrom: string | null;
 }
 
 export type PortCheck = (port: number) => Promise<boolean>;
 
-/** Consecutive ports by member id, starting at `first`. */
+/** Returns consecutive ports by member id, starting at `first`. */
 export const consecutivePorts = (first: number, count: number): Ports =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [index + 1, first + index]));
 
@@ -47,11 +47,12 @@ function firstPortFor(name: string): number {
   return AUTO_RANGE.first + (hash % blocks) * PORTS_PER_BLOCK + 1;
 }
 
-/** Ports that the engine has refused although they seemed free. */
+/** Ports that the engine has rejected although they seemed free. */
 export type RefusedPorts = ReadonlySet<number>;
 
 /**
- * The ports of other ensembles that run or are being created. A member that is down for a moment needs its port again.
+ * Returns the ports of other ensembles that are running or being created. They include the ports of members that are
+ * briefly down, which will need them again.
  */
 function portsOfOthers(containers: readonly ContainerSummary[], name: string): number[] {
   const clusterOf = ({ labels }: ContainerSummary): string | undefined => labels[LABEL.cluster];
@@ -62,14 +63,14 @@ function portsOfOthers(containers: readonly ContainerSummary[], name: string): n
     .flatMap(({ labels }) => Object.values(readRecord(labels)?.ports ?? {}));
 }
 
-/** Checks ports that zkd chooses for an ensemble. */
+/** Creates the check for ports that zkd chooses itself, which also avoids the ports of other ensembles. */
 const createChoiceCheck = (
   engine: Engine,
   { name, bind, refused }: { readonly name: string; readonly bind: string; readonly refused: RefusedPorts },
 ): Promise<PortCheck> =>
   createPortCheck(engine, bind, (containers) => [...refused, ...portsOfOthers(containers, name)]);
 
-/** `reserved` returns further ports that are not free. */
+/** Creates a function that checks whether a port is free. `reserved` returns additional ports that count as taken. */
 async function createPortCheck(
   engine: Engine,
   bind: string,
@@ -87,8 +88,8 @@ async function createPortCheck(
 }
 
 /**
- * Returns consecutive ports from the one that the user gave, or rejects with `conflict` if one is taken. `inUse` are
- * the ports that the ensemble's members have now; each may keep its own.
+ * Returns consecutive ports starting at the requested one, or rejects with `conflict` if one is taken. `inUse` has the
+ * current ports of the ensemble's members; each member may keep its own.
  */
 export async function requirePortsFrom(
   engine: Engine,
@@ -104,8 +105,8 @@ export async function requirePortsFrom(
 }
 
 /**
- * Adds ports for further members to those of an ensemble: the lowest free ones from its first port on. Ports that it
- * has given to members that are gone are used again.
+ * Returns the ensemble's ports together with ports for additional members, which get the lowest free ones from its
+ * first port upwards. The ports of former members are reused.
  */
 export async function withAdditionalPorts(
   engine: Engine,
@@ -115,7 +116,7 @@ export async function withAdditionalPorts(
 ): Promise<Ports> {
   const isFree = await createChoiceCheck(engine, { name: record.cluster, bind: record.settings.bind, refused });
   const kept = Object.fromEntries(memberIds(record).map((id) => [id, record.ports[id] ?? 0]));
-  // New members that were started keep their ports, even if they do not run now.
+  // New members that were started keep their ports, even if they are not running now.
   const others = membershipOf(record).joining.filter(({ id }) => !ids.includes(id));
   const taken = new Set([...Object.values(kept), ...others.map(({ id }) => record.ports[id])]);
   const lowestPort = Math.min(...Object.values(record.ports));
@@ -137,9 +138,9 @@ const noFreePortsError = (message: string): ZkdError =>
   new ZkdError('conflict', message, { suggestions: ['The same command with --client-port PORT'] });
 
 /**
- * Chooses the ports of a new ensemble. `requestedPort` is what the user gave: a number is used as the first port, or rejected
- * with `conflict` if a port is taken. Without it, ports from `preferred` on are used if all are free; otherwise, and for
- * `auto`, free ones of the `auto` range.
+ * Chooses the ports of a new ensemble. A numeric `requestedPort` is used as the first port, or rejected with `conflict`
+ * if a port is taken. Without `requestedPort`, the ports start at `preferred` if all of them are free. Otherwise, and
+ * for `auto`, they come from the `auto` range.
  */
 export async function choosePorts(
   engine: Engine,

@@ -13,7 +13,7 @@ const MAX_PROXY_CHECKS = 5;
 const PROXY_POLL_INTERVAL_MS = 200;
 
 interface PortOwner {
-  /** `container "x"` or `process 123 (nginx)`; undefined if unknown. */
+  /** A description such as `container "x"` or `process 123 (nginx)`, or undefined if the owner is unknown. */
   readonly name: string | undefined;
   readonly container?: ContainerSummary;
   /** Whether the owner is a proxy of the engine that has no container. */
@@ -35,8 +35,8 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
     // The engine's proxy starts to listen shortly before the engine lists its container with the port.
     if (listening?.command !== ENGINE_PROXY)
       return { name: listening && `process ${listening.pid} (${listening.command})` };
-    // This proxy is left from a container start during which the engine was killed. Seen with Docker 20.10; restarting
-    // the engine removes it.
+    // The proxy is left over from a container start during which the engine was killed. This happens with Docker
+    // 20.10, and restarting the engine removes the proxy.
     if (attempt === MAX_PROXY_CHECKS) {
       const name = `process ${listening.pid} (${ENGINE_PROXY}) for a container this engine does not have`;
       return { name, isStaleProxy: true };

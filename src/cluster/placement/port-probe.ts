@@ -2,11 +2,11 @@
 import { connect, createServer } from 'node:net';
 import { ZkdError } from '../../errors.js';
 
-/** A server on this machine accepts a connection at once. */
+/** This timeout is short, because a server on this machine accepts a connection at once. */
 const CONNECT_TIMEOUT_MS = 500;
 const LOOPBACK_OF: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
-/** Whether no server uses the port at this address. Rejects with `usage` if the address is not of this machine. */
+/** Returns whether the port is free at this address. Rejects with `usage` if the address is not local. */
 export async function isPortFree(
   host: string,
   port: number,
@@ -17,7 +17,7 @@ export async function isPortFree(
   return platform === 'linux' || !(await acceptsConnection(LOOPBACK_OF[host] ?? host, port));
 }
 
-/** Whether a process can listen on this port now. Rejects with `usage` if the address is not of this machine. */
+/** Returns whether a process can listen on this port now. Rejects with `usage` if the address is not local. */
 export function canListen(host: string, port: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const server = createServer();

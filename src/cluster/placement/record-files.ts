@@ -9,8 +9,9 @@ import { removeAccessContainers, withVolumeAccess, type MemberFolders } from '..
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
- * Includes the volumes of members that have left, whose old record would count if no others were left. Returns whether
- * every volume has the record now. A member with a full or broken disk must not prevent the change that repairs it.
+ * Writes the record into all data volumes, and returns whether that succeeded for each. Former members are included,
+ * because their old record would be used if no other volumes were left. Failures do not reject, because a member with a
+ * full or broken disk must not prevent the change that repairs it.
  */
 export async function writeRecordFiles(engine: Engine, record: EnsembleRecord): Promise<boolean> {
   const labels = { [LABEL.ensemble]: record.ensemble };

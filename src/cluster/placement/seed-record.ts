@@ -1,4 +1,4 @@
-/** Records in which an ensemble begins again with one member, from which the others get their data. Pure. */
+/** Builds records in which an ensemble starts over with one seed member, from which the others get their data. Pure. */
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -14,8 +14,9 @@ const membersAndJoiners = (record: EnsembleRecord): MemberEntry[] => [
 ];
 
 /**
- * `renumber`: the others get new ids, so that their old data cannot take part. They keep their ports and hosts. One
- * whose host has left the swarm gets a free one, or is left out. An observer as `seedId` swaps roles with a voter.
+ * Returns a record in which the seed is the only member, and the others are joining with their current ports and hosts.
+ * With `renumber` they get new ids, so that their old data cannot take part. A member whose host has left the swarm
+ * gets a free host, or is left out. If the seed is an observer, it swaps roles with a voter.
  */
 export function buildSeedRecord(
   record: EnsembleRecord,
@@ -54,7 +55,7 @@ export function buildSeedRecord(
   };
 }
 
-/** Gives a member a vote, and keeps the number of voters if there are any. */
+/** Makes a member a voter. If it was an observer, another voter becomes an observer, so that the counts stay equal. */
 function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[] {
   const isObserver = members.some(({ id, role }) => id === voter && role === 'observer');
   const replaced = isObserver ? members.findLast(({ role }) => role === 'participant') : undefined;
@@ -64,7 +65,7 @@ function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[
   });
 }
 
-/** Warns if members were left out. */
+/** Returns a warning if members were left out because the swarm has too few hosts. */
 export function checkForShrinkage(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
   const membersBefore = membersAndJoiners(before);
   const membersAfter = membersAndJoiners(after);
@@ -91,7 +92,10 @@ export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly Sw
   });
 }
 
-/** Around the voter on the host of this engine. Without one, a new voter, or one without a host, comes here. */
+/**
+ * Returns a record whose seed is the voter on this engine's host. If no member is on that host, moves a voter there
+ * that is new or has lost its host.
+ */
 export function buildLocalSeedRecord(
   record: EnsembleRecord,
   hosts: readonly SwarmHost[],

@@ -1,4 +1,4 @@
-/** Members as services of a Docker Swarm, each on a host of its own (docs/adr/0023). */
+/** Runs members as services of a Docker Swarm, each on its own host (docs/adr/0023). */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -16,7 +16,10 @@ import { TUNE_ZKCLI } from './zkcli-options.js';
 import { readSecretCredentials } from './credentials.js';
 import type { EnsembleRecord } from '../model/record.js';
 
-/** zkCli.sh repeats what it reads, and the engine keeps the output. Arguments of programs are visible on the host. */
+/**
+ * Runs zkCli.sh as the super user. The credential goes through stdin, because arguments are visible on the host. It is
+ * filtered from the output, because zkCli.sh echoes its input and the engine keeps the output.
+ */
 const ADMIN_SCRIPT = `${TUNE_ZKCLI}
 credential=$(head -n 1 ${SECRET_PATH})
 printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 | grep -vFf <(head -n 1 ${SECRET_PATH})`;
@@ -63,7 +66,7 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
   // The files stay in their volumes, which `releaseVolumes` only renames.
   preserveData: async () => undefined,
   async releaseVolumes({ id, to }, cluster) {
-    // The snapshots go last, because a repeated command continues as long as they are there.
+    // The snapshots are renamed last, because a repeated command continues only while they are still in place.
     for (const kind of ['conf', 'datalog', 'data'] as const) {
       await engine.swarm.renameVolume(volumeName(cluster, id, kind), `${to}-${kind}`, { [OLD_FILES_LABEL]: cluster });
     }

@@ -43,8 +43,8 @@ export function refuseImmutableChanges(name: string, found: readonly SettingDiff
 }
 
 /**
- * Detects that the given image is another one although its name counts as unchanged: its tag was moved, or it can be
- * pulled now and the ensemble runs a fallback.
+ * Returns a difference if the requested image has changed although its name has not: its tag was moved, or it can be
+ * pulled now while the ensemble runs a fallback.
  */
 export function imageDifference(
   current: EnsembleRecord,
@@ -86,7 +86,7 @@ export function changedRecord(
   return { ...current, settings, image, ports, ...(security && { security }), revision: current.revision + 1 };
 }
 
-/** Warns of a change that has an effect beyond the servers. */
+/** Returns warnings for a change whose effects go beyond the servers. */
 export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRecord): string[] {
   if (digestAlgorithm(current.settings.set) === digestAlgorithm(desired.settings.set)) return [];
   return [
@@ -123,20 +123,17 @@ export const changesServerList = (from: EnsembleRecord, to: EnsembleRecord, id: 
 export interface OutdatedMember {
   readonly member: DesiredMember;
   readonly changes: readonly string[];
-  /**
-   * The member's port changes, and the ensemble has more than one member, so the members' shared configuration changes
-   * too.
-   */
+  /** Whether the shared server list changes too, because the port changes and the ensemble has several members. */
   readonly isMoved: boolean;
-  /** Its container is right, and it only needs other files. */
+  /** Whether the member keeps its container, because only its files have to change. */
   readonly keepsContainer?: boolean;
 }
 
 /**
  * Lists members whose containers do not match the record. Skips containers that were never started, because they are
- * recreated anyway. Containers that ignore a setting stay as long as all do, so that an update of zkd alone restarts
- * nothing. Beside a newer one they are out of date: with a smaller `jute.maxbuffer`, one large znode would lock them
- * out.
+ * recreated anyway. Containers of the first release ignore some settings. They are kept as long as all members have
+ * such containers, so that updating zkd alone restarts nothing. Next to a newer container they are outdated, because
+ * with their smaller `jute.maxbuffer` a single large znode would lock them out.
  */
 export function outdatedMembers(
   record: EnsembleRecord,

@@ -1,4 +1,4 @@
-/** Rejects a start from less data than the ensemble is known to have had, and plans one that the user accepts. Pure. */
+/** Rejects a start with less data than the ensemble is known to have had, unless the user accepts the loss. Pure. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatHex } from '../../zookeeper/index.js';
@@ -80,7 +80,7 @@ export function refuseEarlierLoss(name: string, progress: Progress | undefined):
 
 /**
  * Returns the members whose files are set aside. If an emptied member has more data left than any other voter is known
- * to have, it keeps its files, and the others get their data from it. `intact`: the voters that have lost nothing.
+ * to have, it keeps its files, and the others get their data from it. `intact` lists the voters that have lost nothing.
  */
 export function chooseSetAside(
   { members, progress }: EmptiedMembers,

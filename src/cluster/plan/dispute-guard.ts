@@ -1,6 +1,6 @@
 /**
- * Keeps members from syncing with a leader whose data may be wrong. A member that starts may get the leader's whole
- * tree in place of its own, and nobody can tell in advance whether it will.
+ * Prevents members from syncing with a leader whose data may be wrong. A starting member may replace its own tree with
+ * the leader's, and there is no way to know in advance whether it will.
  */
 import { ZkdError } from '../../errors.js';
 import { formatMemberIds, quorumOf } from '../model/members.js';
@@ -22,7 +22,7 @@ const SYNCING_OPERATIONS: readonly Operation['kind'][] = [
 
 /**
  * Returns whether these members may copy disputed data if they are started, or stopped together and started again.
- * That is so if a voter outside the trusted majority leads, or may be elected while they are down. Pure.
+ * That can happen if a voter outside the trusted majority is the leader, or may be elected while they are down. Pure.
  */
 export function mayCopyDisputedData(members: readonly MemberView[], ids: readonly number[]): boolean {
   const { dispute, leader, evaluations } = evaluateReadiness(members);
@@ -46,7 +46,7 @@ export function refuseDisputedSync(view: EnsembleView, operations: readonly Oper
   if (endangered.length > 0) throw disputedSyncError(view, endangered);
 }
 
-/** Exit 12, with the differences and their fix. */
+/** Creates the error (exit code 12) for members with different data, with the differences and their fix. */
 export function disputedSyncError(view: EnsembleView, ids: readonly number[]): ZkdError {
   const { name } = view.observed;
   const readiness = evaluateReadiness(view.members, { level: 'same-data' });

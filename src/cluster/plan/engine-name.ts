@@ -6,8 +6,8 @@ import { publishedEndpointOf, reachabilityOf } from '../observe/reachability.js'
 import type { UpRequest } from './up-request.js';
 
 /**
- * Returns the host of a remote engine, or the gateway of the container in which zkd runs. A gateway counts only for a
- * new ensemble and for a user's files, which name it: zkd alone needs no restart of the members for it.
+ * Returns the host of a remote engine, or the gateway of the container in which zkd runs. A gateway is added only for a
+ * new ensemble and for a user's files, which refer to it. zkd itself does not need it, so it is not worth a restart.
  */
 export function findEngineName(
   { name, explicitSettings }: UpRequest,

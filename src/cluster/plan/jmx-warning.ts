@@ -1,4 +1,4 @@
-/** Warns of JMX ports of an earlier release that `up` leaves open. Pure. */
+/** Warns about JMX ports that an earlier release opened and that `up` leaves open. Pure. */
 import { memberIds } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { openJmxWarnings } from '../observe/open-jmx.js';

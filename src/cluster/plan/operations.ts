@@ -3,7 +3,7 @@ import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedMember } from '../observe/observe.js';
 
-/** One operation. `after` lists the keys of the operations that must be done before. */
+/** One operation of a plan. `after` lists the keys of the operations that must finish first. */
 export type Operation = { readonly key: string; readonly after: readonly string[] } & (
   | { readonly kind: 'create-network'; readonly name: string }
   | { readonly kind: 'remove-network'; readonly name: string; readonly id: string }
@@ -29,15 +29,15 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly record: EnsembleRecord;
       readonly what: 'the new settings' | 'which members join and leave' | 'the new members';
     }
-  /** Starts a member that is not in the servers' configuration yet, and waits until it has their data. */
+  /** Starts a member that is not in the server list yet, and waits until it has the data. */
   | { readonly kind: 'join-member'; readonly member: DesiredMember }
   | {
       readonly kind: 'change-servers';
       readonly action: 'add' | 'remove';
       readonly members: readonly DesiredMember[];
       /**
-       * Ask the servers also if their list is right already. They then refuse what another zkd, whose change this one
-       * calls off, has asked for at the same time.
+       * Whether to send the change even if the server list already matches it. The servers then reject a concurrent
+       * request from another zkd process whose change this one cancels.
        */
       readonly isOverriding: boolean;
     }
@@ -49,8 +49,8 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly old: ObservedMember;
       readonly changes: readonly string[];
       /**
-       * The member was healthy when the plan was made. It is then stopped only while all others are in sync, and has to
-       * be in sync again before the next one.
+       * Whether the member was healthy when the plan was made. If so, it is stopped only while all others are in sync,
+       * and has to be in sync again before the next step.
        */
       readonly isHealthy: boolean;
       readonly position: string;
@@ -61,7 +61,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly old: ObservedMember;
       readonly isHealthy: boolean;
       readonly position: string;
-      /** The member gets the record's users, and keeps all its other files and settings. */
+      /** Whether only the member's users are updated, while all its other files and settings stay. */
       readonly onlyUsers?: boolean;
     }
   /** Adds users to a running member. */
@@ -72,7 +72,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       /** The content of its trust store when the plan was made. */
       readonly trustStore: string;
     }
-  /** Gives the record's users to a member that does not run, without waiting for it. */
+  /** Updates the users of a member that is not running, without waiting for it. */
   | { readonly kind: 'withdraw-users'; readonly member: DesiredMember; readonly old: ObservedMember }
   | { readonly kind: 'unpause-member'; readonly member: DesiredMember }
   | { readonly kind: 'await-answer'; readonly members: readonly DesiredMember[] }
@@ -87,7 +87,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
 export interface OperationPlan {
   readonly record: EnsembleRecord;
   readonly members: readonly DesiredMember[];
-  /** The network to connect to: the ensemble's own or the one the user gave. */
+  /** The network to connect to: the ensemble's own, or an external one that the user specified. */
   readonly network: string;
   readonly operations: readonly Operation[];
 }

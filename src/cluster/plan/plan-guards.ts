@@ -13,7 +13,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { pluralize } from '../../runtime/text/plural.js';
 
-/** The error if `run`, which creates a new ensemble, finds an existing one. */
+/** Creates the error for an existing ensemble that is found by `run`, which always creates a new one. */
 export function ensembleExistsError(name: string, observed: ObservedEnsemble): ZkdError {
   const state = observed.members.size > 0 ? 'exists already' : 'exists already: its data volumes were kept';
   return new ZkdError('conflict', `Ensemble "${name}" ${state}`, {

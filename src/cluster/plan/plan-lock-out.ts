@@ -11,13 +11,13 @@ import { describeOutage, restartOperations, type ClusterHealth } from './plan-ro
 export interface LockOutPlan extends OperationPlan {
   /** The members that no restart waits for. */
   readonly unavailable: readonly number[];
-  /** What the user has to confirm first. */
+  /** The consequences that the user has to confirm first. */
   readonly questions: readonly string[];
-  /** An outage that every change of this ensemble causes, so the command itself is the consent. */
+  /** An outage that every change to this ensemble causes, so that running the command counts as consent. */
   readonly implied: readonly string[];
 }
 
-/** `record` is the one without the users. `trusting` lists the members that still have them. */
+/** Plans the lock-out. `record` no longer contains the users, and `trusting` lists the members that still do. */
 export function planLockOut(
   observed: ObservedEnsemble,
   record: EnsembleRecord,

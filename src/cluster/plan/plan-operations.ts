@@ -26,9 +26,9 @@ export interface OperationRequest {
 
 /** The state of the members, as all phases need it. */
 interface MemberStates extends OperationRequest {
-  /** Voting members without container and data. */
+  /** The voting members that have neither a container nor data. */
   readonly lost: readonly DesiredMember[];
-  /** Those of them that are restored only after the others have formed a quorum. */
+  /** The lost members that are restored only after the others have formed a quorum. */
   readonly deferred: readonly DesiredMember[];
   /** Members whose container was created but never started. */
   readonly unstarted: ReadonlyMap<number, ObservedMember>;
@@ -68,7 +68,7 @@ function classifyMembers(request: OperationRequest): MemberStates {
     // The zkd that created these containers may still be running, so replace all of them before any member is
     // configured.
     ...[...unstarted.keys()].map((id) => `create-${id}`),
-    // Keys are issued only if the volume of no member has them.
+    // New keys are issued only if no member's volume has any, so all containers must exist first.
     ...(observed.record?.security ? missing.map(({ id }) => `create-${id}`) : []),
     // If volumes were kept, all members get the credential stored on the first member's volume.
     ...(first && observed.record !== undefined ? [`configure-${first.id}`] : []),
@@ -82,8 +82,8 @@ function saveSettings({ record, observed }: MemberStates): Operation[] {
 }
 
 /**
- * Only container names are unique, so the first container reserves the name of the whole ensemble, and all other
- * operations wait for it.
+ * Plans the creation of the missing containers and the network. Only container names are unique, so the first container
+ * reserves the name of the whole ensemble, and all other operations wait for it.
  */
 function createMembers(states: MemberStates): Operation[] {
   const { missing, unstarted, observed } = states;
@@ -140,8 +140,9 @@ const startNew = (member: DesiredMember, after: readonly string[]): Operation =>
 });
 
 /**
- * Starts members only after all containers exist. That way an interrupted creation can be told from an ensemble that
- * has run (see `isNeverStarted`). They are configured, too: beside a started one, a member without files looks emptied.
+ * Plans to start members only after all containers exist, which distinguishes an interrupted creation from an ensemble
+ * that has run (see `isNeverStarted`). All must be configured too, because next to a started member, a member without
+ * files looks as if it had lost its data.
  */
 function startMembers(states: MemberStates, created: readonly Operation[]): Operation[] {
   const { members, observed, unstarted, lost, deferred } = states;
@@ -158,8 +159,8 @@ function startMembers(states: MemberStates, created: readonly Operation[]): Oper
 }
 
 /**
- * Waits for voting members with data before those without start. Otherwise the empty ones could elect a leader among
- * themselves, and members with data would not follow it into an older epoch.
+ * Plans a wait for the voters with data, before the voters without data start. Otherwise the empty voters could elect a
+ * leader among themselves, and the members with data would not follow it into an older epoch.
  */
 function awaitData(
   { members, observed, lost, acceptDataLoss }: MemberStates,
@@ -183,8 +184,8 @@ function repairMember(
   const { state, networks, labels } = existingMember.container;
   const isAttached = networks.some((attached) => attached.name === network);
   const isDisconnected = !isAttached && labels[LABEL.member] !== undefined && state !== 'removing';
-  // If its port changes, start it on the old port: the members must first agree on the new one.
-  // The same if members without data wait for it.
+  // A member that will be replaced is not started first, with two exceptions. If its port changes, the members must
+  // first agree on the new port. And members without data may be waiting for it.
   const isReplaced = deferred.length === 0 && outdated.some((other) => other.member.id === member.id && !other.isMoved);
   if (state === 'paused') {
     if (!isDisconnected) return [{ key, after, kind: 'unpause-member', member }];
@@ -236,7 +237,7 @@ function networkOperations({ record, observed }: MemberStates, after: readonly s
 }
 
 /**
- * Voting members that would start without data: they have no container, and the data or transaction log volume is gone.
+ * Returns the voters that would start without data: they have no container, and their data or log volume is missing.
  */
 function votersWithoutData(members: readonly DesiredMember[], observed: ObservedEnsemble): DesiredMember[] {
   if (observed.record === undefined || isNeverStarted(observed)) return [];

@@ -1,4 +1,4 @@
-/** Checks that the other members can pass their data on to those that the user wants to rebuild. */
+/** Checks that the members to be rebuilt can copy their data from the other members. */
 import { ZkdError } from '../../errors.js';
 import { cmd, suggestsCommand } from '../../runtime/text/suggestion.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
@@ -9,13 +9,13 @@ import type { EnsembleView } from '../health/view.js';
 
 export interface Rebuild {
   readonly ids: readonly number[];
-  /** The quorum that passes its data on. Undefined if there is none, and the user has chosen the data to keep. */
+  /** The quorum from which the data is copied. Undefined if there is none, and the user has chosen the data to keep. */
   readonly sources: readonly number[] | undefined;
 }
 
 /**
- * Whether the user may keep the data of the other members although they are no quorum: no majority has shown who is
- * right, and the remaining members run with one version of the data.
+ * Returns whether the user may keep the other members' data although they do not form a quorum. That requires that no
+ * majority has shown which data is right, and that the remaining members are running with a single version of it.
  */
 export function isValidChoice(view: EnsembleView, ids: readonly number[]): boolean {
   const { evaluations, dispute } = evaluateReadiness(view.members);

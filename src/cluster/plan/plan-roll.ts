@@ -11,7 +11,7 @@ import type { Operation } from './operations.js';
 /** Health of the members when the plan was made. */
 export interface ClusterHealth {
   readonly leader: number | null;
-  /** Ids of healthy members: those that are in sync, even with other data or after crashes. */
+  /** The ids of the members that are in sync, even if they have different data or have crashed before. */
   readonly healthy: ReadonlySet<number>;
   /** Stopped members that start after the other stopped ones. */
   readonly late?: readonly number[];
@@ -70,7 +70,7 @@ export function rollOperations(
   return chainSteps(rollingSteps, before);
 }
 
-/** Removes leftover containers of interrupted replacements. */
+/** Plans the removal of containers that interrupted replacements have left behind. */
 export function orphanOperations({ orphans }: ObservedEnsemble, after: readonly string[]): Operation[] {
   return orphans.map(({ container }) => ({
     key: `orphan-${container.id}`,

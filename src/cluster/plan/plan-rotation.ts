@@ -1,4 +1,4 @@
-/** Adds the rotation of a secure ensemble's keys to the plan of `up`. It comes last, so that it delays no recovery. */
+/** Adds a key rotation to the plan of `up`. The rotation comes last, so that it does not delay any recovery. */
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { memberIds } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -35,7 +35,7 @@ export function planRotation(plan: UpPlan, request: UpRequest, observed: Observe
   const generation = Math.max(...states.map((state) => state.generation));
   const hasNewCa = generation > keyStateOf(security).generation;
   const lockout = hasNewCa ? describeLockout(security) : [];
-  // Naming the lost host is the consent to an outage.
+  // Using --replace-host counts as consent to an outage.
   const [first, ...others] = withConsequences(plan.stages, request.replaceHost ? lockout : [...outage, ...lockout]);
   const laterStages = appendRotation(others, request, record, outage);
   const rotating: UpPlan = {
@@ -64,7 +64,7 @@ function appendRotation(
   ];
 }
 
-/** Returns the record that the stages leave. */
+/** Returns the record as it will be after all stages. */
 function resultOf({ stages }: UpPlan): EnsembleRecord {
   return stages.find((stage) => stage.kind === 'resize')?.plan.result ?? stages[0].plan.record;
 }
@@ -94,7 +94,7 @@ function withConsequences([first, ...others]: UpPlan['stages'], consequences: re
   return [{ ...first, plan: { ...first.plan, questions: [...first.plan.questions, ...additional] } }, ...others];
 }
 
-/** A rotation begins only when all members are in sync, also with `--no-wait`. */
+/** Makes a wait stage wait for all members. A rotation starts only when they are in sync, even with `--no-wait`. */
 function withWait(stage: Stage, record: EnsembleRecord): Stage {
   return stage.kind === 'wait' ? { ...stage, awaited: memberIds(record) } : stage;
 }

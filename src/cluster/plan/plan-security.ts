@@ -1,4 +1,4 @@
-/** Plans TLS: for a new ensemble, the next step of a conversion, other users, and certificates that are due. */
+/** Plans TLS changes: the setup of a new ensemble, the next step of a conversion, user changes, and renewals. */
 import { ZkdError } from '../../errors.js';
 import { membershipOf } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
@@ -17,14 +17,14 @@ import { topologyOf } from '../topology/topology-of.js';
 
 export interface SecurityPlan {
   readonly security: Security;
-  /** Members that have to restart although their labels are right, with the reason. */
+  /** The members that have to restart although their labels are up to date, with the reason. */
   readonly restarts: ReadonlyMap<number, string>;
-  /** Members on one engine whose files have other users. On a swarm, their labels show that. */
+  /** The updates for members on one engine whose files list different users. On a swarm, their labels show that. */
   readonly userUpdates?: ReadonlyMap<number, UserUpdate>;
   readonly questions: readonly Consequence[];
 }
 
-/** Goes one step further only when every member has taken the one before. Pure. */
+/** Returns the next security state. A conversion advances only when every member has completed the last step. Pure. */
 export function nextSecurity(
   { name, explicitSettings, allowPlain, users = (current) => current }: UpRequest,
   { record, members }: ObservedEnsemble,
@@ -54,7 +54,10 @@ export function nextSecurity(
   return { ...before, step: step ?? before.step, goal, engineNames, users: users(before.users) };
 }
 
-/** Later releases close the plain port at another moment, and earlier ones were not tried. */
+/**
+ * Rejects a conversion on versions other than 3.8 and 3.9. Later releases close the plain port at a different point,
+ * and earlier ones are untested.
+ */
 export function refuseUnsupportedVersion(name: string, version: string | null): void {
   if (version === null || /^3\.[89](\.|$)/.test(version)) return;
   throw new ZkdError('refused', `Ensemble "${name}" runs ZooKeeper ${version}: only 3.8 and 3.9 can be converted`, {
@@ -65,7 +68,7 @@ export function refuseUnsupportedVersion(name: string, version: string | null): 
 
 const MAX_LISTED_SESSIONS = 10;
 
-/** Describes what closing the plain ports means. `responses` has each member's answer to `cons`, if it gave one. */
+/** Describes what closing the plain ports means. `responses` has each member's response to `cons`, if it sent one. */
 export function describeClosing(responses: readonly (string | undefined)[]): Consequence {
   return {
     text: 'that clients without a certificate are locked out, unless --allow-plain is given',
@@ -93,7 +96,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<TlsStep, string>> = {
   only: 'close the plain ports',
 };
 
-/** How a member's security differs from the record's. */
+/** Describes how a member's security settings differ from the record. */
 export function securityChanges({ security: own }: EnsembleRecord, { security, settings }: EnsembleRecord): string[] {
   if (!security) return [];
   // If zkd can write the files, a change of users does not replace the container.
@@ -107,14 +110,14 @@ export function securityChanges({ security: own }: EnsembleRecord, { security, s
   ];
 }
 
-/** The steps of a conversion after the record's, as lines of a plan. */
+/** Formats the remaining steps of a conversion as lines of a plan. */
 export function formatRemainingTlsSteps({ security }: EnsembleRecord): string[] {
   if (!security) return [];
   const remaining = TLS_STEPS.slice(TLS_STEPS.indexOf(security.step) + 1, TLS_STEPS.indexOf(security.goal) + 1);
   return remaining.map((step) => `then replace each member again: ${STEP_DESCRIPTIONS[step]}`);
 }
 
-/** Warns when a plain port is opened beyond the loopback address. */
+/** Returns a warning if the change publishes a plain port on an address other than loopback. */
 export function checkPlainExposure(
   before: EnsembleRecord | undefined,
   { settings: { bind }, security }: EnsembleRecord,
@@ -123,10 +126,10 @@ export function checkPlainExposure(
   return [`every machine that reaches the ports on ${bind} can read and write all data: --secure lets only users in`];
 }
 
-/** What was read from the members of an existing ensemble. */
+/** The state that was read from the members of an existing ensemble. */
 interface SecurityInput {
   readonly members: readonly MemberView[];
-  /** The members that trust other users than they should. */
+  /** The members whose trusted users differ from the desired ones. */
   readonly outdatedTrust: readonly MemberTrust[];
   /** The ids of the members whose keys are out of date. */
   readonly withOldKeys: readonly number[];

@@ -8,11 +8,14 @@ export interface SetAsidePlan {
   readonly mounts: readonly { readonly volume: string; readonly target: string }[];
   /** The volume for the files. */
   readonly to: string;
-  /** On a swarm the files stay in their volumes on this host, which zkd then knows under other names. */
+  /** The member's swarm host. On a swarm the files stay in their volumes, which zkd then tracks under new names. */
   readonly host: string | undefined;
 }
 
-/** Undefined if the member has no data volume. The name stays the same until that volume is gone. Pure. */
+/**
+ * Plans where the member's files go, or returns undefined if it has no data volume. The name of the target stays the
+ * same for as long as that volume exists. Pure.
+ */
 export function planSetAside(
   { name, record, members, volumes }: ObservedEnsemble,
   id: number,

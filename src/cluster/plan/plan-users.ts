@@ -1,4 +1,4 @@
-/** Plans how a change of the users reaches each member: by a reload of its trust store, or by a restart. Pure. */
+/** Plans how a change to the users reaches each member: by a reload of its trust store, or by a restart. Pure. */
 import type { DesiredMember } from '../model/members.js';
 import { usesTls, type Security, type User } from '../model/security.js';
 import { findSettingWarning } from '../model/server-settings.js';
@@ -8,10 +8,10 @@ import { findCertificate, missingUsers, removedIds, unreachableMembers } from '.
 import type { MemberTrust } from '../topology/member-trust.js';
 import type { Operation } from './operations.js';
 
-/** How the users of one member have to change. */
+/** The change that the users of one member need. */
 export interface UserUpdate {
   readonly changes: readonly string[];
-  /** The present content of the member's trust store, if the member needs no restart. */
+  /** The current content of the member's trust store, if the member needs no restart. */
   readonly reloadFrom?: string;
 }
 
@@ -39,13 +39,13 @@ function describeRemoval(observed: ObservedEnsemble, id: string): string {
   return user ? `remove user ${user.name}` : `remove certificate ${id}`;
 }
 
-/** Only a server that serves clients can show that it has reloaded. */
+/** Returns whether a member can reload its users. It must be serving clients, or the reload cannot be verified. */
 function canReload({ health: { status } }: MemberView): boolean {
   if (!status?.mode || !status.version) return false;
   return findSettingWarning('client.certReload', status.version) === undefined;
 }
 
-/** Plans the reloads of those of these members that need no restart. */
+/** Plans a reload for each of the members that can get its users without a restart. */
 export function reloadOperations(
   members: readonly DesiredMember[],
   updates: ReadonlyMap<number, UserUpdate> | undefined,
@@ -58,8 +58,8 @@ export function reloadOperations(
 }
 
 /**
- * Notes in `security` which certificates it removes, so that an unfinished removal can be named. Earlier notes are
- * dropped once no member may trust their certificates. Without a change of the users it changes nothing.
+ * Records in `security` which certificates it removes, so that an unfinished removal can be reported by name. Earlier
+ * entries are dropped once no member may still trust their certificates. Changes nothing if the users stay the same.
  */
 export function withRemovals(
   observed: ObservedEnsemble,

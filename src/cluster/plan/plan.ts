@@ -38,30 +38,30 @@ export interface PlanRequest {
   readonly mode: 'up' | 'run';
   readonly explicitSettings: ExplicitSettings;
   readonly acceptDataLoss: boolean;
-  /** Further members are going to join. */
+  /** Whether additional members are going to join. */
   readonly isGrowing?: boolean;
   /** Identity, ports and image of a new ensemble. For an existing one, its ports and image after the change. */
   readonly creation: MemberLocations & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner'>;
   readonly tls?: SecurityPlan | undefined;
   /** Health of the members; needed only if members are replaced. */
   readonly health?: ClusterHealth;
-  /** What the user has to confirm if the image changes. */
+  /** The consequences that the user has to confirm if the image changes. */
   readonly upgrade?: readonly string[];
-  /** What the user has to confirm before a new ensemble is created. */
+  /** The consequences that the user has to confirm before a new ensemble is created. */
   readonly consent?: readonly string[];
 }
 
 export interface Plan extends OperationPlan {
-  /** The ensemble did not exist before. */
+  /** Whether the plan creates a new ensemble. */
   readonly isCreation: boolean;
   /** Settings of the existing ensemble that change. */
   readonly differences: readonly SettingDifference[];
-  /** What the user has to confirm first. */
+  /** The consequences that the user has to confirm first. */
   readonly questions: readonly Consequence[];
   readonly warnings: readonly Suggestion[];
 }
 
-/** Makes the plan. Throws `conflict` or `refused`, before any change, if it must not be carried out. */
+/** Makes the plan. Throws `conflict` or `refused`, before any change, if it must not be applied. */
 export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): Plan {
   const { name, explicitSettings, acceptDataLoss, health = NONE_HEALTHY } = request;
   const userUpdates = request.tls?.userUpdates;
@@ -107,8 +107,8 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
 }
 
 /**
- * If a change of size was interrupted, the servers may still count on members that join or leave. Starts those that are
- * stopped, if the others may be no quorum without them.
+ * Plans to start stopped members that are joining or leaving, if the others may not form a quorum without them. After
+ * an interrupted resize, the servers may still depend on these members.
  */
 function startChangingMembers(record: EnsembleRecord, { members: existing }: ObservedEnsemble): Operation[] {
   const { members, joining, leaving } = membershipOf(record);
@@ -140,14 +140,14 @@ const allDifferences = (
     : []),
 ];
 
-/** An ensemble that was never started gets other ports if its own are no longer free. */
+/** Returns the change of ports for an ensemble that was never started, and whose ports are no longer free. */
 function portDifference(existing: EnsembleRecord, { ports }: PlanRequest['creation']): SettingDifference[] {
   const current = String(firstPort(existing));
   const desired = String(firstPort({ ...existing, ports }));
   return current === desired ? [] : [{ setting: SETTINGS.clientPort.flag, is: current, wanted: desired }];
 }
 
-/** Whether the plan needs the members' health, because some have to be replaced. */
+/** Returns whether the plan needs the members' health, because some members have to be replaced. */
 export function needsHealth(request: PlanRequest, observed: ObservedEnsemble): boolean {
   if (!observed.record) return false;
   const record = changedRecord(observed.record, allDifferences(request, observed.record, observed), {
@@ -174,7 +174,7 @@ function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): Ense
   };
 }
 
-/** Warns that the members will keep compose from removing a network that it has created. */
+/** Returns a warning if the members will prevent Compose from removing a network that it created. */
 function checkComposeNetwork(name: string, network: NetworkSummary | undefined): Suggestion[] {
   const project = network?.labels['com.docker.compose.project'];
   if (!network || project === undefined) return [];
@@ -183,7 +183,7 @@ function checkComposeNetwork(name: string, network: NetworkSummary | undefined):
   ];
 }
 
-/** Warns of an even number of voting members. */
+/** Returns a warning if the number of voting members is even. */
 export function checkEvenSize(size: number): string[] {
   if (size % 2 === 1) return [];
   const toleratedFailures = size - quorumOf(size);

@@ -1,7 +1,6 @@
 /**
- * Plans the stages of `up` that come before all others: it ends a fault of the network, saves data that is only in
- * memory, and sets data aside that members must not start with. The other stages are planned for the state that these
- * will leave.
+ * Plans the stages of `up` that come before all others. They end a network fault, save data that is only in memory, and
+ * set aside data that members must not start with. The other stages are planned for the state that results from these.
  */
 import { describePartition, type Partition } from '../model/fault.js';
 import { formatMemberIds } from '../model/members.js';
@@ -15,21 +14,21 @@ import type { DataCheck } from './unusable-data.js';
 import type { UpRequest } from './up-request.js';
 
 export interface Preparation {
-  /** The fault that is ended. */
+  /** The network partition to end. */
   readonly cut?: Partition | undefined;
   readonly rebuild?: Rebuild | undefined;
   readonly removals: readonly SetAsidePlan[];
-  /** The members that write the data in their memory to disk first. That takes a quorum. */
+  /** The members that write the data in their memory to disk first. This requires a quorum. */
   readonly unsaved?: readonly UnsavedMember[];
-  /** The ensemble has already started with less data, and the user accepts that. */
+  /** Whether the ensemble has already started with less data, and the user accepts that. */
   readonly acceptsLoss?: boolean;
-  /** What was found in the running members. It differs each time. */
+  /** The progress of the running members. It differs on every read. */
   readonly running?: ProgressCheck;
-  /** The member whose host was installed again, and the record that places it there. */
+  /** The member whose host was reinstalled, and the record that places it there. */
   readonly moved?: ReturnType<typeof planReinstalledHost>;
 }
 
-/** What was found out about an existing ensemble. */
+/** The findings about an existing ensemble. */
 interface PreparationInput extends Pick<Preparation, 'cut' | 'rebuild'> {
   readonly data: DataCheck;
 }
@@ -43,7 +42,7 @@ export function buildPreparation(
   const unusable = rebuild ? rebuild.ids : data.emptied;
   const moved = planReinstalledHost(request, observed);
   const affected = new Set(moved ? [...unusable, moved.id] : unusable);
-  // Otherwise the data is saved at the end.
+  // Data that cannot be saved first is saved at the end.
   const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
   return {
     cut,
@@ -71,8 +70,8 @@ export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsL
 }
 
 /**
- * Returns the state that the preparation will leave. A fault stays in it, as the sign that the members' present health
- * says nothing about their health afterwards. Pure.
+ * Returns the state after the preparation. A fault stays in that state, to show that the members' current health says
+ * nothing about their health afterwards. Pure.
  */
 export function stateAfter({ removals, moved }: Preparation, observed: ObservedEnsemble): ObservedEnsemble {
   const stays = (id: number): boolean => removals.every((removal) => removal.id !== id);

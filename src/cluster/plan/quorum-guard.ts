@@ -10,7 +10,7 @@ import { evaluateReadiness } from '../health/readiness.js';
 
 export interface QuorumRisk {
   readonly name: string;
-  /** All members, as returned by `proveMembers`. */
+  /** All members, as returned by `verifyMembers`. */
   readonly members: readonly MemberView[];
   /** Ids of the members to stop, restart or remove. */
   readonly affected: readonly number[];
@@ -21,9 +21,9 @@ export interface QuorumRisk {
 const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as const;
 
 /**
- * Returns an error (exit 12, names `--force`) if there is a quorum now and there would be none without these members.
- * Returns undefined if the command may proceed: an ensemble without a quorum cannot lose it. Every member that may
- * serve is protected, and only those that are proven to be in sync are counted on.
+ * Returns an error (exit code 12) if there is a quorum now and there would be none without these members. Returns
+ * undefined if the command may proceed; an ensemble without a quorum cannot lose it. Every member that may be serving
+ * is protected, but only those that are verified to be in sync count towards the remaining quorum.
  */
 export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
   const voterIds = members.filter(isVoter).map(({ id }) => id);

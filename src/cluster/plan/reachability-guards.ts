@@ -12,8 +12,8 @@ import type { Plan } from './plan.js';
 import type { UpRequest } from './up-request.js';
 
 /**
- * Refuses to create an ensemble that zkd cannot reach, because it could not see it become ready. On a remote engine,
- * the user must also give the address to publish on. Returns a warning instead if the command does not wait.
+ * Rejects the creation of an ensemble that zkd cannot reach, because it could not see it become ready. On a remote
+ * engine, the user must also specify the address to publish on. Returns a warning instead if the command does not wait.
  */
 export function refuseUnreachableCreation(
   { name, explicitSettings, wait }: UpRequest,
@@ -27,7 +27,7 @@ export function refuseUnreachableCreation(
   return [`Its members ${describeUnreachable(reach)}`];
 }
 
-/** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
+/** Rejects a change to an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
 export function refuseUnreachableChange(
   { name, wait }: Pick<UpRequest, 'name' | 'wait'>,
   plan: Plan,

@@ -1,6 +1,6 @@
 /**
- * Plans a new member in place of one whose host is lost for good. It gets an id of its own: if the old host comes back,
- * its member is none any more.
+ * Plans a new member to replace one whose host is permanently lost. The new member gets its own id, so that the old one
+ * is no longer a member if its host comes back.
  */
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -37,7 +37,7 @@ export function findMemberToReplace(
   if (!hosts) throw new ZkdError('refused', `Ensemble "${cluster}" does not run on a swarm`, { details: { cluster } });
   const { members, leaving } = membershipOf(record);
   const old = findOnHost(record, [...members, ...leaving], from);
-  // Under the same name the member keeps its id: see `planReinstalledHost`.
+  // On a host with the same name, the member keeps its id; see `planReinstalledHost`.
   if ((!old || from === to) && findOnHost(record, members, to)) return undefined;
   if (!old) throw noMemberOnHostError(record, from);
   return old;
@@ -76,8 +76,8 @@ function findOnHost({ hosts }: EnsembleRecord, members: readonly MemberEntry[], 
 }
 
 /**
- * The record in which a member is on the host that has got the name of its lost one. It keeps its id, because servers
- * refuse two members of one address. Undefined if there is nothing of the kind to do.
+ * Returns the record that moves a member to a new host with the same name as its lost host, or undefined if that is not
+ * requested. The member keeps its id, because servers reject two members with the same address.
  */
 export function planReinstalledHost(
   { replaceHost }: UpRequest,

@@ -1,6 +1,6 @@
 /**
- * Plans to add members to an ensemble and to remove some. What is going to happen is saved first, so that any later
- * `up` finishes a change that was interrupted. Pure.
+ * Plans to add and remove members. The intended change is saved first, so that any later `up` can finish it if it is
+ * interrupted. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -20,13 +20,12 @@ import type { ExplicitSettings } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
 
-/** The numbers of members that the user gave. */
+/** The numbers of voters and observers that the user requested. */
 export type RequestedSize = Pick<ExplicitSettings, 'size' | 'observers'>;
 
 /**
- * Decides which members join and which leave; undefined if all is as it should be. `listed`: the ids in the
- * configuration that the servers use now, which tells how far an interrupted change got. Members with the highest ids
- * leave.
+ * Decides which members join and which leave, or returns undefined if nothing has to change. `listed` has the ids in
+ * the current server list, which show how far an interrupted change got. The members with the highest ids leave.
  */
 export function changeMembership(
   record: EnsembleRecord,
@@ -73,7 +72,7 @@ function resizeRole(
   };
 }
 
-/** The record with this membership; its size counts only those that stay members throughout a change. */
+/** Returns the record with this membership. Its size counts only the members that stay throughout the change. */
 function withMembership(
   record: EnsembleRecord,
   membership: Membership,
@@ -89,9 +88,9 @@ const byId = (a: MemberEntry, b: MemberEntry): number => a.id - b.id;
 export interface ResizePlan extends OperationPlan {
   /** The ensemble after the change. */
   readonly result: EnsembleRecord;
-  /** Members in the servers' configuration that the change removes, and that no earlier `up` has begun to remove. */
+  /** The members in the server list that this change removes, except those that an earlier `up` started to remove. */
   readonly removed: readonly DesiredMember[];
-  /** The only voter runs in standalone mode, and has to restart before others can join. */
+  /** The only voter, if it runs in standalone mode and has to restart before others can join. */
   readonly restarted: DesiredMember | undefined;
 }
 
@@ -99,7 +98,7 @@ export interface ResizeRequest {
   readonly observed: ObservedEnsemble;
   readonly record: EnsembleRecord;
   readonly next: Membership;
-  /** Those of joining members. */
+  /** The ports and hosts of the joining members. */
   readonly places: MemberLocations;
   readonly listed: ReadonlySet<number>;
   readonly isStandalone: boolean;
@@ -179,7 +178,7 @@ function planRestart(member: DesiredMember | undefined, { members }: ObservedEns
   return [{ key: `restart-${member.id}`, after, kind: 'restart-member', member, old, isHealthy: true, position }];
 }
 
-/** Creates and starts a member that is not in the servers' configuration yet. */
+/** Plans to create and start a member that is not in the server list yet. */
 function planJoin(
   member: DesiredMember,
   { members }: ObservedEnsemble,

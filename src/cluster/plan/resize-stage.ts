@@ -8,7 +8,7 @@ import type { UpRequest } from './up-request.js';
 import { pluralize } from '../../runtime/text/plural.js';
 
 export interface Resize extends ResizePlan {
-  /** What the user has to confirm. */
+  /** The consequences that the user has to confirm. */
   readonly questions: readonly string[];
   /** Members that are replaced because their host is lost. They never become ready. */
   readonly lost: readonly number[];
@@ -24,7 +24,7 @@ export function buildResize(
   const isStandalone = view.members.some(({ health }) => health.status?.mode === 'standalone');
   const plan = planResize({ ...request, isStandalone });
   refuseConflicts(record.cluster, record, membersToCreate(plan), observed);
-  // Naming the lost host is the consent.
+  // Using --replace-host counts as consent.
   return replaceHost
     ? { ...plan, questions: [], lost: plan.removed.map(({ id }) => id) }
     : { ...plan, questions: describeConsequences(plan), lost: [] };
@@ -33,7 +33,7 @@ export function buildResize(
 const membersToCreate = ({ operations }: ResizePlan): DesiredMember[] =>
   operations.flatMap((operation) => (operation.kind === 'create-member' ? [operation.member] : []));
 
-/** The ids in the configuration that the servers use; undefined if none tells. */
+/** Returns the ids in the server list that the servers use, or undefined if no server reports it. */
 export function findListedIds({ members }: EnsembleView): ReadonlySet<number> | undefined {
   const reporting = members.filter(({ health }) => health.servers !== null && health.status?.mode);
   const first = findLeader(reporting) ?? reporting[0];

@@ -10,17 +10,17 @@ export interface MembersStage {
   readonly plan: Plan;
   /** The members that have to be ready afterwards; undefined if nothing is waited for. */
   readonly awaited: readonly number[] | undefined;
-  /** Whether zkd may choose other ports if the engine refuses one. */
+  /** Whether zkd may choose other ports if the engine rejects one. */
   readonly mayChangePorts: boolean;
 }
 
 export type Stage =
   | MembersStage
-  /** Members join and leave. */
+  /** Adds and removes members. */
   | { readonly kind: 'resize'; readonly plan: Resize }
-  /** Saves the next step of a rotation of the keys. */
+  /** Saves the next step of a key rotation. */
   | { readonly kind: 'rotate-keys'; readonly isRequested: boolean }
-  /** What can be planned only from the state that the stages before leave. */
+  /** Makes a new plan for the work that depends on the state after the earlier stages. */
   | {
       readonly kind: 'plan-again';
       readonly request: UpRequest;
@@ -35,7 +35,7 @@ export interface UpPlan {
   readonly warnings: readonly Suggestion[];
 }
 
-/** Returns the request without what must happen only once. */
+/** Returns the request without the options that must take effect only once. */
 export const remainderOf = (request: UpRequest): UpRequest => ({
   ...request,
   pull: 'missing',
@@ -43,7 +43,7 @@ export const remainderOf = (request: UpRequest): UpRequest => ({
   replaceHost: undefined,
 });
 
-/** Adds what a new size means for later stages to the question about that size. */
+/** Adds the consequences of later stages to the question about a resize, if the stage has one. */
 export function withQuestions(stage: Stage, questions: readonly string[]): Stage {
   if (stage.kind !== 'resize' || stage.plan.questions.length === 0) return stage;
   return { ...stage, plan: { ...stage.plan, questions: [...stage.plan.questions, ...questions] } };

@@ -51,7 +51,7 @@ function operationFor(member: DesiredMember, observed: ObservedEnsemble, network
   const base = { key: `start-${member.id}`, after: [], member };
   if (existing?.container.state === 'paused') return [{ ...base, kind: 'unpause-member' }];
   if (!existing || isUp(existing.container)) return [];
-  // It was disconnected from its network while it was stopped, and could not reach the other members.
+  // A container that was disconnected from its network while it was stopped could not reach the other members.
   if (!existing.container.networks.some(({ name }) => name === network))
     return [{ ...base, kind: 'reconnect-member', network }];
   const exitCode = existing.details?.exitCode ?? null;
@@ -78,8 +78,8 @@ export function missingContainersError(
 }
 
 /**
- * Exit 12 for containers that were never started. Starting one would hide that the creation was interrupted, and the
- * image's entrypoint would create a configuration of its own.
+ * Creates the error (exit code 12) for containers that were never started. Starting one would hide that the creation
+ * was interrupted, and the image's entrypoint would create a configuration of its own.
  */
 export function neverStartedError(name: string, members: readonly { readonly id: number }[]): ZkdError {
   const ids = members.map(({ id }) => id);

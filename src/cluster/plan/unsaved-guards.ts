@@ -1,4 +1,4 @@
-/** Rejects changes that would end a server whose data is only in its memory. */
+/** Rejects changes that would stop a server whose data is only in its memory. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatMemberIds } from '../model/members.js';
@@ -11,7 +11,7 @@ export const onlyInMemoryError = (name: string, ids: readonly number[], suggesti
     details: { cluster: name, unsaved: ids },
   });
 
-/** If data is saved only at the end of `up`, as without a quorum, no member may be replaced before. */
+/** Rejects a plan that replaces members before their data is saved, which happens last if there is no quorum. */
 export function refuseUnsavedRoll(name: string, { running, unsaved = [], removals }: Preparation, plan: UpPlan): void {
   const handled = [...unsaved, ...removals].map(({ id }) => id);
   const ids = (running?.unsaved ?? []).map(({ id }) => id).filter((id) => !handled.includes(id));

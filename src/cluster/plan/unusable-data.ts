@@ -1,4 +1,4 @@
-/** Decides which members have files that must be set aside, and whether the other members can pass their data on. */
+/** Decides which members have files that must be set aside, and whether they can copy the data from the others. */
 import type { ProgressCheck } from '../health/checks/check-progress.js';
 import type { EmptiedMembers } from '../health/checks/emptied.js';
 import { findLostVoters } from '../health/checks/diagnose.js';
@@ -13,17 +13,17 @@ import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.j
 export interface DataCheck {
   /** The members whose files have to be set aside. */
   readonly emptied: readonly number[];
-  /** What was found in the running members. */
+  /** The progress of the running members. */
   readonly running: ProgressCheck;
   /** The record of a loss that the user accepts, if the ensemble has already started with less data. */
   readonly acceptedLoss: Progress | undefined;
   readonly hasQuorum: boolean;
 }
 
-/** Otherwise its members have no data yet, or are getting that of a backup. */
+/** Returns whether the ensemble has its own data. It has none if it was never started or is being restored. */
 const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore && !isNeverStarted(observed);
 
-/** What was read from the members. */
+/** The state that was read from the members. */
 interface DataInput {
   readonly view: EnsembleView;
   readonly running: ProgressCheck;

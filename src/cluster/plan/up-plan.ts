@@ -1,4 +1,4 @@
-/** Orders all that `up` does into stages that run one after the other. */
+/** Arranges the work of `up` into stages that run one after the other. */
 import { memberIds, membershipOf } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { findLostHosts } from '../topology/lost-hosts.js';
@@ -15,10 +15,10 @@ export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   const [first, ...others] = planned.stages;
   const { record } = first.plan;
   const remainingSteps = formatRemainingTlsSteps(record);
-  // A member that began to join earlier has the security of that time.
+  // A member that started to join earlier still has the security settings of that time.
   const wasJoining = record.security && membershipOf(record).joining.length > 0;
   if (remainingSteps.length === 0 && !wasJoining) return planned;
-  // Each step of a conversion begins when all members are in sync after the one before.
+  // Each step of a conversion starts only when all members are in sync after the previous step.
   const resize = others.find((stage) => stage.kind === 'resize');
   const outage = describeOutage((resize?.plan.result ?? record).settings.size);
   const additional = outage.filter((question) => !first.plan.questions.includes(question));
@@ -45,7 +45,7 @@ export function buildStages(
   { plan, resize, mayChangePorts }: StagesInput,
 ): UpPlan {
   const { record } = observed;
-  // Lost hosts are replaced one by one, so the others are not waited for.
+  // Lost hosts are replaced one at a time, so the members on the other lost hosts are not waited for.
   const skipped = request.replaceHost ? findLostHosts(observed).map(({ member }) => member.id) : [];
   const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
   const first = { kind: 'members', plan, awaited, mayChangePorts } as const;
@@ -61,7 +61,10 @@ export function buildStages(
 const except = (excluded: readonly number[], ids: readonly number[]): number[] =>
   ids.filter((id) => !excluded.includes(id));
 
-/** No member can be created or started on a lost host. Waiting for it then names the cure. */
+/**
+ * Returns the plan without the operations that create or start these members, whose hosts are lost. The wait for them
+ * later fails with a suggested fix.
+ */
 export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
   ...plan,
   operations: plan.operations.flatMap((operation): Operation[] => {
@@ -73,10 +76,10 @@ export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
   }),
 });
 
-/** Members join and leave an ensemble that is whole and ready. */
+/** Builds the stages of a resize. Members join and leave only after the current members are running and ready. */
 function buildResizeStages(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
   const awaited = except(resize.lost, memberIds(plan.record));
-  // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
+  // A roll waits until all other members are ready. A member on a lost host never is, so it is replaced first.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
   const { size: _, observers: __, ...explicitSettings } = request.explicitSettings;
   const awaitedAtEnd = request.wait ? except(resize.lost, memberIds(resize.result)) : undefined;

@@ -8,7 +8,7 @@ export interface UpRequest {
   readonly name: string;
   readonly mode: 'up' | 'run';
   readonly explicitSettings: ExplicitSettings;
-  /** The first port of a new ensemble if none is given and these ports are free; 2181 if absent. */
+  /** The first port of a new ensemble, if the user specifies none and these ports are free. The default is 2181. */
   readonly preferredPort?: number | undefined;
   readonly pull: PullPolicy;
   readonly wait: boolean;
@@ -18,21 +18,21 @@ export interface UpRequest {
   readonly dryRun: boolean;
   /** Confirms all questions in advance. */
   readonly yes: boolean;
-  /** For a new ensemble: the process with which it is to end. */
+  /** The process that owns a new ensemble. The ensemble is removed after that process has exited. */
   readonly owner?: string;
-  /** Members whose data is set aside, so that they get that of the others. */
+  /** The members whose data is set aside, so that they copy the data of the others. */
   readonly rebuild?: readonly number[] | undefined;
-  /** A secure ensemble keeps accepting plain clients. */
+  /** Whether a secure ensemble keeps accepting plain clients. */
   readonly allowPlain?: boolean | undefined;
   /** Replaces the CA and the super user's password of a secure ensemble. */
   readonly rotateKeys?: boolean | undefined;
-  /** Changes the users of a secure ensemble. Called again if another zkd has changed them meanwhile. */
+  /** Changes the users of a secure ensemble. It is called again if another zkd process has changed them since. */
   readonly users?: (present: readonly UserCertificate[]) => readonly UserCertificate[];
-  /** On a swarm: the member on the first host is replaced by a new one on the second. */
+  /** The swarm host whose member is replaced, and the host for the new member. */
   readonly replaceHost?: { readonly from: string; readonly to: string } | undefined;
 }
 
-/** Suggests the `up` that continues this one. Settings are saved first, but a change of the members is saved later. */
+/** Suggests the `up` that continues this one. It repeats a resize, which is saved later than the other settings. */
 export function suggestContinuation({
   name,
   explicitSettings,
