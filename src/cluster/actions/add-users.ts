@@ -66,8 +66,8 @@ export async function addUsers(request: AddUsersRequest, context: UpContext): Pr
   const steps = additions.flatMap(describeAddition);
   const written = new Lazy<void>();
   const beforeChange = (): Promise<void> => written.get(() => writeFiles(additions, ensemble, context));
-  const result = await changeUsers(request, { ...context, beforeChange, writesUserFiles: true }, (present) =>
-    withAdditions(present, additions, ensemble),
+  const result = await changeUsers(request, { ...context, beforeChange, writesUserFiles: true }, (currentUsers) =>
+    withAdditions(currentUsers, additions, ensemble),
   ).catch(async (error: unknown) => {
     await warnAboutRecordedUsers(additions, request, context).catch(
       ignoreError('The original error is reported instead'),
@@ -90,18 +90,18 @@ async function readEnsemble(cluster: string, { engine }: UpContext): Promise<Sec
   const { observed, security } = await observeSecureEnsemble(engine, cluster);
   const [keys, { ZKD_CONNECT }] = await Promise.all([requireKeys(engine, observed), readEnvironment(engine, cluster)]);
   const { authority, generation } = keys;
-  return { cluster, authority: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
+  return { cluster, caCertificate: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
 }
 
 /** Returns the users with the new certificates added, and records which of them receive the current `ca.pem`. */
 function withAdditions(
-  present: readonly UserCertificate[],
+  currentUsers: readonly UserCertificate[],
   additions: readonly UserAddition[],
   { generation }: SecureEnsemble,
 ): UserCertificate[] {
   const written = additions.map(({ user }) => user);
-  const added = written.filter(({ id }) => present.every((other) => other.id !== id));
-  return [...present, ...added].map((user) =>
+  const added = written.filter(({ id }) => currentUsers.every((other) => other.id !== id));
+  return [...currentUsers, ...added].map((user) =>
     written.some(({ id }) => id === user.id) ? withCaGeneration(user, generation) : user,
   );
 }
@@ -146,11 +146,11 @@ async function writeFiles(
   ensemble: SecureEnsemble,
   { observer }: UpContext,
 ): Promise<void> {
-  const { cluster, authority, connect } = ensemble;
+  const { cluster, caCertificate, connect } = ensemble;
   for (const { folder, identity, isStaged, isReused } of additions) {
     const saved = isReused && (await folder.archiveKeys());
     if (saved) observer.warn(`${folder.path} had the key for another ensemble "${cluster}"; it is now in ${saved}`);
-    await folder.writeSettings(authority, connect);
+    await folder.writeSettings(caCertificate, connect);
     if (identity) await folder.writeKey(identity, isStaged ? 'next' : 'own');
   }
 }
@@ -171,10 +171,10 @@ async function warnAboutRecordedUsers(
   }
   const { security } = await observeSecureEnsemble(engine, cluster);
   const isRecorded = ({ user }: UserAddition): boolean => security.users.some(({ id }) => id === user.id);
-  const list = cmd`zkd cluster user ls --cluster ${cluster}`;
+  const listCommand = cmd`zkd cluster user ls --cluster ${cluster}`;
   for (const { user } of additions.filter(isRecorded)) {
     if (user.pendingIn !== undefined) continue;
-    observer.warn(advice`user ${user.name} is added, and may get in already: ${list}`);
+    observer.warn(advice`user ${user.name} is added, and may get in already: ${listCommand}`);
   }
 }
 
@@ -188,8 +188,8 @@ async function deliverKeys(
   for (const { folder } of staged) await folder.activateNextKey();
   const pending = additions.filter(({ user }) => user.pendingIn !== undefined).map(({ user }) => user.id);
   if (pending.length === 0) return staged.length > 0;
-  await changeUsers(request, context, (present) =>
-    present.map((user) => (pending.includes(user.id) ? markDelivered(user) : user)),
+  await changeUsers(request, context, (currentUsers) =>
+    currentUsers.map((user) => (pending.includes(user.id) ? markDelivered(user) : user)),
   );
   return true;
 }

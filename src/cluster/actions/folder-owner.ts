@@ -11,7 +11,7 @@ import type { UserFolder } from './user-folder.js';
 export interface FolderTarget {
   readonly cluster: string;
   /** The CA's certificate, as PEM. Its subject is unique, and stays the same when the keys are rotated. */
-  readonly authority: string;
+  readonly caCertificate: string;
   readonly connect: string;
   /** The certificates of all other users. */
   readonly otherUsers: readonly UserCertificate[];
@@ -30,11 +30,11 @@ export async function checkFolderOwner(
   context: ProbeContext,
 ): Promise<'same' | 'earlier'> {
   const { cluster } = target;
-  const { own, authority } = await folder.readCertificates();
-  if (!own && !authority) return 'same';
-  if (!authority?.subject.startsWith(`CN=zkd ${cluster} `))
+  const { own, ca } = await folder.readCertificates();
+  if (!own && !ca) return 'same';
+  if (!ca?.subject.startsWith(`CN=zkd ${cluster} `))
     throw folderInUseError(folder, `certificates that are not for ensemble "${cluster}"`);
-  if (authority.subject === new X509Certificate(target.authority).subject) {
+  if (ca.subject === new X509Certificate(target.caCertificate).subject) {
     // On macOS, "Shop" and "shop" are the same folder.
     const other = (await folder.find(target.otherUsers)).own;
     if (other) throw folderInUseError(folder, `the key of user "${other.name}"`);

@@ -60,8 +60,8 @@ export async function prepareLockOut(
     explicitSettings: {},
     security: withRemovals(observed, security, outdatedTrust),
   });
-  const trusting = outdatedTrust.filter((trust) => removedIds(security, trust).length > 0).map(({ id }) => id);
-  const plan = planLockOut(observed, record, trusting, health);
+  const trustingMembers = outdatedTrust.filter((trust) => removedIds(security, trust).length > 0).map(({ id }) => id);
+  const plan = planLockOut(observed, record, trustingMembers, health);
   refuseDisputedSync(view, plan.operations);
   return { observed, plan };
 }

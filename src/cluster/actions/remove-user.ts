@@ -36,7 +36,7 @@ export interface UserRemoval extends UserChange {
 }
 
 type RemovalOutcome = Pick<UserChange, 'changed' | 'plan' | 'outages'>;
-type UserFilter = (present: readonly UserCertificate[]) => UserCertificate[];
+type UserFilter = (currentUsers: readonly UserCertificate[]) => UserCertificate[];
 
 /** Removes a user. Resolves when no reachable member trusts the removed certificates or has a connection using them. */
 export async function removeUser(request: RemoveUserRequest, context: UpContext): Promise<UserRemoval> {
@@ -49,8 +49,8 @@ export async function removeUser(request: RemoveUserRequest, context: UpContext)
     throw userNotFoundError(cluster, name);
   const removed = onlyOld ? own.slice(0, -1) : own;
   const isRemoved = (user: User): boolean => (onlyOld ? removed.some(({ id }) => id === user.id) : user.name === name);
-  const remaining: UserFilter = (present) => present.filter((user) => !isRemoved(user));
-  const { changed, plan, outages } = await removeFromMembers(observed, remaining, request, context);
+  const filterRemaining: UserFilter = (currentUsers) => currentUsers.filter((user) => !isRemoved(user));
+  const { changed, plan, outages } = await removeFromMembers(observed, filterRemaining, request, context);
   const unknownMembers = dryRun ? unreachableMembers(observed) : await verifyRemoval(request, context);
   if (unknownMembers.length > 0) warnAboutLostHosts(unknownMembers, request, context);
   warnAboutOldKeys(observed, name, context);
@@ -84,7 +84,7 @@ async function mayBeUnfinished(
  */
 async function removeFromMembers(
   observed: ObservedEnsemble,
-  remaining: UserFilter,
+  filterRemaining: UserFilter,
   request: RemoveUserRequest,
   context: UpContext,
 ): Promise<RemovalOutcome> {
@@ -92,7 +92,7 @@ async function removeFromMembers(
   const lockOutRequest: LockOutRequest = { timeoutMs, dryRun, yes, continuation: suggestRemoval(request) };
   const prepare = async (): Promise<PreparedLockOut> => {
     const current = await observeSecureEnsemble(context.engine, cluster);
-    const security = { ...current.security, users: remaining(current.security.users) };
+    const security = { ...current.security, users: filterRemaining(current.security.users) };
     return prepareLockOut(current.observed, current.record, security, lockOutRequest, context);
   };
   const finish = async (prepared: PreparedLockOut, hasStarted: boolean): Promise<RemovalOutcome> => {
@@ -102,7 +102,7 @@ async function removeFromMembers(
   };
   if (cannotRoll(observed)) return finish(await prepare(), false);
   try {
-    return await changeUsers(request, context, remaining);
+    return await changeUsers(request, context, filterRemaining);
   } catch (error) {
     if (context.signal.aborted || !mayBeCausedByMember(error)) throw error;
     const prepared = await prepare();

@@ -59,12 +59,12 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
   const { name, timeoutMs, yes, dryRun } = request;
   const plan = await planRescue(request, context);
   const { lost, survivors, best } = plan;
-  const found = { lost, survivors, from: best?.member ?? null };
+  const findings = { lost, survivors, from: best?.member ?? null };
   const finish = async (): Promise<UpResult> => {
     if (!dryRun) await removeFormerMembers(name, context);
     return bringUp({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, dryRun, yes: yes || !plan.onlyRotates }, context);
   };
-  const resume = async (): Promise<RescueOutcome> => ({ cluster: (await finish()).cluster, ...found });
+  const resume = async (): Promise<RescueOutcome> => ({ cluster: (await finish()).cluster, ...findings });
   const rescue = async (): Promise<RescueOutcome> => {
     const chosen = await keepOneMember(request, plan, context);
     try {
@@ -78,7 +78,7 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
     ? { preview: resume, apply: resume }
     : {
         questions: buildMemberQuestions(name, [describeLoss(plan)]),
-        preview: () => ({ cluster: null, ...found }),
+        preview: () => ({ cluster: null, ...findings }),
         apply: rescue,
       };
   const outcome = await executeChange(change, { dryRun, yes, confirm: context.confirm });
@@ -155,21 +155,21 @@ async function continueWithSurvivor(
 ): Promise<void> {
   const { engine, observer, signal } = context;
   const { members, hosts } = await observe(engine, record.cluster, { details: true });
-  const own = members.get(chosen.id);
-  if (!own) throw noSuchEnsemble(record.cluster);
+  const survivor = members.get(chosen.id);
+  if (!survivor) throw noSuchEnsemble(record.cluster);
   const next = buildSeedRecord(record, chosen.id, { hosts, renumber: true });
   for (const warning of checkForShrinkage(record, next)) observer.warn(warning);
   const placement = placementOf(engine, record.settings);
-  const containerId = own.container.id;
+  const containerId = survivor.container.id;
   const secrets = placement.secrets(record, () => [containerId]);
   // The other survivors must not start again, because two of them could form a quorum with their old configuration.
   // Lost members stay until the record is saved: if the command is repeated, only their logs show that their data
   // cannot be loaded.
   const others = alive.filter(({ id }) => id !== chosen.id).flatMap(({ id }) => members.get(id) ?? []);
   await removeMembers(others, context);
-  await stopImmediately(engine, own.container, signal);
+  await stopImmediately(engine, survivor.container, signal);
   // The record is saved last, so that an interrupted command repeats the changes to the data and the configuration.
-  await startEpoch({ record, member: own, lastChangeAt, timeoutMs }, context);
+  await startEpoch({ record, member: survivor, lastChangeAt, timeoutMs }, context);
   const voter = { ...chosen, role: 'participant' } as const;
   await placement.resetServerList({ containerId, member: voter, members: [voter], record: next, secrets });
   // The container has to be recreated, because its label still says that the member is an observer.

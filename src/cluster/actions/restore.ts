@@ -16,7 +16,7 @@ import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe
 import { placementOf } from '../placement/placement-of.js';
 import { checkForShrinkage } from '../placement/seed-record.js';
 import type { Plan } from '../plan/plan.js';
-import { makePlan } from '../gather/members.js';
+import { makeMembersPlan } from '../gather/members.js';
 import { warnAboutRecordProblem } from '../gather/recover-record.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { buildMemberQuestions } from './questions.js';
@@ -209,7 +209,7 @@ async function planSeed(
   if (!seed) return undefined;
   const { record, questions, warnings } = observed.record
     ? { record: observed.record, questions: [], warnings: [] }
-    : await makePlan(request, observed, context);
+    : await makeMembersPlan(request, observed, context);
   const seeded = await seed(record, !observed.record);
   for (const warning of [...warnings, ...checkForShrinkage(record, seeded)]) context.observer.warn(warning);
   return { record: seeded, questions };

@@ -32,13 +32,13 @@ export async function withEnsemble(
   const { name } = request;
   const explicitSettings = { clientPort: 'auto', ...request.explicitSettings } as const;
   if (logs !== undefined) await ExportFolder.check(logs);
-  const self = await describeCurrentProcess(engine);
-  const abandoned = await findAbandoned(self, context);
-  if (request.dryRun) return preview({ ...request, explicitSettings }, abandoned, context);
+  const currentProcess = await describeCurrentProcess(engine);
+  const abandoned = await findAbandoned(currentProcess, context);
+  if (request.dryRun) return previewRun({ ...request, explicitSettings }, abandoned, context);
   const plannedImage =
-    abandoned.length > 0 ? await validate({ ...request, explicitSettings }, abandoned, context) : undefined;
+    abandoned.length > 0 ? await validateRun({ ...request, explicitSettings }, abandoned, context) : undefined;
   await removeAbandoned(abandoned, context);
-  const owner = JSON.stringify(self);
+  const owner = JSON.stringify(currentProcess);
   let result: UpResult | undefined;
   let hasSucceeded = false;
   try {
@@ -108,7 +108,7 @@ async function findOwner(name: string, { engine }: UpContext): Promise<string | 
 }
 
 /** Returns the names of the ensembles whose runs have ended without removing them. */
-async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<string[]> {
+async function findAbandoned(currentProcess: ProcessOwner, context: UpContext): Promise<string[]> {
   const { engine } = context;
   const labels = { [LABEL.run]: true } as const;
   // Containers need not be listed, because every member has volumes.
@@ -117,7 +117,7 @@ async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<st
   const found = await Promise.all(
     Array.from(names, async (name) => {
       const owner = await findOwner(name, context);
-      return owner !== undefined && (await isCertainlyDead(owner, self, engine)) ? [name] : [];
+      return owner !== undefined && (await isCertainlyDead(owner, currentProcess, engine)) ? [name] : [];
     }),
   );
   return found.flat();
@@ -137,15 +137,15 @@ async function removeAbandoned(names: readonly string[], context: UpContext): Pr
 }
 
 /** Rejects an invalid request before abandoned ensembles are removed. Returns the image, which it pulls if needed. */
-async function validate(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<ImageChoice> {
+async function validateRun(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<ImageChoice> {
   // The real run prints the warnings of the plan.
   const observer = { ...context.observer, warn: (): void => undefined };
-  await preview({ ...request, dryRun: true }, abandoned, { ...context, observer });
+  await previewRun({ ...request, dryRun: true }, abandoned, { ...context, observer });
   return findImage(request, context);
 }
 
 /** Plans the run. If it conflicts with an abandoned ensemble, validates a similar request without that conflict. */
-async function preview(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
+async function previewRun(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
   const substitute = await avoidAbandoned(request, abandoned, context);
   const result = await bringUp(substitute, context);
   const removals = abandoned.map((name) => `remove ensemble "${name}", which an earlier run has left`);

@@ -44,9 +44,9 @@ async function readCurrentAccess(
   });
   if (running.length === 0) throw unavailableError(name, `No member of ensemble "${name}" is running`);
   const containers = running.map(({ found }) => found.container);
-  const perMember = await placementOf(engine, record.settings).readCredentials(record, containers, cache);
+  const memberCredentials = await placementOf(engine, record.settings).readCredentials(record, containers, cache);
   // The credentials differ during a key rotation. A server ignores those that do not match its own.
-  const credentials = [...new Set(perMember.flatMap((credential) => credential ?? []))];
+  const credentials = [...new Set(memberCredentials.flatMap((credential) => credential ?? []))];
   if (credentials.length === 0)
     throw unavailableError(name, `No member of ensemble "${name}" has the password of the super user`);
   const addresses = await Promise.all(running.map(({ member }) => addressOf(engine, observed, member)));

@@ -39,11 +39,9 @@ export class UserFolder {
     return { own, next };
   }
 
-  async readCertificates(): Promise<Record<'own' | 'authority', X509Certificate | undefined>> {
-    const [own, authority] = await Promise.all(
-      [KEY_FILE, CA_FILE].map((name) => readCertificate(join(this.path, name))),
-    );
-    return { own, authority };
+  async readCertificates(): Promise<Record<'own' | 'ca', X509Certificate | undefined>> {
+    const [own, ca] = await Promise.all([KEY_FILE, CA_FILE].map((name) => readCertificate(join(this.path, name))));
+    return { own, ca };
   }
 
   /** Returns the addresses in `zkd.env`, or an empty list if that file is missing or invalid. */
@@ -95,9 +93,9 @@ export class UserFolder {
     return `${isReplaced ? 'replace the' : 'write a'} key and settings in ${this.path}`;
   }
 
-  async writeSettings(authority: string, connect: string): Promise<void> {
+  async writeSettings(caCertificate: string, connect: string): Promise<void> {
     await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#writeError(error)));
-    const files = { [CA_FILE]: authority, ...clientSettingsFiles(filesIn(this.path), connect) };
+    const files = { [CA_FILE]: caCertificate, ...clientSettingsFiles(filesIn(this.path), connect) };
     for (const [name, text] of Object.entries(files)) await this.#write(name, text, 0o644);
   }
 

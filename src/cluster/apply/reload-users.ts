@@ -59,13 +59,16 @@ async function waitUntilAccepted(
   { engine, observed, probe, signal }: ApplyContext,
 ): Promise<boolean> {
   if (!probe) throw new Error('A plan that reloads users needs to know how to query the members');
-  const own = await addressOf(engine, observed, member);
-  const address = own && { ...own, tls: { ...own.tls, key: Buffer.from(key), cert: Buffer.from(certificate) } };
+  const memberAddress = await addressOf(engine, observed, member);
+  const address = memberAddress && {
+    ...memberAddress,
+    tls: { ...memberAddress.tls, key: Buffer.from(key), cert: Buffer.from(certificate) },
+  };
   const check = async (): Promise<boolean | undefined> => {
     // A handshake is not enough, because the server then checks the certificate again against what it has loaded.
     if (await isServing(address, { probe, timeoutMs: RELOAD_TIMEOUT_MS, signal })) return true;
-    const present = await engine.readFile(member.container, TLS_FILE.users);
-    return present?.toString() === written ? undefined : false;
+    const current = await engine.readFile(member.container, TLS_FILE.users);
+    return current?.toString() === written ? undefined : false;
   };
   return (await retryUntil(check, { timeoutMs: RELOAD_TIMEOUT_MS, intervalMs: pollIntervalMs, signal })) ?? false;
 }

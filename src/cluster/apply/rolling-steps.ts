@@ -40,7 +40,7 @@ export function createRollingSteps(
   const { name, timeoutMs, isForced, skipped = [] } = request;
   const observeEnsemble = () => observe(engine, name, { details: true });
   const probeOptions = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const examine = async (): Promise<EnsembleView> => {
+  const verifyEnsemble = async (): Promise<EnsembleView> => {
     const view = await viewMembers(engine, await observeEnsemble(), probeOptions);
     return verifyMembers(engine, view, probeOptions);
   };
@@ -54,14 +54,14 @@ export function createRollingSteps(
     },
     async refuseDispute(id, knownView) {
       if (isForced) return;
-      const ensemble = knownView ?? (await examine());
+      const ensemble = knownView ?? (await verifyEnsemble());
       if (!mayCopyDisputedData(ensemble.members, [id])) return;
       const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
       throw rollStoppedError(request, 'before', id, { ensemble, readiness, outcome: 'hopeless' });
     },
     async serves(id) {
       if (isForced) return false;
-      const { members } = await examine();
+      const { members } = await verifyEnsemble();
       if (members.every((member) => skipped.includes(member.id))) return false;
       return mayQuorumDependOn(id, members);
     },
@@ -103,7 +103,7 @@ function rollStoppedError(
     `${headline}: the command stopped there, and the remaining members were not ${verb}\n${message}`,
     {
       suggestions: uniqueSuggestions([...suggestions, ...recoveryCommands]),
-      details: { ...details, ...progressOf(request, member, when === 'after') },
+      details: { ...details, ...describeRollProgress(request, member, when === 'after') },
     },
   );
 }
@@ -118,16 +118,20 @@ function startFailedError(request: RollingStepsRequest, member: number, error: u
     {
       cause: error,
       suggestions: [...recoveryCommands, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],
-      details: { ...error.details, ...progressOf(request, member, true) },
+      details: { ...error.details, ...describeRollProgress(request, member, true) },
     },
   );
 }
 
-function progressOf({ order, verb }: RollingStepsRequest, member: number, isTouched: boolean): Record<string, unknown> {
+function describeRollProgress(
+  { order, verb }: RollingStepsRequest,
+  member: number,
+  wasStopped: boolean,
+): Record<string, unknown> {
   const position = order.indexOf(member);
   return {
     [verb]: order.slice(0, position),
-    failed: isTouched ? member : null,
-    remaining: order.slice(position + (isTouched ? 1 : 0)),
+    failed: wasStopped ? member : null,
+    remaining: order.slice(position + (wasStopped ? 1 : 0)),
   };
 }

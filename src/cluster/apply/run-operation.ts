@@ -54,14 +54,14 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
     case 'record-change':
       return saveRecord(engine, operation.record);
     case 'join-member':
-      return join(operation.member, containerOf(operation.member, shared), context, shared.secrets);
+      return runJoin(operation.member, containerOf(operation.member, shared), context, shared.secrets);
     case 'change-servers':
       return changeServerList(operation, context, shared);
     case 'retire-member':
       return retireMember(operation.old, context);
     case 'roll-member':
     case 'restart-member':
-      return roll(operation, context, shared);
+      return runRollingStep(operation, context, shared);
     case 'reload-users':
       return reloadUsers(operation, context);
     case 'withdraw-users': {
@@ -185,7 +185,12 @@ function requireResizeWaits({ resizeWaits }: ApplyContext): JoinWaits & ServerLi
   return resizeWaits;
 }
 
-const join = (member: DesiredMember, containerId: string, context: ApplyContext, secrets: Secrets): Promise<void> => {
+const runJoin = (
+  member: DesiredMember,
+  containerId: string,
+  context: ApplyContext,
+  secrets: Secrets,
+): Promise<void> => {
   const { engine, plan } = context;
   const start = (id: string): Promise<void> => startMember(id, member, context);
   const request = { containerId, member, members: plan.members, record: plan.record, secrets, start };
@@ -211,7 +216,7 @@ function createServerListContext(context: ApplyContext, { containers, secrets }:
 }
 
 /** Replaces or restarts one member as a step of a roll, and records its outage. */
-async function roll(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<void> {
+async function runRollingStep(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<void> {
   const { secrets } = shared;
   const { engine, plan, placement, signal, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that takes members down needs to know how to wait for them');
@@ -299,11 +304,11 @@ async function configure(
   secrets: Secrets,
 ): Promise<void> {
   const { members } = plan;
-  const present = observed.members.get(member.id)?.container;
-  const own = present?.id === containerId ? readRecord(present.labels) : undefined;
+  const observedContainer = observed.members.get(member.id)?.container;
+  const ownRecord = observedContainer?.id === containerId ? readRecord(observedContainer.labels) : undefined;
   // While a change to the settings is unfinished, a container still has its old port and image.
-  const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
-  const record = { ...plan.record, image: own?.image ?? plan.record.image };
+  const internalPort = ownRecord ? internalPortOf(ownRecord, member.id) : member.internalPort;
+  const record = { ...plan.record, image: ownRecord?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
   const edited = await placement.configure({ ...request, warn: (text) => observer.warn(text) });
   if (edited.length > 0)

@@ -44,8 +44,8 @@ async function reconfigureThrough(
   awaitResponse: ResponseWait = (response) => response,
 ): Promise<ReconfigFailure | undefined> {
   const container = containers.get(target.id) ?? target.container;
-  const own = readRecord((await engine.findContainer(container))?.labels ?? {});
-  const port = own ? internalPortOf(own, target.id) : target.internalPort;
+  const ownRecord = readRecord((await engine.findContainer(container))?.labels ?? {});
+  const port = ownRecord ? internalPortOf(ownRecord, target.id) : target.internalPort;
   const args = zkCliArguments(`${serverName(target)}:${port}`, record);
   const send = async (): Promise<ReconfigFailure | undefined> => {
     const credential = await secrets.credential();
@@ -69,9 +69,9 @@ export async function announcePort(
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
-  const other = context.members.find(({ id }) => id !== member.id && context.containers.has(id));
-  if (!other || readRecord(old.container.labels)?.ports[member.id] === member.port) return;
-  const failure = await reconfigureThrough(other, { action: 'add', members: [member] }, context);
+  const peer = context.members.find(({ id }) => id !== member.id && context.containers.has(id));
+  if (!peer || readRecord(old.container.labels)?.ports[member.id] === member.port) return;
+  const failure = await reconfigureThrough(peer, { action: 'add', members: [member] }, context);
   if (failure)
     throw new ZkdError('failure', `Member ${member.id} cannot be given its new address: ${failure.reason}`, {
       details: { member: member.id },
@@ -87,8 +87,8 @@ export async function dropClientParts(
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
-  const own = readRecord(old.container.labels);
-  if (own && omitsClientParts(own)) return;
+  const ownRecord = readRecord(old.container.labels);
+  if (ownRecord && omitsClientParts(ownRecord)) return;
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
@@ -103,8 +103,8 @@ export async function dropClientParts(
 }
 
 async function pinPort({ id, container }: ObservedMember, { pinClientPort }: Placement): Promise<void> {
-  const own = readRecord(container.labels);
-  if (own && !omitsClientParts(own)) await pinClientPort?.(container.id, internalPortOf(own, id));
+  const ownRecord = readRecord(container.labels);
+  if (ownRecord && !omitsClientParts(ownRecord)) await pinClientPort?.(container.id, internalPortOf(ownRecord, id));
 }
 
 export interface ServerListWaits {

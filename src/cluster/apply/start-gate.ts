@@ -24,12 +24,12 @@ export function createStartGate(
   const lateStarters = new Lazy<readonly number[]>();
   const quorum = new Lazy<AwaitResult>();
 
-  async function awaitOthers(late: readonly number[]): Promise<AwaitResult> {
+  async function awaitOthers(delayedMembers: readonly number[]): Promise<AwaitResult> {
     const willRun = (id: number): boolean =>
       starting.includes(id) || observed.members.get(id)?.container.state === 'running';
     const voters = membersOf(observed).filter(({ role }) => role === 'participant');
-    const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !late.includes(id));
-    const stepName = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(late)}`;
+    const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !delayedMembers.includes(id));
+    const stepName = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(delayedMembers)}`;
     return step({ observer, signal }, stepName, async () => {
       const current = await observe(engine, name, { details: true });
       const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };
@@ -39,10 +39,10 @@ export function createStartGate(
 
   return async (member) => {
     if (ensembleReachability(engine, observed).kind === 'none') return;
-    const late = await lateStarters.get(() => findLateStarters(engine, observed, starting));
-    if (!late.includes(member)) return;
+    const delayedMembers = await lateStarters.get(() => findLateStarters(engine, observed, starting));
+    if (!delayedMembers.includes(member)) return;
     // If the others do not form a quorum in time, this member starts anyway, because they need it.
-    const { ensemble } = await quorum.get(() => awaitOthers(late));
+    const { ensemble } = await quorum.get(() => awaitOthers(delayedMembers));
     if (!mayCopyDisputedData(ensemble.members, [member])) return;
     const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
     throw notReadyError(name, timeoutMs, { ensemble, readiness, outcome: 'hopeless' });

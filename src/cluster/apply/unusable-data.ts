@@ -16,7 +16,7 @@ import { stopImmediately } from './stop-container.js';
 
 /** Moves the files as planned. After a failure, restarts the members that it stopped but did not remove. */
 export async function setAsideUnusableData(
-  { rebuild, removals, moved }: Preparation,
+  { rebuild, removals, reinstalledHost }: Preparation,
   { name, timeoutMs }: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
@@ -40,7 +40,7 @@ export async function setAsideUnusableData(
     }
     for (const removal of removals) await setAside(removal, await observe(engine, name), context);
   }, rollbacks);
-  if (moved) await saveRecord(engine, moved.record);
+  if (reinstalledHost) await saveRecord(engine, reinstalledHost.record);
 }
 
 /**

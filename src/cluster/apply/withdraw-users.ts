@@ -13,12 +13,12 @@ import { stopImmediately } from './stop-container.js';
 /** Returns a context whose record combines the member's own settings with the ensemble's current users. */
 export function withOwnSettings(context: ApplyContext, { container }: ObservedMember): ApplyContext {
   const { plan } = context;
-  const own = readRecord(container.labels);
-  if (!own?.security || !plan.record.security) return context;
+  const ownRecord = readRecord(container.labels);
+  if (!ownRecord?.security || !plan.record.security) return context;
   // A new container always gets the newest keys, so its labels have to refer to them.
   const { users, keys } = plan.record.security;
-  const security = { ...own.security, users, ...(keys && { keys }) };
-  return { ...context, plan: { ...plan, record: { ...own, security } } };
+  const security = { ...ownRecord.security, users, ...(keys && { keys }) };
+  return { ...context, plan: { ...plan, record: { ...ownRecord, security } } };
 }
 
 /** Updates the users of a member that is not serving, so that they apply however it is started again. */

@@ -22,7 +22,7 @@ import type { UpContext } from './up-context.js';
  * Makes the plan for the current members; new members join in a later stage. If some members have to be replaced,
  * checks their health first.
  */
-export async function makePlan(
+export async function makeMembersPlan(
   originalRequest: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
@@ -110,8 +110,11 @@ async function gatherPlanRequest(
   }
   const settings = mergeSettings(DEFAULT_SETTINGS, explicitSettings);
   checkSettings(settings);
-  const reachWarnings = refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer });
-  for (const warning of reachWarnings) observer.warn(warning);
+  const reachabilityWarnings = refuseUnreachableCreation(request, settings, {
+    endpoint: engine.endpoint,
+    ownContainer,
+  });
+  for (const warning of reachabilityWarnings) observer.warn(warning);
   // Check ports first, so that a port conflict is reported before a long pull.
   const { questions, warnings, ...locations } = await placement.placeNew(
     { name, settings, explicitSettings: request.explicitSettings, preferredPort },
@@ -122,6 +125,6 @@ async function gatherPlanRequest(
   return {
     ...base,
     creation: { ensemble: randomBytes(8).toString('hex'), image, ...locations, owner: request.owner },
-    consent: questions,
+    creationQuestions: questions,
   };
 }

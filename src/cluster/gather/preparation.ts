@@ -16,8 +16,8 @@ export async function planPreparation(
   if (request.mode === 'run') return { removals: [] };
   const { dryRun, acceptDataLoss } = request;
   const rebuild = await planRebuild(request, observed, context);
-  const cut = activePartition(observed);
-  if (!observed.record) return { cut, removals: [] };
+  const partition = activePartition(observed);
+  if (!observed.record) return { partition, removals: [] };
   const data = await checkMemberData(observed, context, { acceptDataLoss, mayCreate: !dryRun });
-  return buildPreparation(request, observed, { cut, rebuild, data });
+  return buildPreparation(request, observed, { partition, rebuild, data });
 }

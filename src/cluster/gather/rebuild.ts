@@ -10,7 +10,7 @@ import { membersOf, assertReachable } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { disputedSyncError, mayCopyDisputedData } from '../plan/dispute-guard.js';
-import { isValidChoice, noSourcesError, type Rebuild } from '../plan/plan-rebuild.js';
+import { mayKeepMinorityData, noSourcesError, type Rebuild } from '../plan/plan-rebuild.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -27,7 +27,8 @@ export async function planRebuild(
   assertReachable(engine, observed);
   const detailed = await observe(engine, observed.name, { details: true });
   const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
-  if (acceptDataLoss && isValidChoice(await diagnoseMembers(engine, view), ids)) return { ids, sources: undefined };
+  if (acceptDataLoss && mayKeepMinorityData(await diagnoseMembers(engine, view), ids))
+    return { ids, sources: undefined };
   const sources = await requireSources(engine, view, ids);
   if (mayCopyDisputedData(view.members, ids)) throw disputedSyncError(view, ids);
   return { ids, sources };

@@ -12,14 +12,14 @@ import type { UpContext } from './up-context.js';
  * Rejects with `refused` if TLS would be turned off.
  */
 export async function recoverRecord(
-  found: ObservedEnsemble,
+  initial: ObservedEnsemble,
   request: UpRequest,
   context: UpContext,
   observeAgain: () => Promise<ObservedEnsemble>,
 ): Promise<ObservedEnsemble> {
-  const needsImage = found.recordProblem === 'no-image';
-  if (needsImage && found.record) await resolveImage(found.record, found, context, request);
-  const observed = needsImage ? await observeAgain() : found;
+  const needsImage = initial.recordProblem === 'no-image';
+  if (needsImage && initial.record) await resolveImage(initial.record, initial, context, request);
+  const observed = needsImage ? await observeAgain() : initial;
   if (observed.recordProblem === 'keys' && !request.explicitSettings.secure) throw lostSecureRecordError(observed.name);
   warnAboutRecordProblem(observed, context.observer);
   return keepSecure(observed, request.allowPlain ? 'both' : 'only');

@@ -38,10 +38,10 @@ export async function prepareResize(
   const hasPort = ({ id }: MemberEntry): boolean =>
     (observed.members.get(id)?.container.state ?? 'created') !== 'created';
   const unpublished = next.joining.filter((member) => !hasPort(member)).map(({ id }) => id);
-  let places = replaced?.places ?? { ports: {} };
+  let locations = replaced?.locations ?? { ports: {} };
   if (!replaced && unpublished.length > 0)
-    places = await placementOf(engine, record.settings).placeAdditional(record, unpublished, refusedPorts);
-  return buildResize({ observed, record, next, places, listed }, view, replaceHost);
+    locations = await placementOf(engine, record.settings).placeAdditional(record, unpublished, refusedPorts);
+  return buildResize({ observed, record, next, locations, listed }, view, replaceHost);
 }
 
 /** Plans the replacement of a lost host, unless it is done. Lists the swarm's hosts only for a new replacement. */

@@ -8,7 +8,7 @@ import type { UpRequest } from '../plan/up-request.js';
 import { findLostHosts } from '../topology/lost-hosts.js';
 import { checkAliasConflicts } from './aliases.js';
 import { checkDisputedSync } from './disputes.js';
-import { makePlan } from './members.js';
+import { makeMembersPlan } from './members.js';
 import { prepareResize } from './resize.js';
 import { checkRotation, withRotation } from './rotation.js';
 import type { UpContext } from './up-context.js';
@@ -29,7 +29,7 @@ async function planMembers(request: UpRequest, observed: ObservedEnsemble, conte
   const { record } = observed;
   if (request.replaceHost && !record) throw noSuchEnsemble(request.name);
   const unreachable = findLostHosts(observed).map(({ member }) => member.id);
-  const plan = withoutMembers(unreachable, await makePlan(request, observed, context));
+  const plan = withoutMembers(unreachable, await makeMembersPlan(request, observed, context));
   await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));
   await checkDisputedSync(observed, [...plan.operations, ...(resize?.operations ?? [])], context);

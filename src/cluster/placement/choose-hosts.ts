@@ -30,19 +30,19 @@ export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRe
   // A reinstalled host has the same name as its old entry, so unavailable hosts are ignored here.
   refuseDuplicateNames(swarmHosts.filter((host) => !isHostUnavailable(host)));
   const ownEnsembles = ensembles.filter((ensemble) => ensemble.name === name);
-  const taken = hostIds(ownEnsembles);
+  const ownHostIds = hostIds(ownEnsembles);
   const occupiedHostIds = hostIds(ensembles);
-  const own = swarmHosts.filter(({ id }) => taken.includes(id));
+  const ownHosts = swarmHosts.filter(({ id }) => ownHostIds.includes(id));
   const takenNames = ownEnsembles.flatMap(({ hosts }) => Object.values(hosts).map((host) => host.name));
   const free = swarmHosts.filter(
-    (host) => host.unavailableReason === null && !taken.includes(host.id) && !takenNames.includes(host.name),
+    (host) => host.unavailableReason === null && !ownHostIds.includes(host.id) && !takenNames.includes(host.name),
   );
-  if (free.length < ids.length) throw notEnoughHostsError(name, ids.length, free, swarmHosts, taken);
+  if (free.length < ids.length) throw notEnoughHostsError(name, ids.length, free, swarmHosts, ownHostIds);
   const zoneOf = ({ labels }: SwarmHost): string => (spread === null ? '' : (labels[spread] ?? ''));
   const chosen: SwarmHost[] = [];
   for (const _ of ids) {
     const countInZone = (host: SwarmHost): number =>
-      spread === null ? 0 : [...own, ...chosen].filter((other) => zoneOf(other) === zoneOf(host)).length;
+      spread === null ? 0 : [...ownHosts, ...chosen].filter((other) => zoneOf(other) === zoneOf(host)).length;
     const countOnHost = ({ id }: SwarmHost): number => occupiedHostIds.filter((other) => other === id).length;
     const [next] = free
       .filter((host) => !chosen.includes(host))
@@ -104,14 +104,14 @@ function notEnoughHostsError(
   count: number,
   free: readonly SwarmHost[],
   swarmHosts: readonly SwarmHost[],
-  taken: readonly string[],
+  ownHostIds: readonly string[],
 ): ZkdError {
   const hostStates = swarmHosts.map((host) => {
-    const state = taken.includes(host.id) ? 'has a member already' : (host.unavailableReason ?? 'free');
+    const state = ownHostIds.includes(host.id) ? 'has a member already' : (host.unavailableReason ?? 'free');
     return `${host.name} (${state})`;
   });
   // A smaller size is suggested only for a new ensemble, because an existing one would lose members.
-  const isNew = taken.length === 0 && free.length > 0;
+  const isNew = ownHostIds.length === 0 && free.length > 0;
   const size = free.length - ((free.length + 1) % 2);
   const members = formatCount(count, 'new member');
   const need = pluralize(count, 'needs', 'need');

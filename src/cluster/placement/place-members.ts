@@ -61,20 +61,20 @@ export async function placeAdditionalMembers(
   ids: readonly number[],
 ): Promise<MemberLocations> {
   const [swarmHosts, ensembles] = await Promise.all([engine.swarm.listHosts(), listPlacedEnsembles(engine)]);
-  const { cluster: name, settings, hosts: known = {}, ports } = record;
-  const placed = ids.filter((id) => known[id] !== undefined);
-  const others = ids.filter((id) => !placed.includes(id));
-  const own = { name, hosts: known, ports };
-  const elsewhere = ensembles.filter((ensemble) => ensemble.name !== name);
+  const { cluster: name, settings, hosts: knownHosts = {}, ports } = record;
+  const placed = ids.filter((id) => knownHosts[id] !== undefined);
+  const unplaced = ids.filter((id) => !placed.includes(id));
+  const ownEnsemble = { name, hosts: knownHosts, ports };
+  const otherEnsembles = ensembles.filter((ensemble) => ensemble.name !== name);
   const chosen = chooseHosts({
     name,
-    ids: others,
+    ids: unplaced,
     spread: settings.spread,
     swarmHosts,
-    ensembles: [own, ...elsewhere],
+    ensembles: [ownEnsemble, ...otherEnsembles],
   });
   const [port = 0] = Object.values(ports);
-  const keptHosts = Object.fromEntries(placed.flatMap((id) => (known[id] ? [[id, known[id]]] : [])));
+  const keptHosts = Object.fromEntries(placed.flatMap((id) => (knownHosts[id] ? [[id, knownHosts[id]]] : [])));
   return {
     hosts: { ...keptHosts, ...chosen },
     ports: Object.fromEntries(ids.map((id) => [id, port])),

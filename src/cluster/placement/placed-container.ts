@@ -16,7 +16,7 @@ import { DATA_ELSEWHERE_EXIT_CODE } from '../health/problems/container-problems.
 import { formatSettings, serverSettings, superDigest } from '../member/zoo-cfg.js';
 import { isNeverStarted, volumeKey } from '../observe/observe.js';
 import type { SpecRequest } from './placement.js';
-import START from './start-member.sh';
+import START_SCRIPT from './start-member.sh';
 
 export const SECRET_PATH = '/run/secrets/zkd-super';
 
@@ -78,7 +78,7 @@ async function buildStartFiles(
   const servers = serverLines(initialServerList(member, members), isTlsOnly(record));
   const additionalFiles = await confFiles(member, record, secrets);
   return [
-    { name: `${prefix}-start`, path: '/zkd/start', content: START, mode: 0o555 },
+    { name: `${prefix}-start`, path: '/zkd/start', content: START_SCRIPT, mode: 0o555 },
     { name: `${prefix}-settings`, path: '/zkd/settings', content: settings, mode: 0o400 },
     { name: `${prefix}-servers`, path: '/zkd/servers', content: `${servers.join('\n')}\n`, mode: 0o444 },
     ...additionalFiles.map(({ path, content, mode, isSecret = false }) => ({

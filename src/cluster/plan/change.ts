@@ -27,9 +27,9 @@ import { digestAlgorithm } from '../model/server-settings.js';
 import { securityChanges, type SecurityPlan } from './plan-security.js';
 
 /** Throws `refused` if one of the differences concerns a setting that is fixed at creation. */
-export function refuseImmutableChanges(name: string, found: readonly SettingDifference[]): void {
+export function refuseImmutableChanges(name: string, differences: readonly SettingDifference[]): void {
   const flags = settingsByChangePolicy('refuse').map((key) => SETTINGS[key].flag);
-  const immutable = found.filter(({ setting }) => flags.includes(setting));
+  const immutable = differences.filter(({ setting }) => flags.includes(setting));
   if (immutable.length === 0) return;
   const summary = immutable.map(({ setting, is, wanted }) => `${setting} is ${is}, not ${wanted}`).join('; ');
   throw new ZkdError(
@@ -53,12 +53,12 @@ export function imageDifference(
 ): SettingDifference[] {
   const isSameName = explicitSettings.image === current.image.wanted || explicitSettings.image === current.image.used;
   if (!isSameName || image.id === current.image.id || image.id === '') return [];
-  const short = (id: string): string => id.replace('sha256:', '').slice(0, 12);
+  const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
   return [
     {
       setting: SETTINGS.image.flag,
-      is: `${current.image.used} (${short(current.image.id)})`,
-      wanted: `${image.used} (${short(image.id)})`,
+      is: `${current.image.used} (${shortId(current.image.id)})`,
+      wanted: `${image.used} (${shortId(image.id)})`,
     },
   ];
 }
@@ -69,7 +69,7 @@ export function imageDifference(
  */
 export function changedRecord(
   current: EnsembleRecord,
-  found: readonly SettingDifference[],
+  differences: readonly SettingDifference[],
   {
     explicitSettings,
     image,
@@ -80,7 +80,7 @@ export function changedRecord(
     readonly security?: Security | undefined;
   },
 ): EnsembleRecord {
-  if (found.length === 0 && isDeepStrictEqual(security, current.security)) return { ...current, image };
+  if (differences.length === 0 && isDeepStrictEqual(security, current.security)) return { ...current, image };
   const settings = mergeSettings(current.settings, explicitSettings);
   checkSettings(settings);
   return { ...current, settings, image, ports, ...(security && { security }), revision: current.revision + 1 };
@@ -95,24 +95,26 @@ export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRe
 }
 
 /** Describes how a member differs from the record, for example `heap 256m -> 512m`. Empty if it is up to date. */
-export function describeMemberChanges(own: EnsembleRecord, desired: EnsembleRecord, id: number): string[] {
-  if (own.revision === desired.revision) return [];
+export function describeMemberChanges(ownRecord: EnsembleRecord, desired: EnsembleRecord, id: number): string[] {
+  if (ownRecord.revision === desired.revision) return [];
   const settingChanges = settingsByChangePolicy('replace').flatMap((key): string[] => {
-    const from = formatSetting(key, own.settings[key]);
+    const from = formatSetting(key, ownRecord.settings[key]);
     const to = formatSetting(key, desired.settings[key]);
     return from === to ? [] : [`${SETTINGS[key].flag} ${from} -> ${to}`];
   });
-  const keys = [...new Set([...Object.keys(own.settings.set), ...Object.keys(desired.settings.set)])].sort();
+  const keys = [...new Set([...Object.keys(ownRecord.settings.set), ...Object.keys(desired.settings.set)])].sort();
   const zooCfgChanges = keys.flatMap((key): string[] => {
-    const from = own.settings.set[key];
+    const from = ownRecord.settings.set[key];
     const to = desired.settings.set[key];
     return from === to ? [] : [`${key} ${from ?? 'none'} -> ${to ?? 'none'}`];
   });
-  const imageNote = own.image.used === desired.image.used ? ' (a newer image of this name)' : '';
+  const imageNote = ownRecord.image.used === desired.image.used ? ' (a newer image of this name)' : '';
   const image =
-    own.image.id === desired.image.id ? [] : [`image ${own.image.used} -> ${desired.image.used}${imageNote}`];
-  const port = own.ports[id] === desired.ports[id] ? [] : [`port ${own.ports[id]} -> ${desired.ports[id]}`];
-  return [...image, ...port, ...settingChanges, ...zooCfgChanges, ...securityChanges(own, desired)];
+    ownRecord.image.id === desired.image.id
+      ? []
+      : [`image ${ownRecord.image.used} -> ${desired.image.used}${imageNote}`];
+  const port = ownRecord.ports[id] === desired.ports[id] ? [] : [`port ${ownRecord.ports[id]} -> ${desired.ports[id]}`];
+  return [...image, ...port, ...settingChanges, ...zooCfgChanges, ...securityChanges(ownRecord, desired)];
 }
 
 /** Returns whether a member's new settings need a change of the server list, which only a quorum can commit. */
@@ -150,9 +152,12 @@ export function outdatedMembers(
   return members.flatMap((member): OutdatedMember[] => {
     const existing = observed.members.get(member.id);
     if (!existing || existing.container.state === 'created') return [];
-    const own = readRecord(existing.container.labels);
-    const changes = [...(own ? describeMemberChanges(own, record, member.id) : []), ...(isOld(member) ? ignored : [])];
-    const isMoved = members.length > 1 && (!own || changesServerList(own, record, member.id));
+    const ownRecord = readRecord(existing.container.labels);
+    const changes = [
+      ...(ownRecord ? describeMemberChanges(ownRecord, record, member.id) : []),
+      ...(isOld(member) ? ignored : []),
+    ];
+    const isMoved = members.length > 1 && (!ownRecord || changesServerList(ownRecord, record, member.id));
     const update = tls?.userUpdates?.get(member.id);
     const userChanges = update?.changes ?? [];
     const needsRestart = update !== undefined && update.reloadFrom === undefined;
@@ -171,15 +176,15 @@ export function outdatedMembers(
  */
 export function suggestUndo(
   name: string,
-  found: readonly SettingDifference[],
+  differences: readonly SettingDifference[],
   previous: Settings | undefined,
 ): Suggestion[] {
-  if (!previous || found.length === 0) return [];
-  const isChanged = (key: keyof Settings): boolean => found.some(({ setting }) => setting === SETTINGS[key].flag);
+  if (!previous || differences.length === 0) return [];
+  const isChanged = (key: keyof Settings): boolean => differences.some(({ setting }) => setting === SETTINGS[key].flag);
   if (isChanged('image') || isChanged('secure')) return [];
   if (isChanged('alias') && !hasAlias(previous)) return [];
-  const secret = found.filter((difference) => mayBeSecret(difference, previous));
-  const visible = found.filter((difference) => !secret.includes(difference));
+  const secret = differences.filter((difference) => mayBeSecret(difference, previous));
+  const visible = differences.filter((difference) => !secret.includes(difference));
   const flags = visible.flatMap((difference) => undoFlags(difference, previous));
   const command = cmd`zkd cluster up ${name} ${flags}`;
   if (secret.length === 0) return [command];

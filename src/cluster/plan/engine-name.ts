@@ -19,8 +19,8 @@ export function findEngineName(
   // A new name replaces the containers, and an ephemeral ensemble would lose its data.
   if (record && (!writesUserFiles || record.settings.ephemeral)) return null;
   const settings = record?.settings ?? { ...DEFAULT_SETTINGS, ...explicitSettings };
-  const reach = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
-  if (reach.kind !== 'published') return null;
-  const isInCertificate = [settings.bind, '127.0.0.1', ...settings.tlsName].includes(reach.host);
-  return isInCertificate ? null : reach.host;
+  const reachability = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
+  if (reachability.kind !== 'published') return null;
+  const isInCertificate = [settings.bind, '127.0.0.1', ...settings.tlsName].includes(reachability.host);
+  return isInCertificate ? null : reachability.host;
 }

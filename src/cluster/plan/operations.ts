@@ -27,7 +27,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
   | {
       readonly kind: 'record-change';
       readonly record: EnsembleRecord;
-      readonly what: 'the new settings' | 'which members join and leave' | 'the new members';
+      readonly subject: 'the new settings' | 'which members join and leave' | 'the new members';
     }
   /** Starts a member that is not in the server list yet, and waits until it has the data. */
   | { readonly kind: 'join-member'; readonly member: DesiredMember }
@@ -121,7 +121,7 @@ export function formatOperation(operation: Operation, bind: string): string {
     case 'start-member':
       return `start member ${operation.member.id}: ${operation.cause}`;
     case 'record-change':
-      return `save ${operation.what} (revision ${operation.record.revision})`;
+      return `save ${operation.subject} (revision ${operation.record.revision})`;
     case 'join-member':
       return `start member ${operation.member.id} and wait until it has the data`;
     case 'change-servers':

@@ -26,12 +26,12 @@ export function ensembleExistsError(name: string, observed: ObservedEnsemble): Z
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
   const retry = 'Run the same restore command again: it finishes the work';
-  const giveUp = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
+  const removeInstead = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
   const state = restore.stopped
     ? 'its members have the old data, and no file has their last writes yet'
     : 'not all members have its data';
   throw new ZkdError('refused', `Ensemble "${name}" is being restored from a backup, and ${state}`, {
-    suggestions: restore.stopped ? [retry] : [retry, giveUp],
+    suggestions: restore.stopped ? [retry] : [retry, removeInstead],
     details: { cluster: name, reason: 'unfinished-restore' },
   });
 }

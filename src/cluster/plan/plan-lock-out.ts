@@ -17,22 +17,22 @@ export interface LockOutPlan extends OperationPlan {
   readonly implied: readonly string[];
 }
 
-/** Plans the lock-out. `record` no longer contains the users, and `trusting` lists the members that still do. */
+/** Plans the lock-out. `record` no longer contains the users, and `trustingMembers` lists the members that still do. */
 export function planLockOut(
   observed: ObservedEnsemble,
   record: EnsembleRecord,
-  trusting: readonly number[],
+  trustingMembers: readonly number[],
   health: ClusterHealth,
 ): LockOutPlan {
   const members = membersOf({ ...observed, record: recordInUse(observed) });
   const lost = unreachableMembers(observed);
   const isRunning = ({ id }: DesiredMember): boolean =>
     observed.members.get(id)?.container.state === 'running' && !lost.includes(id);
-  const affected = members.filter(({ id }) => trusting.includes(id));
+  const affected = members.filter(({ id }) => trustingMembers.includes(id));
   const saved = saveUsers(observed, record);
   const withdrawn = affected
     .filter((member) => !isRunning(member))
-    .flatMap((member) => withdraw(member, observed, keysOf(saved)));
+    .flatMap((member) => planWithdrawal(member, observed, keysOf(saved)));
   const running = affected.filter(isRunning);
   const restarted = restartOperations(running, observed, health).map((operation): Operation => {
     const after = [...keysOf([...saved, ...withdrawn]), ...operation.after];
@@ -52,10 +52,10 @@ const keysOf = (operations: readonly Operation[]): string[] => operations.map(({
 
 function saveUsers(observed: ObservedEnsemble, record: EnsembleRecord): Operation[] {
   if (record.revision === observed.record?.revision) return [];
-  return [{ key: 'record-change', after: [], kind: 'record-change', record, what: 'the new settings' }];
+  return [{ key: 'record-change', after: [], kind: 'record-change', record, subject: 'the new settings' }];
 }
 
-function withdraw(member: DesiredMember, observed: ObservedEnsemble, after: readonly string[]): Operation[] {
+function planWithdrawal(member: DesiredMember, observed: ObservedEnsemble, after: readonly string[]): Operation[] {
   const old = observed.members.get(member.id);
   return old ? [{ key: `withdraw-${member.id}`, after, kind: 'withdraw-users', member, old }] : [];
 }
@@ -67,11 +67,11 @@ function describeConsequences(
 ): Pick<LockOutPlan, 'questions' | 'implied'> {
   const voters = members.filter(({ role }) => role === 'participant').map(({ id }) => id);
   const serving = voters.filter((id) => healthy.has(id));
-  const needed = serving.filter((id) => restarted.some((member) => member.id === id));
-  if (needed.length === 0 || serving.length > quorumOf(voters.length)) return { questions: [], implied: [] };
+  const restartedVoters = serving.filter((id) => restarted.some((member) => member.id === id));
+  if (restartedVoters.length === 0 || serving.length > quorumOf(voters.length)) return { questions: [], implied: [] };
   const implied = describeOutage(voters.length);
   if (implied.length > 0) return { questions: [], implied };
   const down = formatMemberIds(voters.filter((id) => !healthy.has(id)));
-  const outage = `an outage: without ${down}, nothing can be read or written during the restart of ${formatMemberIds(needed)}`;
+  const outage = `an outage: without ${down}, nothing can be read or written during the restart of ${formatMemberIds(restartedVoters)}`;
   return { questions: [outage], implied };
 }

@@ -78,7 +78,7 @@ function classifyMembers(request: OperationRequest): MemberStates {
 
 function saveSettings({ record, observed }: MemberStates): Operation[] {
   if (observed.record === undefined || record.revision === observed.record.revision) return [];
-  return [{ key: 'record-change', after: [], kind: 'record-change', record, what: 'the new settings' }];
+  return [{ key: 'record-change', after: [], kind: 'record-change', record, subject: 'the new settings' }];
 }
 
 /**
@@ -146,12 +146,12 @@ const startNew = (member: DesiredMember, after: readonly string[]): Operation =>
  */
 function startMembers(states: MemberStates, created: readonly Operation[]): Operation[] {
   const { members, observed, unstarted, lost, deferred } = states;
-  const existing = keysOf(created.filter(({ kind }) => kind !== 'remove-orphan'));
-  const dataWaits = awaitData(states, existing);
+  const setupKeys = keysOf(created.filter(({ kind }) => kind !== 'remove-orphan'));
+  const dataWaits = awaitData(states, setupKeys);
   const start = (member: DesiredMember): Operation[] => {
     const existingMember = observed.members.get(member.id);
-    if (existingMember && !unstarted.has(member.id)) return repairMember(states, member, existingMember, existing);
-    return [startNew(member, [...existing, ...(lost.includes(member) ? keysOf(dataWaits) : [])])];
+    if (existingMember && !unstarted.has(member.id)) return repairMember(states, member, existingMember, setupKeys);
+    return [startNew(member, [...setupKeys, ...(lost.includes(member) ? keysOf(dataWaits) : [])])];
   };
   const starts = members.filter((member) => !deferred.includes(member)).flatMap(start);
   const isLate = ({ after }: Operation): boolean => dataWaits.some(({ key }) => after.includes(key));
@@ -164,14 +164,14 @@ function startMembers(states: MemberStates, created: readonly Operation[]): Oper
  */
 function awaitData(
   { members, observed, lost, acceptDataLoss }: MemberStates,
-  existing: readonly string[],
+  setupKeys: readonly string[],
 ): Operation[] {
   const withData = members.filter((member) => member.role === 'participant' && !lost.includes(member));
   if (!acceptDataLoss || lost.length === 0 || withData.length === 0) return [];
   const starts = withData
     .filter(({ id }) => observed.members.get(id)?.container.state !== 'running')
     .map(({ id }) => `start-${id}`);
-  return [{ key: 'await-answer', after: [...existing, ...starts], kind: 'await-answer', members: withData }];
+  return [{ key: 'await-answer', after: [...setupKeys, ...starts], kind: 'await-answer', members: withData }];
 }
 
 function repairMember(

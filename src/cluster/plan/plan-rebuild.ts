@@ -17,7 +17,7 @@ export interface Rebuild {
  * Returns whether the user may keep the other members' data although they do not form a quorum. That requires that no
  * majority has shown which data is right, and that the remaining members are running with a single version of it.
  */
-export function isValidChoice(view: EnsembleView, ids: readonly number[]): boolean {
+export function mayKeepMinorityData(view: EnsembleView, ids: readonly number[]): boolean {
   const { evaluations, dispute } = evaluateReadiness(view.members);
   if (evaluations.some(({ sameData }) => sameData)) return false;
   const keptGroups = dispute?.groups.filter((group) => group.some((id) => !ids.includes(id))) ?? [];

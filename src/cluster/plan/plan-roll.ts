@@ -110,13 +110,13 @@ export function describeRollOutage(
   { healthy }: ClusterHealth,
 ): string[] {
   const voters = members.filter(({ role }) => role === 'participant');
-  const lost = rolled.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
-  return lost.length === 0 ? [] : describeOutage(voters.length);
+  const healthyVoters = rolled.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
+  return healthyVoters.length === 0 ? [] : describeOutage(voters.length);
 }
 
 /** Describes the outage that a roll causes with this number of voting members. Empty if there is none. */
 export function describeOutage(voters: number): string[] {
   if (voters > 2) return [];
-  const size = voters === 1 ? 'the only voter' : 'either of two voters';
-  return [`an outage: nothing can be read or written while ${size} is replaced`];
+  const subject = voters === 1 ? 'the only voter' : 'either of two voters';
+  return [`an outage: nothing can be read or written while ${subject} is replaced`];
 }

@@ -8,7 +8,7 @@ import { findLostHosts } from '../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { oldCaWarnings } from '../observe/security/rotation.js';
 import { describeOutage } from './plan-roll.js';
-import { remainderOf, withQuestions, type Stage, type UpPlan } from './stages.js';
+import { withoutOneTimeOptions, withQuestions, type Stage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
 
 interface RotationPlan {
@@ -60,7 +60,7 @@ function appendRotation(
   return [
     ...stages.map((stage) => withWait(stage, record)),
     { kind: 'rotate-keys', isRequested: request.rotateKeys ?? false },
-    { kind: 'plan-again', request: { ...remainderOf(request), rotateKeys: false }, implied: outage },
+    { kind: 'plan-again', request: { ...withoutOneTimeOptions(request), rotateKeys: false }, implied: outage },
   ];
 }
 

@@ -67,12 +67,12 @@ export function withRemovals(
   outdatedTrust: readonly MemberTrust[],
 ): Security {
   const { users: before = [], removed: earlier = [] } = observed.record?.security ?? {};
-  const gone = before.filter(({ id }) => security.users.every((user) => user.id !== id));
-  if (gone.length === 0 && before.length === security.users.length) return security;
+  const newlyRemoved = before.filter(({ id }) => security.users.every((user) => user.id !== id));
+  if (newlyRemoved.length === 0 && before.length === security.users.length) return security;
   const hasLostHost = unreachableMembers(observed).length > 0;
   const isUnfinished = ({ id }: User): boolean =>
     hasLostHost || outdatedTrust.some(({ listed }) => listed.includes(id));
-  const removed = [...earlier.filter(isUnfinished), ...gone].map(({ name, id, expiresAt }) => ({
+  const removed = [...earlier.filter(isUnfinished), ...newlyRemoved].map(({ name, id, expiresAt }) => ({
     name,
     id,
     expiresAt,

@@ -48,7 +48,7 @@ export interface PlanRequest {
   /** The consequences that the user has to confirm if the image changes. */
   readonly upgrade?: readonly string[];
   /** The consequences that the user has to confirm before a new ensemble is created. */
-  readonly consent?: readonly string[];
+  readonly creationQuestions?: readonly string[];
 }
 
 export interface Plan extends OperationPlan {
@@ -67,15 +67,19 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
   const userUpdates = request.tls?.userUpdates;
   const isCreation = observed.record === undefined;
   if (request.mode === 'run' && !isCreation) throw ensembleExistsError(name, observed);
-  const found = observed.record ? allDifferences(request, observed.record, observed) : [];
-  refuseImmutableChanges(name, found);
+  const differences = observed.record ? allDifferences(request, observed.record, observed) : [];
+  refuseImmutableChanges(name, differences);
   const record = observed.record
-    ? changedRecord(observed.record, found, { explicitSettings, ...request.creation, security: request.tls?.security })
+    ? changedRecord(observed.record, differences, {
+        explicitSettings,
+        ...request.creation,
+        security: request.tls?.security,
+      })
     : newRecord(request);
   const members = desiredMembers(record);
   // No client depends on the ports of an ensemble that was never started.
-  const started = isNeverStarted(observed) ? undefined : observed.record;
-  refuseAliasRemoval(started, record);
+  const startedRecord = isNeverStarted(observed) ? undefined : observed.record;
+  refuseAliasRemoval(startedRecord, record);
   refuseConflicts(name, record, members, observed);
   const network = record.settings.network ?? networkName(name);
   const outdated = outdatedMembers(record, members, observed, request);
@@ -91,11 +95,11 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
       ...planOperations({ name, record, members, network, observed, outdated, health, acceptDataLoss, userUpdates }),
       ...startChangingMembers(record, observed),
     ],
-    differences: found,
+    differences,
     questions: [
       ...(request.tls?.questions ?? []),
-      ...describeAliasConsequences(started, record),
-      ...(isCreation ? (request.consent ?? []) : []),
+      ...describeAliasConsequences(startedRecord, record),
+      ...(isCreation ? (request.creationQuestions ?? []) : []),
       ...(outdated.length > 0 ? [...(request.upgrade ?? []), ...describeRollOutage(members, outdated, health)] : []),
     ],
     warnings: [

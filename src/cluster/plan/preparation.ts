@@ -15,7 +15,7 @@ import type { UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The network partition to end. */
-  readonly cut?: Partition | undefined;
+  readonly partition?: Partition | undefined;
   readonly rebuild?: Rebuild | undefined;
   readonly removals: readonly SetAsidePlan[];
   /** The members that write the data in their memory to disk first. This requires a quorum. */
@@ -25,11 +25,11 @@ export interface Preparation {
   /** The progress of the running members. It differs on every read. */
   readonly running?: ProgressCheck;
   /** The member whose host was reinstalled, and the record that places it there. */
-  readonly moved?: ReturnType<typeof planReinstalledHost>;
+  readonly reinstalledHost?: ReturnType<typeof planReinstalledHost>;
 }
 
 /** The findings about an existing ensemble. */
-interface PreparationInput extends Pick<Preparation, 'cut' | 'rebuild'> {
+interface PreparationInput extends Pick<Preparation, 'partition' | 'rebuild'> {
   readonly data: DataCheck;
 }
 
@@ -37,18 +37,18 @@ interface PreparationInput extends Pick<Preparation, 'cut' | 'rebuild'> {
 export function buildPreparation(
   request: UpRequest,
   observed: ObservedEnsemble,
-  { cut, rebuild, data }: PreparationInput,
+  { partition, rebuild, data }: PreparationInput,
 ): Preparation {
   const unusable = rebuild ? rebuild.ids : data.emptied;
-  const moved = planReinstalledHost(request, observed);
-  const affected = new Set(moved ? [...unusable, moved.id] : unusable);
+  const reinstalledHost = planReinstalledHost(request, observed);
+  const affected = new Set(reinstalledHost ? [...unusable, reinstalledHost.id] : unusable);
   // Data that cannot be saved first is saved at the end.
   const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
   return {
-    cut,
+    partition,
     rebuild,
     removals: [...affected].flatMap((id) => planSetAside(observed, id) ?? []),
-    moved,
+    reinstalledHost,
     unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
     acceptsLoss: data.acceptedLoss !== undefined,
     running: data.running,
@@ -59,13 +59,19 @@ export const formatSaving = (unsaved: readonly UnsavedMember[]): string =>
   `write the data in the memory of ${formatMemberIds(unsaved.map(({ id }) => id))} to disk`;
 
 /** Formats the stages as lines of the plan. Empty if there is nothing to do. */
-export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsLoss }: Preparation): string[] {
+export function formatPreparation({
+  partition,
+  removals,
+  reinstalledHost,
+  unsaved = [],
+  acceptsLoss,
+}: Preparation): string[] {
   return [
-    ...(cut ? [`end the ${describePartition(cut)}`] : []),
+    ...(partition ? [`end the ${describePartition(partition)}`] : []),
     ...(acceptsLoss ? ['accept that the ensemble has lost data'] : []),
     ...(unsaved.length > 0 ? [formatSaving(unsaved)] : []),
     ...removals.map(formatSetAside),
-    ...(moved ? [`place member ${moved.id} on the new host of the same name`] : []),
+    ...(reinstalledHost ? [`place member ${reinstalledHost.id} on the new host of the same name`] : []),
   ];
 }
 
@@ -73,7 +79,7 @@ export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsL
  * Returns the state after the preparation. A fault stays in that state, to show that the members' current health says
  * nothing about their health afterwards. Pure.
  */
-export function stateAfter({ removals, moved }: Preparation, observed: ObservedEnsemble): ObservedEnsemble {
+export function stateAfter({ removals, reinstalledHost }: Preparation, observed: ObservedEnsemble): ObservedEnsemble {
   const stays = (id: number): boolean => removals.every((removal) => removal.id !== id);
   const released = removals.flatMap(({ id, host }) => {
     const kinds = host === undefined ? DATA_KINDS : VOLUME_KINDS;
@@ -81,7 +87,7 @@ export function stateAfter({ removals, moved }: Preparation, observed: ObservedE
   });
   return {
     ...observed,
-    record: moved?.record ?? observed.record,
+    record: reinstalledHost?.record ?? observed.record,
     members: new Map([...observed.members].filter(([id]) => stays(id))),
     orphans: observed.orphans.filter(({ id }) => stays(id)),
     volumes: new Map([...observed.volumes].filter(([key]) => !released.includes(key))),

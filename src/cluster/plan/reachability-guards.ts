@@ -20,11 +20,11 @@ export function refuseUnreachableCreation(
   settings: Settings,
   { endpoint, ownContainer }: ClientLocation,
 ): string[] {
-  const reach = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
-  if (reach.kind !== 'none') return [];
+  const reachability = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
+  if (reachability.kind !== 'none') return [];
   const isBindMissing = endpoint.remoteHost !== null && explicitSettings.bind === undefined;
-  if (isBindMissing || wait) throw unreachableNewEnsembleError(name, reach, { endpoint, ownContainer });
-  return [`Its members ${describeUnreachable(reach)}`];
+  if (isBindMissing || wait) throw unreachableNewEnsembleError(name, reachability, { endpoint, ownContainer });
+  return [`Its members ${describeUnreachable(reachability)}`];
 }
 
 /** Rejects a change to an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
@@ -33,8 +33,8 @@ export function refuseUnreachableChange(
   plan: Plan,
   location: ClientLocation,
 ): void {
-  const reach = reachabilityOf(location, publishedEndpointOf(name, plan.record.settings));
+  const reachability = reachabilityOf(location, publishedEndpointOf(name, plan.record.settings));
   const waitingKinds = ['await-answer', 'await-quorum', 'roll-member', 'restart-member'];
   const mustProbe = wait || plan.operations.some(({ kind }) => waitingKinds.includes(kind));
-  if (reach.kind === 'none' && mustProbe) throw unreachableError(name, reach);
+  if (reachability.kind === 'none' && mustProbe) throw unreachableError(name, reachability);
 }

@@ -22,7 +22,7 @@ import type { UpRequest } from './up-request.js';
 
 export interface HostReplacement {
   readonly next: Membership;
-  readonly places: MemberLocations;
+  readonly locations: MemberLocations;
 }
 
 /**
@@ -47,7 +47,7 @@ export function findMemberToReplace(
 export function findStartedReplacement(record: EnsembleRecord, to: string): HostReplacement | undefined {
   const { members, joining, leaving, nextId } = membershipOf(record);
   if (!findOnHost(record, joining, to)) return undefined;
-  return { next: { members, joining, leaving, nextId }, places: { ports: {} } };
+  return { next: { members, joining, leaving, nextId }, locations: { ports: {} } };
 }
 
 /** Plans a member on the host `to` in place of `old`. Throws `not-found` or `refused` if that host cannot take it. */
@@ -67,7 +67,7 @@ export function planReplacement(
       leaving: [...leaving.filter(({ id }) => id !== old.id), old],
       nextId: nextId + 1,
     },
-    places: { ports: { [nextId]: record.ports[old.id] ?? 0 }, hosts: { [nextId]: toMemberHost(host) } },
+    locations: { ports: { [nextId]: record.ports[old.id] ?? 0 }, hosts: { [nextId]: toMemberHost(host) } },
   };
 }
 
@@ -85,12 +85,12 @@ export function planReinstalledHost(
 ): { readonly id: number; readonly record: EnsembleRecord } | undefined {
   const { name, record, hosts = [] } = observed;
   const lost = findLostHosts(observed);
-  const own = lost.find(({ host }) => host.name === replaceHost?.from && host.name === replaceHost.to);
-  if (!record || !own) return undefined;
-  const host = toMemberHost(requireFreeHost(record, hosts, own.host.name, false));
+  const lostHost = lost.find(({ host }) => host.name === replaceHost?.from && host.name === replaceHost.to);
+  if (!record || !lostHost) return undefined;
+  const host = toMemberHost(requireFreeHost(record, hosts, lostHost.host.name, false));
   const lostVoters = lost.map(({ member }) => member).filter(({ role }) => role === 'participant');
   refuseDataLoss(name, desiredMembers(record), lostVoters);
-  const { id } = own.member;
+  const { id } = lostHost.member;
   const moved = { ...record, hosts: { ...record.hosts, [id]: host }, revision: record.revision + 1 };
   return { id, record: withExposedKeys(moved) };
 }
@@ -101,8 +101,8 @@ function requireFreeHost(
   name: string,
   isTaken: boolean,
 ): SwarmHost {
-  const named = swarmHosts.filter((host) => host.name === name);
-  const host = named.find(({ unavailableReason }) => unavailableReason === null) ?? named[0];
+  const candidates = swarmHosts.filter((host) => host.name === name);
+  const host = candidates.find(({ unavailableReason }) => unavailableReason === null) ?? candidates[0];
   if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
   if (host.unavailableReason === null && !isTaken) return host;
   const reason = isTaken ? 'it has one' : `it is ${host.unavailableReason}`;

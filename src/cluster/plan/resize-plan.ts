@@ -99,16 +99,16 @@ export interface ResizeRequest {
   readonly record: EnsembleRecord;
   readonly next: Membership;
   /** The ports and hosts of the joining members. */
-  readonly places: MemberLocations;
+  readonly locations: MemberLocations;
   readonly listed: ReadonlySet<number>;
   readonly isStandalone: boolean;
 }
 
 /** Plans the operations that take the ensemble to the membership `next`. */
 export function planResize(request: ResizeRequest): ResizePlan {
-  const { observed, record, next, places, listed, isStandalone } = request;
-  const ports = { ...record.ports, ...places.ports };
-  const hosts = record.hosts && { ...record.hosts, ...places.hosts };
+  const { observed, record, next, locations, listed, isStandalone } = request;
+  const ports = { ...record.ports, ...locations.ports };
+  const hosts = record.hosts && { ...record.hosts, ...locations.hosts };
   const isSaved = isDeepStrictEqual([record.membership, record.ports, record.hosts], [next, ports, hosts]);
   const planned = isSaved ? record : withMembership(record, next, { ports, hosts });
   const result = buildFinalRecord(planned, next);
@@ -116,7 +116,15 @@ export function planResize(request: ResizeRequest): ResizePlan {
   const restarted = isStandalone && next.joining.length > 0 ? members[0] : undefined;
   const saved: Operation[] = isSaved
     ? []
-    : [{ key: 'save-plan', after: [], kind: 'record-change', record: planned, what: 'which members join and leave' }];
+    : [
+        {
+          key: 'save-plan',
+          after: [],
+          kind: 'record-change',
+          record: planned,
+          subject: 'which members join and leave',
+        },
+      ];
   const prepared = [...saved, ...planRestart(restarted, observed, keysOf(saved))];
   // Another zkd process may still be working on the change that this one cancels.
   const isOverriding = !isSaved && !isStandalone && isChanging(membershipOf(record));
@@ -127,7 +135,13 @@ export function planResize(request: ResizeRequest): ResizePlan {
     network: record.settings.network ?? networkName(record.cluster),
     operations: [
       ...operations,
-      { key: 'save-result', after: keysOf(operations), kind: 'record-change', record: result, what: 'the new members' },
+      {
+        key: 'save-result',
+        after: keysOf(operations),
+        kind: 'record-change',
+        record: result,
+        subject: 'the new members',
+      },
     ],
     result,
     removed: toSortedMembers(planned, next.leaving).filter(({ id }) => listed.has(id) && !isLeaving(record, id)),

@@ -36,7 +36,7 @@ export interface UpPlan {
 }
 
 /** Returns the request without the options that must take effect only once. */
-export const remainderOf = (request: UpRequest): UpRequest => ({
+export const withoutOneTimeOptions = (request: UpRequest): UpRequest => ({
   ...request,
   pull: 'missing',
   rebuild: undefined,

@@ -39,7 +39,7 @@ export function evaluateData(
   const { name } = observed;
   const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
   if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
-  const found = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
+  const findings = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
   const lost = [...emptied.members.map(({ id }) => id), ...findLostVoters(view)];
   const members = membersOf(observed);
   const voters = members.filter(({ role }) => role === 'participant');
@@ -51,5 +51,5 @@ export function evaluateData(
   const startsFromLess = acceptDataLoss && intact.length < quorum && hasOwnData(observed);
   // An observer with more data than its leader would be overwritten, or could not follow it.
   const observers = startsFromLess ? members.filter(({ role }) => role === 'observer').map(({ id }) => id) : [];
-  return { ...found, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
+  return { ...findings, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
 }

@@ -7,7 +7,7 @@ import { describeOutage } from './plan-roll.js';
 import { formatRemainingTlsSteps } from './plan-security.js';
 import { formatPlan, checkEvenSize, type Plan } from './plan.js';
 import type { Resize } from './resize-stage.js';
-import { remainderOf, withQuestions, type MembersStage, type Stage, type UpPlan } from './stages.js';
+import { withoutOneTimeOptions, withQuestions, type MembersStage, type Stage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
 
 /** Returns the plan with the remaining steps of a conversion to TLS. */
@@ -28,7 +28,7 @@ export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
     stages: [
       { ...first, awaited: first.awaited ?? memberIds(record) },
       ...others.map((stage) => withQuestions(stage, additional)),
-      { kind: 'plan-again', request: remainderOf(request), implied: outage },
+      { kind: 'plan-again', request: withoutOneTimeOptions(request), implied: outage },
     ],
   };
 }
@@ -47,7 +47,7 @@ export function buildStages(
   const { record } = observed;
   // Lost hosts are replaced one at a time, so the members on the other lost hosts are not waited for.
   const skipped = request.replaceHost ? findLostHosts(observed).map(({ member }) => member.id) : [];
-  const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
+  const awaited = request.wait ? excludeIds(skipped, memberIds(plan.record)) : undefined;
   const first = { kind: 'members', plan, awaited, mayChangePorts } as const;
   if (!record || !resize) return { stages: [first], lines: formatPlan(plan), warnings: plan.warnings };
   const { size } = resize.result.settings;
@@ -58,7 +58,7 @@ export function buildStages(
   };
 }
 
-const except = (excluded: readonly number[], ids: readonly number[]): number[] =>
+const excludeIds = (excluded: readonly number[], ids: readonly number[]): number[] =>
   ids.filter((id) => !excluded.includes(id));
 
 /**
@@ -78,14 +78,14 @@ export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
 
 /** Builds the stages of a resize. Members join and leave only after the current members are running and ready. */
 function buildResizeStages(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
-  const awaited = except(resize.lost, memberIds(plan.record));
+  const awaited = excludeIds(resize.lost, memberIds(plan.record));
   // A roll waits until all other members are ready. A member on a lost host never is, so it is replaced first.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
   const { size: _, observers: __, ...explicitSettings } = request.explicitSettings;
-  const awaitedAtEnd = request.wait ? except(resize.lost, memberIds(resize.result)) : undefined;
+  const awaitedAtEnd = request.wait ? excludeIds(resize.lost, memberIds(resize.result)) : undefined;
   const hasPostponedRoll = operations.length < plan.operations.length;
   const lastStage: Stage = hasPostponedRoll
-    ? { kind: 'plan-again', request: { ...remainderOf(request), explicitSettings }, implied: [] }
+    ? { kind: 'plan-again', request: { ...withoutOneTimeOptions(request), explicitSettings }, implied: [] }
     : { kind: 'wait', awaited: awaitedAtEnd };
   return [{ ...stage, plan: { ...plan, operations }, awaited }, { kind: 'resize', plan: resize }, lastStage];
 }
