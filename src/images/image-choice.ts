@@ -67,14 +67,14 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
   }
   if (fallback) {
     const used = fallback.reference;
-    request.observer.warn(`image ${reference} is not available (${reasonOf(failure)}); using ${used} instead`);
+    request.observer.warn(`Image ${reference} is not available (${reasonOf(failure)}); using ${used} instead`);
     return { wanted: reference, used, id: fallback.id };
   }
   throw new ZkdError('engine-unavailable', `Image "${reference}" is not available: ${reasonOf(failure)}`, {
     suggestions: [
       ...(failure instanceof ZkdError ? failure.suggestions : []),
-      ...(request.suggestions ?? ['The same command with --image REFERENCE']),
-      ...(mayFallBack && canSetupProvideImage(engine, request.pull) ? ['In a clone of zkd: bin/setup --yes'] : []),
+      ...(request.suggestions ?? ['Run the same command with --image REFERENCE']),
+      ...(mayFallBack && canSetupProvideImage(engine, request.pull) ? ['Run bin/setup --yes in a clone of zkd'] : []),
     ],
     details: { reason: 'image-unavailable', image: reference },
   });
@@ -100,7 +100,7 @@ const pullForbiddenError = (reference: string): ZkdError =>
 
 /** Returns the engine's own message if there is one. */
 function reasonOf(failure: unknown): string {
-  if (failure === undefined) return 'the engine does not find it after the pull';
+  if (failure === undefined) return 'the engine did not find it after the pull';
   const engineMessage = failure instanceof ZkdError ? failure.details['engine'] : undefined;
   return typeof engineMessage === 'string' ? engineMessage : messageOf(failure);
 }

@@ -149,7 +149,8 @@ async function writeFiles(
   const { cluster, caCertificate, connect } = ensemble;
   for (const { folder, identity, isStaged, isReused } of additions) {
     const saved = isReused && (await folder.archiveKeys());
-    if (saved) observer.warn(`${folder.path} had the key for another ensemble "${cluster}"; it is now in ${saved}`);
+    if (saved)
+      observer.warn(`${folder.path} contained the key for another ensemble "${cluster}", which was moved to ${saved}`);
     await folder.writeSettings(caCertificate, connect);
     if (identity) await folder.writeKey(identity, isStaged ? 'next' : 'own');
   }
@@ -174,7 +175,7 @@ async function warnAboutRecordedUsers(
   const listCommand = cmd`zkd cluster user ls --cluster ${cluster}`;
   for (const { user } of additions.filter(isRecorded)) {
     if (user.pendingIn !== undefined) continue;
-    observer.warn(advice`user ${user.name} is added, and may get in already: ${listCommand}`);
+    observer.warn(advice`User ${user.name} was added, and may already have access: ${listCommand}`);
   }
 }
 
@@ -200,7 +201,11 @@ function markDelivered(user: UserCertificate): UserCertificate {
 }
 
 const userExistsError = ({ cluster, names, out }: AddUsersRequest, user: string): ZkdError =>
-  new ZkdError('conflict', `User "${user}" exists, and its key is not in "${out}": zkd keeps no copy`, {
-    suggestions: [names.length === 1 ? '--renew' : `Leave out "${user}", or add that user separately with --renew`],
-    details: { cluster, user },
-  });
+  new ZkdError(
+    'conflict',
+    `User "${user}" already exists, but its key is not in "${out}", and zkd keeps no copy of it`,
+    {
+      suggestions: [names.length === 1 ? '--renew' : `Leave out "${user}", or add that user separately with --renew`],
+      details: { cluster, user },
+    },
+  );

@@ -21,7 +21,7 @@ export async function selectMembersWithCompleteFiles(
   const causes = unsaved.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   const [first, ...others] = members.filter(({ id }) => unsaved.every((member) => member.id !== id));
   if (!first)
-    throw new ZkdError('refused', [`A backup of ensemble "${name}" would miss data`, ...causes].join('\n  '), {
+    throw new ZkdError('refused', [`A backup of ensemble "${name}" would be incomplete`, ...causes].join('\n  '), {
       suggestions: ['Save the data first:', cmd`zkd cluster up ${name}`],
       details: { cluster: name, unsaved: unsaved.map(({ id }) => id) },
     });

@@ -38,7 +38,7 @@ function requireSingleMember(observed: ObservedEnsemble): number {
   }
   const [first, ...others] = membersOf(observed);
   if (first && others.length === 0) return first.id;
-  throw new ZkdError('usage', 'No member is given: choose one with --member ID', {
+  throw new ZkdError('usage', 'No member was specified: use --member ID', {
     suggestions: [cmd`zkd cluster ps ${name}`],
   });
 }

@@ -52,7 +52,8 @@ export async function findVotingSources(
   const isVoting = ({ id, record }: BackupMember): boolean =>
     desiredMembers(record).some((member) => member.id === id && member.role === 'participant');
   const [first, ...others] = (await findBackupMembers(engine, name, options)).filter(isVoting);
-  if (!first) throw unavailableError(name, 'No voting member that can be copied is known to have all data');
+  if (!first)
+    throw unavailableError(name, 'None of the voting members that can be copied is known to have all the data');
   return [first, ...others];
 }
 
@@ -158,7 +159,7 @@ async function stopAndCopy(
   });
   const verified = ensemble.members.find((member) => member.id === id);
   if (outcome !== 'ready' || !verified?.observed)
-    throw unavailableError(name, `A write through member ${id} does not succeed`);
+    throw unavailableError(name, `A test write through member ${id} failed`);
   const zxid = verified.health.status?.zxid ?? source.zxid;
   const mounts = await placementOf(engine, record.settings).mountsOf(verified.observed.container);
   // This container starts before the members stop, to keep the outage short.
@@ -206,7 +207,7 @@ async function refuseUnexpectedStart(engine: Engine, name: string, expected: rea
   const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));
   if (started.length === 0) return;
   const startedMembers = formatMemberIds(started.map(({ id }) => id));
-  throw new ZkdError('conflict', `Somebody else has started ${startedMembers} meanwhile`, {
+  throw new ZkdError('conflict', `Another process started ${startedMembers} during the restore`, {
     details: { cluster: name },
   });
 }

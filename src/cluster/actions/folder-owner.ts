@@ -33,7 +33,7 @@ export async function checkFolderOwner(
   const { own, ca } = await folder.readCertificates();
   if (!own && !ca) return 'same';
   if (!ca?.subject.startsWith(`CN=zkd ${cluster} `))
-    throw folderInUseError(folder, `certificates that are not for ensemble "${cluster}"`);
+    throw folderInUseError(folder, `certificates that do not belong to ensemble "${cluster}"`);
   if (ca.subject === new X509Certificate(target.caCertificate).subject) {
     // On macOS, "Shop" and "shop" are the same folder.
     const other = (await folder.find(target.otherUsers)).own;
@@ -70,7 +70,7 @@ async function acceptsUser(
 }
 
 const folderInUseError = ({ path }: UserFolder, content: string, ...suggestions: string[]): ZkdError =>
-  new ZkdError('conflict', `Folder "${path}" has ${content}`, {
+  new ZkdError('conflict', `Folder "${path}" contains ${content}`, {
     suggestions: ['Use another folder with --out', ...suggestions],
     details: { file: path },
   });

@@ -43,7 +43,7 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   const restartSteps = await restartLeaderlessMembers(observed, context);
   const steps = [
     ...(partition ? [`ended the ${describePartition(partition)}`] : []),
-    ...(restarted.length > 0 ? [`let ${formatMemberIds(restarted)} run again`] : []),
+    ...(restarted.length > 0 ? [`started ${formatMemberIds(restarted)} again`] : []),
     ...routeSteps,
     ...restartSteps,
   ];

@@ -40,7 +40,7 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
 }
 
 const PLAIN_CLIENTS_WARNING =
-  'the ensemble still accepts plain clients; to keep that, use this file with --allow-plain';
+  'The ensemble still accepts plain clients. To keep accepting them, use this file with --allow-plain';
 
 function describeUnfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
   const { joining, leaving } = membershipOf(record);
@@ -48,6 +48,6 @@ function describeUnfinishedChanges(record: EnsembleRecord, observed: ObservedEns
   const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
   if (ids.length === 0) return [];
   return [
-    advice`a change of ${formatMemberIds(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
+    advice`A change to ${formatMemberIds(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
   ];
 }

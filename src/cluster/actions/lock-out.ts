@@ -82,10 +82,10 @@ export async function lockOut(
   const steps = formatPlan(plan);
   const questions = buildMemberQuestions(name, plan.questions, context.confirmed);
   const outcome = (outages: readonly Outage[]): LockOutOutcome => ({ changed: steps.length > 0, plan: steps, outages });
-  const warn = (consequence: string): void => observer.warn(`this change of ensemble "${name}" means ${consequence}`);
+  const warn = (consequence: string): void => observer.warn(`This change to ensemble "${name}" means ${consequence}`);
   const preview = (): LockOutOutcome => {
     plan.implied.forEach(warn);
-    for (const consequence of plan.questions) warn(yes ? consequence : `${consequence}. It needs --yes`);
+    for (const consequence of plan.questions) warn(yes ? consequence : `${consequence}. This requires --yes`);
     return outcome([]);
   };
   const apply = async (): Promise<LockOutOutcome> => {
@@ -119,7 +119,7 @@ async function checkRestarts(
     throw new ZkdError('refused', error.message, {
       suggestions: [
         advice`Save the data first: ${cmd`zkd cluster up ${name}`}`,
-        advice`If it does not matter, repeat the removal after: ${cmd`zkd cluster stop ${name} --force`}`,
+        advice`If the data does not matter, run this and then repeat the removal: ${cmd`zkd cluster stop ${name} --force`}`,
       ],
       details: { cluster: name },
     });

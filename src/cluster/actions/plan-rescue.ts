@@ -93,13 +93,13 @@ function chooseSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
 export function describeLoss({ alive, best, lost }: RescuePlan): string {
   if (!best) {
     const started = `that zkd starts ${formatMemberIds(alive.map(({ id }) => id))}`;
-    const loss = `later changes, which only ${formatMemberIds(lost)} or a member that does not start had, are lost`;
+    const loss = `any later changes that reached only ${formatMemberIds(lost)}, or a member that does not start, will be lost`;
     return `${started}, and continues with the most recent data among them: ${loss}`;
   }
-  const timeSuffix = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
+  const timeSuffix = best.lastChangeAt === null ? '' : ` at ${best.lastChangeAt}`;
   const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${timeSuffix}`;
   const damage = best.damaged ? ', and whose tree does not match its digests' : '';
-  return `that it continues with ${data}${damage}: later changes, which only ${formatMemberIds(lost)} had, are lost`;
+  return `that it continues with ${data}${damage}: any later changes that reached only ${formatMemberIds(lost)} will be lost`;
 }
 
 /** Returns whether the current plan does what the user confirmed for an earlier plan. */
@@ -112,7 +112,7 @@ function rescueNotNeededError(name: string, voters: readonly DesiredMember[], lo
   const alive = voters.length - lost.length;
   return new ZkdError(
     'refused',
-    `Ensemble "${name}" needs no rescue: ${alive} of ${voters.length} voting members have their data, which is enough for a quorum`,
+    `Ensemble "${name}" does not need a rescue: ${alive} of ${voters.length} voting members have their data, which is enough for a quorum`,
     { suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`], details: { cluster: name, lost } },
   );
 }
@@ -123,7 +123,7 @@ function noDataLeftError(view: EnsembleView): ZkdError {
   const startEmpty: Suggestion[] = view.members.some(isUnloadable)
     ? []
     : ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`];
-  return new ZkdError('refused', `No member of ensemble "${name}" has usable data: there is nothing to rescue`, {
+  return new ZkdError('refused', `No member of ensemble "${name}" has usable data, so there is nothing to rescue`, {
     suggestions: [...suggestRestore(view), ...startEmpty],
     details: { cluster: name, override: '--accept-data-loss' },
   });

@@ -9,7 +9,7 @@ import type { Resize } from '../plan/resize-stage.js';
 
 type ConfirmedConsequences = UpContext['confirmed'];
 
-const CONFIRM_SUGGESTIONS = ['The same command with --yes'];
+const CONFIRM_SUGGESTIONS = ['Run the same command with --yes'];
 
 /** The end of every question. The text before it states the consequences. */
 export const QUESTION_SUFFIX = '. Continue?';
@@ -30,12 +30,12 @@ function buildQuestionTexts(
   const list = consequences.join('. It also means ');
   if (confirmed === undefined)
     return {
-      meaning: `This change of ensemble "${name}" means ${list}`,
+      meaning: `This change to ensemble "${name}" means ${list}`,
       declinedMessage: `Ensemble "${name}" was not changed`,
     };
   return {
-    meaning: `This change of ensemble "${name}" has begun, and the rest of it means ${list}`,
-    declinedMessage: `Ensemble "${name}" was changed only in part`,
+    meaning: `This change to ensemble "${name}" has started, and finishing it means ${list}`,
+    declinedMessage: `Ensemble "${name}" was only partly changed`,
   };
 }
 

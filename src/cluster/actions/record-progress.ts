@@ -57,16 +57,17 @@ export async function checkShutdown(
   const intact = voters.filter(({ id, health }) => health.status?.mode && isSaved(id));
   const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   if (force || intact.length >= quorumOf(voters.length)) {
-    for (const cause of causes) context.observer.warn(advice`${cause}; continue with ${cmd`zkd cluster up ${name}`}`);
+    for (const cause of causes)
+      context.observer.warn(advice`${cause}; to fix this, run ${cmd`zkd cluster up ${name}`}`);
     return check;
   }
   const unsaved = atRisk.map(({ id }) => id);
-  const message = `Ending ${formatMemberIds(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
+  const message = `Stopping ${formatMemberIds(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
   throw new ZkdError('refused', [message, ...causes].join('\n  '), {
     suggestions: [
       'Save the data first:',
       cmd`zkd cluster up ${name}`,
-      'If it does not matter: the same command with --force',
+      'If the data does not matter, run the same command with --force',
     ],
     details: { cluster: name, unsaved, override: '--force' },
   });

@@ -76,12 +76,8 @@ export function buildRemovalResult({ observed, members, volumes, networks, start
     ...volumes.failed,
   ];
   if (failures.length === 0) return result;
-  throw new ZkdError(
-    'partial',
-    `Not everything of ensemble "${observed.name}" could be removed: ${failures.join('; ')}`,
-    {
-      suggestions: [cmd`zkd cluster ps ${observed.name}`, 'Run the same command again'],
-      details: { ...result, failures },
-    },
-  );
+  throw new ZkdError('partial', `Ensemble "${observed.name}" could not be removed completely: ${failures.join('; ')}`, {
+    suggestions: [cmd`zkd cluster ps ${observed.name}`, 'Run the same command again'],
+    details: { ...result, failures },
+  });
 }

@@ -95,7 +95,7 @@ async function explainRunningMembers(
   const forceFlags = volumes ? ['--volumes', '--force'] : ['--force'];
   const runningIds = running.map(({ id }) => id);
   const subject = `${pluralize(running.length, 'Member')} ${runningIds.join(', ')} of ensemble "${name}"`;
-  return new ZkdError('refused', `${subject} still ${pluralize(running.length, 'runs', 'run')}`, {
+  return new ZkdError('refused', `${subject} ${pluralize(running.length, 'is', 'are')} still running`, {
     suggestions: [cmd`zkd cluster stop ${name} ${flags}`, cmd`zkd cluster rm ${name} ${flags} ${forceFlags}`],
     details: { running: runningIds, override: '--force' },
   });

@@ -55,7 +55,7 @@ export async function removeUser(request: RemoveUserRequest, context: UpContext)
   if (unknownMembers.length > 0) warnAboutLostHosts(unknownMembers, request, context);
   warnAboutOldKeys(observed, name, context);
   if (security.goal !== 'only')
-    context.observer.warn(`ensemble "${cluster}" is not secure yet: plain clients still get in`);
+    context.observer.warn(`Ensemble "${cluster}" is not secure yet: it still accepts plain clients`);
   const tookMs = Math.round(performance.now() - startedAt);
   return { cluster, changed, plan, outages, dryRun, tookMs, users: removed.map(toUser), unknownMembers };
 }
@@ -107,7 +107,7 @@ async function removeFromMembers(
     if (context.signal.aborted || !mayBeCausedByMember(error)) throw error;
     const prepared = await prepare();
     if (!isLockOutNeeded(prepared, observed)) throw error;
-    context.observer.warn(`the rolling restart is not possible: ${messageOf(error)}`);
+    context.observer.warn(`A rolling restart is not possible: ${messageOf(error)}`);
     return finish(prepared, prepared.observed.record?.revision !== observed.record?.revision);
   }
 }
@@ -140,7 +140,7 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
   const own = removals.filter((removal) => removal.name === name);
   const pending = [...new Set(own.flatMap(({ pendingMembers }) => pendingMembers))];
   if (pending.length > 0) {
-    throw new ZkdError('partial', `User "${name}" can still get in through ${formatMemberIds(pending)}`, {
+    throw new ZkdError('partial', `User "${name}" can still connect through ${formatMemberIds(pending)}`, {
       suggestions: [cmd`zkd cluster up ${cluster}`, cmd`zkd cluster user ls --cluster ${cluster}`],
       details: { cluster, user: name, pendingMembers: pending },
     });
@@ -158,14 +158,14 @@ function warnAboutUnavailableMembers({ record, members, unavailable }: LockOutPl
   if (unavailable.length === 0) return;
   const voters = members.filter(({ role }) => role === 'participant');
   const hasQuorum = voters.filter(({ id }) => !unavailable.includes(id)).length >= quorumOf(voters.length);
-  const state = hasQuorum ? `has to do without ${formatMemberIds(unavailable)}` : 'had no quorum before the removal';
+  const state = hasQuorum ? `is running without ${formatMemberIds(unavailable)}` : 'had no quorum before the removal';
   const status = cmd`zkd cluster status ${record.cluster}`;
-  observer.warn(advice`ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
+  observer.warn(advice`Ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
 }
 
 function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest, { observer }: UpContext): void {
   observer.warn(
-    `${formatMemberIds(ids)} may still let ${name} in: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
+    `${formatMemberIds(ids)} may still accept user ${name}: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
   );
 }
 
@@ -173,7 +173,7 @@ function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest,
 function warnAboutOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
   if (!isRotationDue(observed.record?.security)) return;
   const finish = cmd`zkd cluster up ${observed.name} --rotate-keys`;
-  observer.warn(advice`a former member may still let ${user} in, until the keys are rotated: ${finish}`);
+  observer.warn(advice`A former member may still accept user ${user} until the keys are rotated: ${finish}`);
 }
 
 function suggestRemoval({ cluster, name, onlyOld }: RemoveUserRequest): Suggestion {

@@ -104,7 +104,7 @@ async function keepOneMember(
   if (!best || !chosen) throw noSurvivorError(name, alive);
   if (!yes && confirmed.best && confirmed.best.member !== best.member)
     throw differentSurvivorError(name, confirmed.best, best);
-  if (best.damaged) context.observer.warn(`the tree of member ${best.member} does not match its digests`);
+  if (best.damaged) context.observer.warn(`The tree of member ${best.member} does not match its digests`);
   const choice = { ...plan, chosen, lastChangeAt: best.lastChangeAt, timeoutMs: request.timeoutMs };
   try {
     await step(context, `continue with the data of member ${chosen.id}`, () => continueWithSurvivor(choice, context));
@@ -116,7 +116,7 @@ async function keepOneMember(
 
 const unfinishedRescueError = (error: unknown, name: string): ZkdError =>
   unfinishedError(error, `The rescue of ensemble "${name}" is not finished`, {
-    suggestions: ['Run the same command again: it finishes the work'],
+    suggestions: ['Run the same command again to finish the work'],
   });
 
 /**
@@ -204,7 +204,7 @@ const ensembleChangedError = (name: string): ZkdError =>
 
 function differentSurvivorError(name: string, confirmed: Survivor, best: Survivor): ZkdError {
   const finding = `member ${best.member} has the most recent usable data, not member ${confirmed.member}`;
-  return new ZkdError('partial', `After a restart, ${finding}. Nothing of ensemble "${name}" was removed`, {
+  return new ZkdError('partial', `After a restart, ${finding}. Nothing was removed from ensemble "${name}"`, {
     suggestions: ['Run the same command again'],
     details: { cluster: name, confirmed: confirmed.member, from: best.member },
   });
@@ -214,7 +214,7 @@ function noSurvivorError(name: string, alive: readonly DesiredMember[]): ZkdErro
   const ids = alive.map(({ id }) => id);
   return new ZkdError(
     'timeout',
-    `No server of ensemble "${name}" tells how recent its data is: ${formatMemberIds(ids)}`,
+    `No server of ensemble "${name}" reported how recent its data is (checked ${formatMemberIds(ids)})`,
     {
       suggestions: [
         cmd`zkd cluster logs ${name}`,

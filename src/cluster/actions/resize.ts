@@ -124,7 +124,7 @@ function cancelChangeRollback(record: EnsembleRecord, plan: ResizePlan, engine: 
   const { size, observers } = record.settings;
   const undo = cmd`zkd cluster up ${record.cluster} --size ${size} --observers ${observers}`;
   return {
-    description: 'cancel the saved change of the members, so the next "up" would continue it',
+    description: 'cancel the saved membership change, so the next "up" would continue it',
     suggestions: [advice`To cancel the change: ${undo}`],
     run: () => saveRecord(engine, { ...record, revision: plan.record.revision + 1 }),
   };
@@ -148,11 +148,15 @@ async function resolveConflict(
     isDeepStrictEqual(membership, latest?.membership),
   );
   if (!latest || isAsPlanned) return concurrentChangeError(name, error);
-  const conflict = new ZkdError('conflict', `Another zkd has changed the members of ensemble "${name}" meanwhile`, {
-    cause: error,
-    suggestions: [cmd`zkd cluster status ${name}`],
-    details: { cluster: name },
-  });
+  const conflict = new ZkdError(
+    'conflict',
+    `Another zkd process has changed the members of ensemble "${name}" in the meantime`,
+    {
+      cause: error,
+      suggestions: [cmd`zkd cluster status ${name}`],
+      details: { cluster: name },
+    },
+  );
   return rollBack(
     conflict,
     created.containers.map((id) => removeUnstartedRollback(id, engine)),

@@ -122,7 +122,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
 /** Rejects with `conflict` if the name belongs to another ensemble than when the restore was planned. */
 function refuseOtherEnsemble({ name, record }: ObservedEnsemble, planned: RestoreTarget): void {
   if (record?.ensemble === planned.ensemble) return;
-  throw new ZkdError('conflict', `Ensemble "${name}" was created or removed since the restore was planned`, {
+  throw new ZkdError('conflict', `Ensemble "${name}" was created or removed after the restore was planned`, {
     suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },
   });
@@ -230,7 +230,7 @@ async function removeData(
   const containers = [...members.values(), ...orphans].map(({ container }) => container);
   const saveSeedRecord = async (): Promise<void> => seeded && saveRecord(engine, seeded);
   if (containers.length + volumes.size === 0) return saveSeedRecord();
-  await step(context, `remove the present data of ensemble "${name}"`, async () => {
+  await step(context, `remove the current data of ensemble "${name}"`, async () => {
     await Promise.all(
       containers.map(async (container) => {
         if (container.state !== 'created') await stopImmediately(engine, container, signal);
@@ -246,9 +246,9 @@ async function removeData(
 
 /** Extends the error with advice for an ensemble that has lost its old data and has not received the new data. */
 function unfinishedRestoreError(error: unknown, name: string, saved: string | null): ZkdError {
-  const before = saved === null ? '' : `; the data before is in ${saved}`;
+  const before = saved === null ? '' : `; the previous data is in ${saved}`;
   return unfinishedError(error, `The restore of ensemble "${name}" is not finished${before}`, {
-    suggestions: ['Run the same command again: it finishes the work'],
+    suggestions: ['Run the same command again to finish the work'],
     details: { unfinished: name, saved },
   });
 }

@@ -77,16 +77,17 @@ async function finishRun(
   if (!isCreated && (await findOwner(name, context)) !== owner) return;
   const cleanupContext = { ...context, signal: new AbortController().signal };
   if (!hasSucceeded && logs !== undefined) await tryExportLogs(name, logs, cleanupContext);
-  if (!hasSucceeded && keepOnFailure) context.observer.warn(`ensemble "${name}" is kept until the next such run`);
+  if (!hasSucceeded && keepOnFailure)
+    context.observer.warn(`Ensemble "${name}" is kept until the next "zkd cluster run" with a command`);
   else await tryRemoveEnsemble(name, cleanupContext);
 }
 
 async function tryExportLogs(name: string, directory: string, context: UpContext): Promise<void> {
   try {
     const { dir } = await exportEnsemble({ name, directory, members: [] }, context);
-    context.observer.warn(`the run has failed; the logs are in ${dir}`);
+    context.observer.warn(`The run failed; the logs are in ${dir}`);
   } catch (error) {
-    context.observer.warn(`the logs were not exported: ${messageOf(error)}`);
+    context.observer.warn(`The logs could not be exported: ${messageOf(error)}`);
   }
 }
 
@@ -94,7 +95,7 @@ async function tryExportLogs(name: string, directory: string, context: UpContext
 async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void> {
   await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
     context.signal.throwIfAborted();
-    context.observer.warn(`ensemble "${name}" was not removed: ${messageOf(error)}`);
+    context.observer.warn(`Ensemble "${name}" could not be removed: ${messageOf(error)}`);
   });
 }
 
@@ -124,7 +125,7 @@ async function findAbandoned(currentProcess: ProcessOwner, context: UpContext): 
 }
 
 async function removeAbandoned(names: readonly string[], context: UpContext): Promise<void> {
-  for (const name of names) context.observer.warn(`removing ensemble "${name}", which an earlier run has left`);
+  for (const name of names) context.observer.warn(`Removing ensemble "${name}", which an earlier run left behind`);
   await Promise.all(
     names.map(async (name) => {
       const { record } = await observe(context.engine, name);
@@ -148,7 +149,7 @@ async function validateRun(request: UpRequest, abandoned: readonly string[], con
 async function previewRun(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
   const substitute = await avoidAbandoned(request, abandoned, context);
   const result = await bringUp(substitute, context);
-  const removals = abandoned.map((name) => `remove ensemble "${name}", which an earlier run has left`);
+  const removals = abandoned.map((name) => `remove ensemble "${name}", which an earlier run left behind`);
   const creation = substitute === request ? result.plan : [`create ensemble "${request.name}"`];
   return { ...result, plan: [...removals, ...creation] };
 }

@@ -54,7 +54,7 @@ async function readState(engine: Engine, target: ScriptTarget): Promise<MemberSt
   const sessions = valuesOf('Session');
   // The output of a swarm job is not always complete.
   if (zxid === undefined || accepted === undefined || count !== BigInt(sessions.length))
-    throw scriptError(action, target, 'the answer is incomplete');
+    throw scriptError(action, target, 'the output is incomplete');
   return { epoch: Math.max(epochOf(zxid), Number(accepted)), sessions };
 }
 

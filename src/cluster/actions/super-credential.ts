@@ -48,7 +48,7 @@ async function readCurrentAccess(
   // The credentials differ during a key rotation. A server ignores those that do not match its own.
   const credentials = [...new Set(memberCredentials.flatMap((credential) => credential ?? []))];
   if (credentials.length === 0)
-    throw unavailableError(name, `No member of ensemble "${name}" has the password of the super user`);
+    throw unavailableError(name, `No member of ensemble "${name}" has the super user's password`);
   const addresses = await Promise.all(running.map(({ member }) => addressOf(engine, observed, member)));
   return {
     servers: addresses.flatMap((address) => (address ? [{ host: address.host, port: address.port }] : [])),

@@ -89,9 +89,9 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
   const steps = [...formatPreparation(preparation), ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
   const preview = (): UpOutcome => {
-    const hint = request.yes ? '' : '. It needs --yes';
+    const hint = request.yes ? '' : '. This requires --yes';
     for (const consequence of consequencesOf(plan))
-      context.observer.warn(`this change of ensemble "${request.name}" means ${formatConsequence(consequence)}${hint}`);
+      context.observer.warn(`This change to ensemble "${request.name}" means ${formatConsequence(consequence)}${hint}`);
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
   const apply = async (): Promise<UpOutcome> => {
@@ -205,7 +205,7 @@ async function observeAfterPrompt(
 }
 
 function ensembleReplacedError(name: string): ZkdError {
-  const message = `Ensemble "${name}" was created or removed while the question was open, so nothing was changed`;
+  const message = `Ensemble "${name}" was created or removed while the prompt was open, so nothing was changed`;
   return new ZkdError('conflict', message, { suggestions: [cmd`zkd cluster ls`], details: { cluster: name } });
 }
 

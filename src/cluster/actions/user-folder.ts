@@ -116,7 +116,7 @@ export class UserFolder {
   }
 
   #writeError(error: unknown): ZkdError {
-    return new ZkdError('usage', `Cannot write into "${this.path}": ${messageOf(error)}`, {
+    return new ZkdError('usage', `Cannot write to "${this.path}": ${messageOf(error)}`, {
       details: { file: this.path },
     });
   }

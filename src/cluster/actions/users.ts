@@ -53,7 +53,7 @@ export async function changeUsers(
 ) {
   // Running the command counts as consent, for example to a restart of the only voter.
   const confirm = async (question: string): Promise<boolean> => {
-    context.observer.warn(question.replace(/^This/, 'this').replace(QUESTION_SUFFIX, ''));
+    context.observer.warn(question.replace(QUESTION_SUFFIX, ''));
     return true;
   };
   const { changed, plan, outages, tookMs } = await bringUp(

@@ -57,7 +57,7 @@ export async function waitUntilIdle(
 ): Promise<ObservedEnsemble> {
   const observed = await observeEnsemble();
   if (!isIncomplete(observed)) return observed;
-  const stepName = `check whether another zkd is creating ensemble "${options.name}"`;
+  const stepName = `check whether another zkd process is creating ensemble "${options.name}"`;
   return step(options, stepName, () => pollUntilIdle(observed, observeEnsemble, options), {
     note: (result) => (isIncomplete(result) ? 'no; continuing its work' : 'yes; it has finished'),
   });
@@ -78,7 +78,7 @@ async function pollUntilIdle(
   };
   const limitMs = Math.max(timeoutMs, 2 * requiredIdleMs(initial));
   if (await waitUntil(isIdle, { timeoutMs: limitMs, intervalMs: POLL_INTERVAL_MS, signal })) return observed;
-  throw new ZkdError('conflict', `Another zkd is still creating ensemble "${name}"`, {
+  throw new ZkdError('conflict', `Another zkd process is still creating ensemble "${name}"`, {
     suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },
   });

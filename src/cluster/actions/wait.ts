@@ -103,7 +103,7 @@ async function awaitShutdown(
     return causes.length === 0;
   };
   if (await waitUntil(isFinished, { timeoutMs, intervalMs: pollIntervalMs, signal })) return;
-  const headline = `Ensemble "${name}" is not ${desiredState} within ${formatDurationMs(timeoutMs)}`;
+  const headline = `Ensemble "${name}" was not ${desiredState} within ${formatDurationMs(timeoutMs)}`;
   const fix = desiredState === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`;
   throw new ZkdError('timeout', [headline, ...causes].join('\n  '), {
     suggestions: [fix],
@@ -142,7 +142,7 @@ export async function waitForServers(
     retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
   const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
   if (!ready) {
-    const headline = `${cluster} is not ready within ${formatDurationMs(timeoutMs)}`;
+    const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
     throw new ZkdError('timeout', [headline, ...formatCauses(causes)].join('\n  '), {
       suggestions: [cmd`zkd doctor`],
       details: { cluster, causes },

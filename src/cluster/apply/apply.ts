@@ -134,7 +134,7 @@ function warnAboutLostKeys({ observed, observer }: ApplyContext): void {
   if (users.length === 0) return;
   const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
   observer.warn(
-    advice`no member of ensemble "${name}" had its keys, so it has a new CA. Its users cannot connect until they get new files: ${update}`,
+    advice`No member of ensemble "${name}" still had the keys, so a new CA was created. Its users cannot connect until they get new files: ${update}`,
   );
 }
 
@@ -151,9 +151,9 @@ async function explainMissingContainer(
 
 /** Creates the error (exit code 4) for an ensemble that someone is removing while it is being set up. */
 export function concurrentRemovalError(name: string, cause?: unknown): ZkdError {
-  return new ZkdError('conflict', `Somebody else, perhaps another zkd, is removing containers of ensemble "${name}"`, {
+  return new ZkdError('conflict', `Another process is removing containers of ensemble "${name}"`, {
     cause,
-    suggestions: [cmd`zkd cluster ps ${name}`, 'The same command again, when the removal has finished'],
+    suggestions: [cmd`zkd cluster ps ${name}`, 'Run the same command again when the removal has finished'],
     details: { cluster: name },
   });
 }

@@ -13,5 +13,7 @@ export async function checkImageConf({ engine, plan, observed, observer, placeme
   for (const warning of warnings) observer.warn(warning);
   const isImageChanged = observed.record !== undefined && observed.record.image.id !== record.image.id;
   if (isImageChanged && !placement.updatesImageConf && files.size > 0)
-    observer.warn(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
+    observer.warn(
+      `Members on a swarm keep the files in /conf from their first image, and do not get those of ${record.image.used}`,
+    );
 }

@@ -101,7 +101,7 @@ function dataNotSavedError(name: string, remaining: readonly UnsavedMember[], ti
   const ids = remaining.map(({ id }) => id);
   const message = `The data of ${formatMemberIds(ids)} of ensemble "${name}" is still not on disk`;
   return new ZkdError('timeout', `${message} after ${formatDurationMs(timeoutMs)}`, {
-    suggestions: ['Keep the servers running. This continues the work:', cmd`zkd cluster up ${name} --timeout 10m`],
+    suggestions: ['Keep the servers running, and continue with:', cmd`zkd cluster up ${name} --timeout 10m`],
     details: { cluster: name, unsaved: ids },
   });
 }

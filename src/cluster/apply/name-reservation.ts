@@ -142,9 +142,9 @@ export async function isTakenOver(
 
 /** Creates the error for a change by another zkd process. It has exit code 4, unless the caller starts over. */
 export function concurrentChangeError(name: string, cause?: unknown): ZkdError {
-  return new ZkdError('conflict', `Another zkd is changing ensemble "${name}"`, {
+  return new ZkdError('conflict', `Another zkd process is changing ensemble "${name}"`, {
     cause,
-    suggestions: ['The same command again, when the other zkd has finished'],
+    suggestions: ['Run the same command again when the other process has finished'],
     details: { reason: 'claimed', cluster: name },
   });
 }

@@ -41,7 +41,10 @@ export async function startPartition(
     await engine.startContainer(id);
     const response = await retryUntil(() => readFirstLine(engine, id), { timeoutMs: 10_000, intervalMs: 20 });
     if (response === 'cut') return id;
-    throw new ZkdError('failure', `Cannot set routes in container "${container.name}": ${response ?? 'no answer'}`);
+    throw new ZkdError(
+      'failure',
+      `Cannot set routes in container "${container.name}": ${response ?? 'the sidecar did not respond'}`,
+    );
   } catch (error) {
     await endPartition(engine, id);
     throw error;

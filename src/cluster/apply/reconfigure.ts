@@ -51,7 +51,7 @@ export async function reconfigure(
     .filter((line) => !line.includes(credential));
   const authError = errorLines.find((line) => AUTH_FAILURE.test(line));
   return {
-    reason: (authError ?? errorLines.at(-1) ?? `zkCli.sh ended with ${exitCode}`).trim(),
+    reason: (authError ?? errorLines.at(-1) ?? `zkCli.sh exited with code ${exitCode}`).trim(),
     isCredentialRejected: authError !== undefined,
   };
 }

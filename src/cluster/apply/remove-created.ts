@@ -8,7 +8,7 @@ import { LABEL } from '../model/names.js';
 import { SETTINGS_VOLUME } from '../model/record.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd continues to use it)';
+export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd process is still using it)';
 
 type CleanupContext = Required<Pick<ApplyRequest, 'engine' | 'created' | 'observed' | 'plan'>>;
 

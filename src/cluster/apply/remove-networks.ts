@@ -47,7 +47,7 @@ export async function networkInUseError(
   if (others.length > 0) suggestions.push(cmd`docker stop ${others}`);
   if (projects.size > 0)
     suggestions.push(advice`To stop the ensemble and keep its network: ${cmd`zkd cluster stop ${name}`}`);
-  suggestions.push('To disconnect the containers, which keep running, add --force');
+  suggestions.push('Add --force to disconnect the containers without stopping them');
   return new ZkdError('refused', `Other containers use the network of ensemble "${name}": ${names.join(', ')}`, {
     suggestions,
     details: { containers: names, override: '--force' },

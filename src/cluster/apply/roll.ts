@@ -81,7 +81,7 @@ export async function replaceMember(request: RollRequest, context: RollContext):
     description: `start member ${request.id} again`,
     suggestions: [cmd`zkd cluster up ${record.cluster}`],
     async run() {
-      if (isOldRemoved) throw new ZkdError('failure', 'its container has been removed already');
+      if (isOldRemoved) throw new ZkdError('failure', 'its container has already been removed');
       await engine.startContainer(old.container.id);
     },
   };

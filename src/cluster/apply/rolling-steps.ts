@@ -100,7 +100,7 @@ function rollStoppedError(
     when === 'before' ? `Member ${member} was not ${verb}` : `Member ${member} is not in sync after it was ${verb}`;
   return new ZkdError(
     'timeout',
-    `${headline}: the command stopped there, and the remaining members were not ${verb}\n${message}`,
+    `${headline}, so the command stopped, and the remaining members were not ${verb}\n${message}`,
     {
       suggestions: uniqueSuggestions([...suggestions, ...recoveryCommands]),
       details: { ...details, ...describeRollProgress(request, member, when === 'after') },
@@ -114,7 +114,7 @@ function startFailedError(request: RollingStepsRequest, member: number, error: u
   const { verb, recoveryCommands } = request;
   return new ZkdError(
     error.code,
-    `Member ${member} cannot be started after it was ${verb}: the command stopped there, and the remaining members were not ${verb}\n${messageOf(error)}`,
+    `Member ${member} could not be started after it was ${verb}, so the command stopped, and the remaining members were not ${verb}\n${messageOf(error)}`,
     {
       cause: error,
       suggestions: [...recoveryCommands, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],

@@ -312,5 +312,7 @@ async function configure(
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
   const edited = await placement.configure({ ...request, warn: (text) => observer.warn(text) });
   if (edited.length > 0)
-    observer.warn(`the configuration of member ${member.id} was edited (${edited.join(', ')}); it is left as it is`);
+    observer.warn(
+      `The configuration of member ${member.id} was edited by hand (${edited.join(', ')}), so it is left unchanged`,
+    );
 }

@@ -73,7 +73,7 @@ export async function announcePort(
   if (!peer || readRecord(old.container.labels)?.ports[member.id] === member.port) return;
   const failure = await reconfigureThrough(peer, { action: 'add', members: [member] }, context);
   if (failure)
-    throw new ZkdError('failure', `Member ${member.id} cannot be given its new address: ${failure.reason}`, {
+    throw new ZkdError('failure', `Cannot change the address of member ${member.id}: ${failure.reason}`, {
       details: { member: member.id },
     });
 }
@@ -96,8 +96,8 @@ export async function dropClientParts(
   await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
   const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
   if (failure)
-    throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${failure.reason}`, {
-      suggestions: ['The same command again'],
+    throw new ZkdError('failure', `Cannot remove the client addresses from the server list: ${failure.reason}`, {
+      suggestions: ['Run the same command again'],
       details: { member: member.id },
     });
 }
@@ -232,12 +232,12 @@ function latestVersion(members: readonly MemberView[]): string | null {
   return first?.toString(16) ?? null;
 }
 
-const NO_SERVING_MEMBER: ReconfigFailure = { reason: 'no member serves', isCredentialRejected: false };
+const NO_SERVING_MEMBER: ReconfigFailure = { reason: 'no member is serving clients', isCredentialRejected: false };
 
 function changeTimeoutError({ action, members }: ServerChange, failure: ReconfigFailure | undefined): ZkdError {
   const ids = members.map(({ id }) => id);
-  const reason = failure?.reason ?? 'they do not use the change';
-  return new ZkdError('timeout', `The servers do not ${action} ${formatMemberIds(ids)}: ${reason}`, {
+  const reason = failure?.reason ?? 'they have not applied the change';
+  return new ZkdError('timeout', `The servers did not ${action} ${formatMemberIds(ids)}: ${reason}`, {
     details: { members: ids },
   });
 }

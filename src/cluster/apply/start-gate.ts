@@ -29,7 +29,7 @@ export function createStartGate(
       starting.includes(id) || observed.members.get(id)?.container.state === 'running';
     const voters = membersOf(observed).filter(({ role }) => role === 'participant');
     const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !delayedMembers.includes(id));
-    const stepName = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(delayedMembers)}`;
+    const stepName = `compare ${formatMemberIds(only)} before starting ${formatMemberIds(delayedMembers)}`;
     return step({ observer, signal }, stepName, async () => {
       const current = await observe(engine, name, { details: true });
       const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };

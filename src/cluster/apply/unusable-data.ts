@@ -13,6 +13,7 @@ import type { UpRequest } from '../plan/up-request.js';
 import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
+import { formatMemberIds } from '../model/members.js';
 
 /** Moves the files as planned. After a failure, restarts the members that it stopped but did not remove. */
 export async function setAsideUnusableData(
@@ -56,7 +57,7 @@ export async function refuseEmptiedMembers(
   if (ids.length === 0) return;
   throw new ZkdError(
     'refused',
-    `The data of member ${ids.join(', ')} of ensemble "${name}" is gone or incomplete: the others have to form a quorum first`,
+    `The data of ${formatMemberIds(ids)} of ensemble "${name}" is missing or incomplete, so the other members have to form a quorum first`,
     {
       suggestions: [cmd`zkd cluster up ${name}`],
       details: { cluster: name, membersWithoutData: ids },

@@ -41,7 +41,8 @@ export function notReadyError(
   { readiness, ensemble, outcome }: AwaitResult,
   first: readonly Suggestion[] = [],
 ): ZkdError {
-  const problem = outcome === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
+  const problem =
+    outcome === 'hopeless' ? 'cannot become ready' : `did not become ready within ${formatDurationMs(timeoutMs)}`;
   const members = readiness.causes.map(({ member, cause }) => {
     const view = ensemble.members.find(({ id }) => id === member);
     const tail = view ? selectRelevantLog(view) : [];
@@ -60,7 +61,7 @@ export function notReadyError(
 export function noQuorumForRecreationError(name: string, ids: readonly number[], { readiness }: AwaitResult): ZkdError {
   return new ZkdError(
     'refused',
-    `Members ${ids.join(', ')} of ensemble "${name}" do not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
+    `Members ${ids.join(', ')} of ensemble "${name}" did not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
     {
       suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { override: '--accept-data-loss', causes: readiness.causes },
@@ -82,7 +83,7 @@ export async function cleanUpAfterFailure(
   const hasCreated = created.containers.length + created.networks.length > 0;
   if (!hasCreated && !(await hasCreatedVolumes(error, { engine, observed, plan }))) return error;
   const left = request.keepOnFailure
-    ? ['everything this run made (--keep-on-failure)']
+    ? ['everything this run created (--keep-on-failure)']
     : await removeCreatedResources({ engine, created, observed, plan });
   const footer =
     left.length > 0 ? `\nLeft behind: ${left.join(', ')}` : '\nEverything that was created has been removed';

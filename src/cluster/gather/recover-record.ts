@@ -27,13 +27,11 @@ export async function recoverRecord(
 
 export function warnAboutRecordProblem({ name, recordProblem }: ObservedEnsemble, observer: StepObserver): void {
   if (recordProblem === 'no-image')
-    observer.warn(
-      `the settings of ensemble "${name}" cannot be read before an image is pulled, so the plan may differ`,
-    );
+    observer.warn(`The settings of ensemble "${name}" cannot be read until an image is pulled, so the plan may differ`);
   if (recordProblem === 'keys') {
     const addUser = cmd`zkd cluster user add NAME --cluster ${name} --out DIR`;
     observer.warn(
-      advice`ensemble "${name}" stays secure, but its users and changed settings are lost. Add each user again: ${addUser}`,
+      advice`Ensemble "${name}" stays secure, but its users and changed settings are lost. Add each user again: ${addUser}`,
     );
   }
 }

@@ -91,9 +91,9 @@ function refuseDuplicateNames(swarmHosts: readonly SwarmHost[]): void {
   if (!duplicate) return;
   throw new ZkdError(
     'refused',
-    `Two hosts of the swarm are called "${duplicate.name}": members find each other by this name`,
+    `Two hosts of the swarm are named "${duplicate.name}", but members need unique host names to find each other`,
     {
-      suggestions: [cmd`docker node ls`, `On one of them: hostnamectl set-hostname NAME, then restart its engine`],
+      suggestions: [cmd`docker node ls`, 'Run "hostnamectl set-hostname NAME" on one of them, and restart its engine'],
       details: { host: duplicate.name },
     },
   );
@@ -107,7 +107,7 @@ function notEnoughHostsError(
   ownHostIds: readonly string[],
 ): ZkdError {
   const hostStates = swarmHosts.map((host) => {
-    const state = ownHostIds.includes(host.id) ? 'has a member already' : (host.unavailableReason ?? 'free');
+    const state = ownHostIds.includes(host.id) ? 'already has a member' : (host.unavailableReason ?? 'free');
     return `${host.name} (${state})`;
   });
   // A smaller size is suggested only for a new ensemble, because an existing one would lose members.
@@ -117,11 +117,11 @@ function notEnoughHostsError(
   const need = pluralize(count, 'needs', 'need');
   return new ZkdError(
     'refused',
-    `${members} of ensemble "${name}" ${need} a host each, and ${free.length} of the swarm ${pluralize(free.length, 'is', 'are')} free: ${hostStates.join(', ')}`,
+    `${members} of ensemble "${name}" ${need} a separate host, but the swarm has ${formatCount(free.length, 'free host')}: ${hostStates.join(', ')}`,
     {
       suggestions: [
         cmd`docker node ls`,
-        isNew ? `The same command with --size ${size} --observers 0` : cmd`docker swarm join-token worker`,
+        isNew ? `Run the same command with --size ${size} --observers 0` : cmd`docker swarm join-token worker`,
       ],
       details: { cluster: name, needed: count, free: free.map((host) => host.name) },
     },
@@ -133,6 +133,6 @@ export function checkManagerCount(swarmHosts: readonly SwarmHost[]): string[] {
   const managers = swarmHosts.filter(({ isManager }) => isManager).length;
   if (managers >= 3 && managers % 2 === 1) return [];
   return [
-    `the swarm has ${formatCount(managers, 'manager')}: with three or five it can still be changed after a host is lost (docker node promote)`,
+    `The swarm has ${formatCount(managers, 'manager')}. Use three or five (docker node promote), so that it can still be managed after a host is lost`,
   ];
 }

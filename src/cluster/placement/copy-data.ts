@@ -39,7 +39,7 @@ export async function copyData(
     });
     if (exitCode === 0) return;
     const [reason] = stderr.toString().split('\n');
-    throw new ZkdError('failure', `Cannot keep the files of member ${id}, so they stay where they are: ${reason}`, {
+    throw new ZkdError('failure', `Cannot copy the files of member ${id}, so they were left in place: ${reason}`, {
       suggestions: [cmd`docker system df`],
       details: { cluster: name, member: id },
     });

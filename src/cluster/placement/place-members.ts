@@ -9,6 +9,7 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { ExplicitSettings } from '../model/settings.js';
 import { chooseHostPort, chooseHosts, checkManagerCount, type PlacedEnsemble } from './choose-hosts.js';
 import type { NewEnsemble, InitialPlacement } from './placement.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 /** A swarm publishes ports on all addresses of its hosts. */
 const ALL_ADDRESSES = '0.0.0.0';
@@ -18,7 +19,7 @@ export function settingsOnSwarm(explicitSettings: ExplicitSettings): ExplicitSet
   if (explicitSettings.bind !== undefined && explicitSettings.bind !== ALL_ADDRESSES)
     throw new ZkdError(
       'usage',
-      `--bind ${explicitSettings.bind} cannot be given with --swarm: a swarm publishes ports on all addresses of its hosts`,
+      `--bind ${explicitSettings.bind} cannot be used with --swarm: a swarm publishes ports on all addresses of its hosts`,
       { suggestions: ['--bind 0.0.0.0', 'Protect the ports with a firewall on each host'] },
     );
   return { ...explicitSettings, bind: ALL_ADDRESSES };
@@ -45,7 +46,7 @@ export async function placeEnsemble(
   const hosts = chooseHosts({ name, ids, spread: settings.spread, swarmHosts, ensembles });
   const port = chooseHostPort(explicitSettings.clientPort, hosts, { name, ensembles });
   const names = Object.values(hosts).map((host) => host.name);
-  const exposure = `that port ${port} is open on all addresses of ${names.join(', ')}, also to other networks that they are in`;
+  const exposure = `that port ${port} is open on all addresses of ${names.join(', ')}, including their other networks`;
   return {
     hosts,
     ports: Object.fromEntries(ids.map((id) => [id, port])),
@@ -89,7 +90,7 @@ async function checkHostNames(hosts: Hosts): Promise<string[]> {
   const names = unresolved.flat();
   if (names.length === 0) return [];
   return [
-    `${names.join(', ')} ${names.length > 1 ? 'are names' : 'is a name'} that this machine does not know: clients outside the swarm need ${names.length > 1 ? 'them' : 'it'} in their DNS or /etc/hosts`,
+    `This machine cannot resolve ${names.join(', ')}. Clients outside the swarm need ${pluralize(names.length, 'this name', 'these names')} in their DNS or /etc/hosts`,
   ];
 }
 

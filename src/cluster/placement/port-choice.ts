@@ -12,6 +12,7 @@ import { explainPortTaken } from './port-owner.js';
 import { canListen, isPortFree } from './port-probe.js';
 import { sharesHostNetwork } from '../topology/client-location.js';
 import type { Settings } from '../model/settings.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /**
  * Port range for `auto`: above most registered services, below the ports that systems assign to clients (32768 and up).
@@ -33,7 +34,7 @@ export const consecutivePorts = (first: number, count: number): Ports =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [index + 1, first + index]));
 
 const describeTakenRange = (first: number, count: number): string =>
-  count === 1 ? `port ${first} is not` : `ports ${first}-${first + count - 1} are not all`;
+  count === 1 ? `Port ${first} is not` : `Ports ${first}-${first + count - 1} are not all`;
 
 async function areFree(first: number, count: number, isFree: PortCheck): Promise<boolean> {
   const results = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));
@@ -124,7 +125,7 @@ export async function withAdditionalPorts(
   const additional: [number, number][] = [];
   for (const id of ids) {
     while (port <= MAX_PORT && (taken.has(port) || !(await isFree(port)))) port += 1;
-    if (port > MAX_PORT) throw noFreePortsError(`No port from ${lowestPort} on is free for member ${id}`);
+    if (port > MAX_PORT) throw noFreePortsError(`No port from ${lowestPort} upwards is free for member ${id}`);
     taken.add(port);
     additional.push([id, port]);
   }
@@ -135,7 +136,7 @@ const MAX_PORT = 65_535;
 const NO_REFUSED_PORTS: RefusedPorts = new Set();
 
 const noFreePortsError = (message: string): ZkdError =>
-  new ZkdError('conflict', message, { suggestions: ['The same command with --client-port PORT'] });
+  new ZkdError('conflict', message, { suggestions: ['Run the same command with --client-port PORT'] });
 
 /**
  * Chooses the ports of a new ensemble. A numeric `requestedPort` is used as the first port, or rejected with `conflict`
@@ -171,7 +172,9 @@ export async function choosePorts(
       };
     }
   }
-  throw noFreePortsError(`No ${count} consecutive ports are free from ${AUTO_RANGE.first} to ${AUTO_RANGE.last}`);
+  throw noFreePortsError(
+    `Cannot find ${formatCount(count, 'consecutive free port')} between ${AUTO_RANGE.first} and ${AUTO_RANGE.last}`,
+  );
 }
 
 /**

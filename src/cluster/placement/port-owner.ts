@@ -46,7 +46,7 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
 }
 
 /** The suggestion for an ensemble that has no ports yet. */
-export const CHOOSE_FREE_PORTS = 'The same command with --client-port auto';
+export const CHOOSE_FREE_PORTS = 'Run the same command with --client-port auto';
 
 /**
  * Creates the error for a port that is taken, with the container or process that uses it. `existing` is the ensemble

@@ -74,7 +74,7 @@ export function checkForShrinkage(before: EnsembleRecord, after: EnsembleRecord)
   const observers = membersBefore.length > size ? ['--observers', membersBefore.length - size] : [];
   const grow = cmd`zkd cluster up ${before.cluster} --size ${size} ${observers}`;
   return [
-    advice`the swarm has hosts for ${membersAfter.length} of ${membersBefore.length} members. Add hosts, then: ${grow}`,
+    advice`The swarm has hosts for only ${membersAfter.length} of ${membersBefore.length} members. Add hosts, then run: ${grow}`,
   ];
 }
 
@@ -116,7 +116,7 @@ export function buildLocalSeedRecord(
   }
   const names = voters.flatMap((member) => hostOf(member)?.name ?? []);
   throw new ZkdError('refused', `No voting member of ensemble "${record.cluster}" is on the host of this engine`, {
-    suggestions: [`Give the engine of a manager among these hosts with --docker-host: ${names.join(', ')}`],
+    suggestions: [`Use --docker-host to connect to a manager on one of these hosts: ${names.join(', ')}`],
     details: { cluster: record.cluster, hosts: names },
   });
 }

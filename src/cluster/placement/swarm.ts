@@ -44,7 +44,7 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
 
   checkNetwork({ name, driver }) {
     if (driver === 'overlay') return;
-    throw new ZkdError('refused', `Network "${name}" connects containers of one host only`, {
+    throw new ZkdError('refused', `Network "${name}" connects only containers on the same host`, {
       suggestions: [cmd`docker network create --driver overlay --attachable NAME`],
       details: { network: name },
     });

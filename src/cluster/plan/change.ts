@@ -36,7 +36,9 @@ export function refuseImmutableChanges(name: string, differences: readonly Setti
     'refused',
     `Some settings of ensemble "${name}" cannot be changed after it has been created: ${summary}`,
     {
-      suggestions: [`The same command without these settings: ${immutable.map(({ setting }) => setting).join(', ')}`],
+      suggestions: [
+        `Run the same command without these settings: ${immutable.map(({ setting }) => setting).join(', ')}`,
+      ],
       details: { cluster: name, differences: immutable },
     },
   );
@@ -90,7 +92,7 @@ export function changedRecord(
 export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRecord): string[] {
   if (digestAlgorithm(current.settings.set) === digestAlgorithm(desired.settings.set)) return [];
   return [
-    'the servers will hash passwords with another algorithm: ACL entries "digest:USER:HASH" made before will match no password',
+    'The servers will hash passwords with a different algorithm, so existing "digest:USER:HASH" ACL entries will no longer match any password',
   ];
 }
 
@@ -108,7 +110,7 @@ export function describeMemberChanges(ownRecord: EnsembleRecord, desired: Ensemb
     const to = desired.settings.set[key];
     return from === to ? [] : [`${key} ${from ?? 'none'} -> ${to ?? 'none'}`];
   });
-  const imageNote = ownRecord.image.used === desired.image.used ? ' (a newer image of this name)' : '';
+  const imageNote = ownRecord.image.used === desired.image.used ? ' (a newer image with the same name)' : '';
   const image =
     ownRecord.image.id === desired.image.id
       ? []

@@ -36,8 +36,8 @@ export function refuseDataLoss(
   if (voters.length - lost.length >= quorumOf(voters.length)) return;
   const ids = lost.map(({ id }) => id);
   const { progress } = emptied;
-  const state = emptied.members.some(({ zxid }) => zxid !== undefined) ? 'is incomplete' : 'is gone';
-  const others = lost.length < voters.length ? ', and the other voting members are no quorum' : '';
+  const state = emptied.members.some(({ zxid }) => zxid !== undefined) ? 'is incomplete' : 'is missing';
+  const others = lost.length < voters.length ? ', and the other voting members do not form a quorum' : '';
   const lines = [
     `The data of ${formatMemberIds(ids)} of ensemble "${name}" ${state}${others}: starting without this data may lose acknowledged writes`,
     ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
@@ -48,7 +48,7 @@ export function refuseDataLoss(
   throw new ZkdError('refused', lines.join('\n  '), {
     suggestions: canRescue
       ? suggestRescue(name)
-      : ['Put the data volumes back, if you have a copy', ...suggestLossRecovery(name)],
+      : ['Restore the data volumes if you have a copy', ...suggestLossRecovery(name)],
     details: { membersWithoutData: ids, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }
@@ -63,8 +63,8 @@ const suggestRescue = (name: string): Suggestion[] => [
 
 function describeFiles({ zxid, hasGap }: EmptiedMember): string {
   if (zxid === undefined) return 'it has no snapshot';
-  if (zxid === 0n) return 'it has only the empty tree of its first start';
-  return `its files ${hasGap ? 'have a gap after' : 'miss transactions, and end at'} ${formatHex(zxid)}`;
+  if (zxid === 0n) return 'it has only the empty tree from its first start';
+  return `its files ${hasGap ? 'have a gap after' : 'are missing transactions, and end at'} ${formatHex(zxid)}`;
 }
 
 /** Rejects if the ensemble has already started with less data, and the user has not accepted that yet. */

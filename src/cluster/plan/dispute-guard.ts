@@ -52,7 +52,7 @@ export function disputedSyncError(view: EnsembleView, ids: readonly number[]): Z
   const readiness = evaluateReadiness(view.members, { level: 'same-data' });
   const causes = readiness.causes.filter(({ member }) => readiness.dispute?.groups.flat().includes(member));
   const members = [...new Set(ids)].sort((a, b) => a - b);
-  const risk = `${formatMemberIds(members)} could copy wrong data from the leader when starting`;
+  const risk = `${formatMemberIds(members)} could copy the wrong data from the leader when starting`;
   const lines = causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`);
   return new ZkdError('refused', `The members of ensemble "${name}" have different data, so ${risk}${lines.join('')}`, {
     suggestions: suggestFixes(view, readiness),

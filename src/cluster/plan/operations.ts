@@ -100,7 +100,7 @@ export function formatOperation(operation: Operation, bind: string): string {
     case 'create-network':
       return `create network ${operation.name}`;
     case 'remove-network':
-      return `remove network ${operation.name} (a second one of this name, ${operation.id.slice(0, 12)})`;
+      return `remove network ${operation.name} (a duplicate, ${operation.id.slice(0, 12)})`;
     case 'create-member': {
       const { id, role, container, port } = operation.member;
       const recreated = operation.discards

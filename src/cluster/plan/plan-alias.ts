@@ -22,7 +22,7 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
   throw new ZkdError(
     'refused',
     `The last alias of ensemble "${cluster}" cannot be removed, because its members keep listening on port ${ALIAS_PORT}. To free the name, replace it with another one`,
-    { suggestions: [`The same command with --alias ${cluster}.zkd`], details: { cluster } },
+    { suggestions: [`Run the same command with --alias ${cluster}.zkd`], details: { cluster } },
   );
 }
 
@@ -40,7 +40,7 @@ export function* evaluateAliases(
     if (!other) continue;
     const message = `"${alias}" on network "${network}" is also a name of container "${other.name}", so clients would reach either that container or ensemble "${record.cluster}"`;
     if (isAliasInUse(alias, observed)) {
-      yield `the alias ${message}`;
+      yield `The alias ${message}`;
       continue;
     }
     throw new ZkdError('conflict', `The alias ${message}`, {

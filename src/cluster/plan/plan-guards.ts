@@ -15,7 +15,7 @@ import { pluralize } from '../../runtime/text/plural.js';
 
 /** Creates the error for an existing ensemble that is found by `run`, which always creates a new one. */
 export function ensembleExistsError(name: string, observed: ObservedEnsemble): ZkdError {
-  const state = observed.members.size > 0 ? 'exists already' : 'exists already: its data volumes were kept';
+  const state = observed.members.size > 0 ? 'already exists' : 'already exists: its data volumes were kept';
   return new ZkdError('conflict', `Ensemble "${name}" ${state}`, {
     suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster down ${name} --volumes`],
     details: { cluster: name },
@@ -25,11 +25,11 @@ export function ensembleExistsError(name: string, observed: ObservedEnsemble): Z
 /** Rejects any start of members that may not have the data of a backup yet. */
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
-  const retry = 'Run the same restore command again: it finishes the work';
+  const retry = 'Run the same restore command again to finish the work';
   const removeInstead = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
   const state = restore.stopped
-    ? 'its members have the old data, and no file has their last writes yet'
-    : 'not all members have its data';
+    ? 'its members still have the old data, whose last writes have not been backed up yet'
+    : 'not all members have the restored data yet';
   throw new ZkdError('refused', `Ensemble "${name}" is being restored from a backup, and ${state}`, {
     suggestions: restore.stopped ? [retry] : [retry, removeInstead],
     details: { cluster: name, reason: 'unfinished-restore' },
@@ -55,7 +55,7 @@ export function refusePortChange(
     : `The ports of ensemble "${name}" can be changed`;
   throw new ZkdError(
     'refused',
-    `${change} only while all its members run: ${formatMemberIds(down)} ${pluralize(down.length, 'does', 'do')} not`,
+    `${change} only while all its members are running, but ${formatMemberIds(down)} ${pluralize(down.length, 'is', 'are')} not`,
     {
       suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`],
       details: { cluster: name, notRunning: down },
@@ -81,7 +81,7 @@ export function refuseEphemeralLoss(
   const ids = lost.map(({ member }) => member.id);
   throw new ZkdError(
     'refused',
-    `Ensemble "${name}" keeps its data in its containers (--ephemeral): replacing ${formatMemberIds(ids)} loses it`,
+    `Ensemble "${name}" keeps its data in its containers (--ephemeral), so replacing ${formatMemberIds(ids)} would lose data`,
     {
       suggestions: [cmd`zkd cluster start ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { cluster: name, members: ids, override: '--accept-data-loss' },
@@ -102,7 +102,7 @@ export function refuseConflicts(
   const taken = volumeNames.filter((volume) => observed.conflicts.volumes.includes(volume));
   if (taken.length > 0) {
     throw new ZkdError('conflict', `Volume "${taken[0]}" exists and does not belong to ensemble "${name}"`, {
-      suggestions: [cmd`docker volume inspect ${taken}`, 'The same command with another name for the ensemble'],
+      suggestions: [cmd`docker volume inspect ${taken}`, 'Run the same command with a different ensemble name'],
       details: { volumes: taken },
     });
   }
@@ -110,7 +110,7 @@ export function refuseConflicts(
     throw new ZkdError('conflict', `Network "${networkName(name)}" exists and does not belong to ensemble "${name}"`, {
       suggestions: [
         cmd`docker network inspect ${networkName(name)}`,
-        `The same command with --network ${networkName(name)}`,
+        `Run the same command with --network ${networkName(name)}`,
       ],
       details: { networks: observed.conflicts.networks },
     });

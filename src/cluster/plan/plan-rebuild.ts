@@ -6,6 +6,7 @@ import { findLostVoters } from '../health/checks/diagnose.js';
 import { isVoter } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
+import { formatMemberIds } from '../model/members.js';
 
 export interface Rebuild {
   readonly ids: readonly number[];
@@ -30,9 +31,9 @@ export function noSourcesError(view: EnsembleView, ids: readonly number[]): ZkdE
   const { name } = view.observed;
   const readiness = evaluateReadiness(view.members);
   const causes = readiness.causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`).join('');
-  const reason = 'the other members are no quorum that is in sync and has the same data';
+  const reason = 'the other members do not form a quorum that is in sync and has the same data';
   const fixes = suggestFixes(view, readiness).filter((fix) => readiness.dispute || !suggestsCommand(fix, '--rebuild'));
-  return new ZkdError('refused', `Cannot rebuild member ${ids.join(', ')} of ensemble "${name}": ${reason}${causes}`, {
+  return new ZkdError('refused', `Cannot rebuild ${formatMemberIds(ids)} of ensemble "${name}": ${reason}${causes}`, {
     suggestions: fixes.length > 0 ? fixes : [cmd`zkd cluster status ${name}`],
     details: { cluster: name, members: ids, causes: readiness.causes },
   });

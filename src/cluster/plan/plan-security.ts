@@ -36,8 +36,7 @@ export function nextSecurity(
       suggestions: ['Restore a backup of it into a new ensemble, with --no-secure'],
       details: { cluster: name },
     });
-  if (allowPlain && !explicitSettings.secure)
-    throw new ZkdError('usage', '--allow-plain can be given only with --secure');
+  if (allowPlain && !explicitSettings.secure) throw new ZkdError('usage', '--allow-plain requires --secure');
   const requestedGoal = allowPlain ? 'both' : 'only';
   const goal = explicitSettings.secure ? requestedGoal : before?.goal;
   if (!goal) return undefined;
@@ -60,10 +59,14 @@ export function nextSecurity(
  */
 export function refuseUnsupportedVersion(name: string, version: string | null): void {
   if (version === null || /^3\.[89](\.|$)/.test(version)) return;
-  throw new ZkdError('refused', `Ensemble "${name}" runs ZooKeeper ${version}: only 3.8 and 3.9 can be converted`, {
-    suggestions: ['Restore a backup of it into a new ensemble, with --secure'],
-    details: { cluster: name },
-  });
+  throw new ZkdError(
+    'refused',
+    `Ensemble "${name}" runs ZooKeeper ${version}, but only 3.8 and 3.9 can be converted to TLS`,
+    {
+      suggestions: ['Restore a backup of it into a new ensemble, with --secure'],
+      details: { cluster: name },
+    },
+  );
 }
 
 const MAX_LISTED_SESSIONS = 10;
@@ -71,8 +74,8 @@ const MAX_LISTED_SESSIONS = 10;
 /** Describes what closing the plain ports means. `responses` has each member's response to `cons`, if it sent one. */
 export function describeClosing(responses: readonly (string | undefined)[]): Consequence {
   return {
-    text: 'that clients without a certificate are locked out, unless --allow-plain is given',
-    details: `sessions now: ${formatSessions(responses)}`,
+    text: 'that clients without a certificate are locked out, unless you use --allow-plain',
+    details: `current sessions: ${formatSessions(responses)}`,
   };
 }
 
@@ -123,7 +126,9 @@ export function checkPlainExposure(
   { settings: { bind }, security }: EnsembleRecord,
 ): string[] {
   if (security || isLoopback(bind) || before?.settings.bind === bind) return [];
-  return [`every machine that reaches the ports on ${bind} can read and write all data: --secure lets only users in`];
+  return [
+    `Every machine that can reach the ports on ${bind} can read and write all data. Use --secure to allow only known users`,
+  ];
 }
 
 /** The state that was read from the members of an existing ensemble. */

@@ -31,6 +31,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, SETTINGS, checkSettings, mergeSettings, type ExplicitSettings } from '../model/settings.js';
 import type { Consequence } from './consequence.js';
 import { checkPlainExposure, type SecurityPlan } from './plan-security.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export interface PlanRequest {
   readonly name: string;
@@ -183,7 +184,7 @@ function checkComposeNetwork(name: string, network: NetworkSummary | undefined):
   const project = network?.labels['com.docker.compose.project'];
   if (!network || project === undefined) return [];
   return [
-    advice`network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "${cmd`zkd cluster down ${name}`}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,
+    advice`Network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "${cmd`zkd cluster down ${name}`}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,
   ];
 }
 
@@ -192,7 +193,7 @@ export function checkEvenSize(size: number): string[] {
   if (size % 2 === 1) return [];
   const toleratedFailures = size - quorumOf(size);
   return [
-    `${size} voting members survive the loss of ${toleratedFailures}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
+    `${size} voting members tolerate ${formatCount(toleratedFailures, 'failure')}, the same as ${size - 1}, so an odd size is better`,
   ];
 }
 

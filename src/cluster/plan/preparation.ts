@@ -71,7 +71,7 @@ export function formatPreparation({
     ...(acceptsLoss ? ['accept that the ensemble has lost data'] : []),
     ...(unsaved.length > 0 ? [formatSaving(unsaved)] : []),
     ...removals.map(formatSetAside),
-    ...(reinstalledHost ? [`place member ${reinstalledHost.id} on the new host of the same name`] : []),
+    ...(reinstalledHost ? [`place member ${reinstalledHost.id} on the new host with the same name`] : []),
   ];
 }
 

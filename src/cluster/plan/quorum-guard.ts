@@ -35,13 +35,13 @@ export function findQuorumLoss({ name, members, affected, command }: QuorumRisk)
     return undefined;
   const ids = [...new Set(affected)];
   const slow = members.filter((member) => hasTimedOut(member) && !affected.includes(member.id)).map(({ id }) => id);
-  const timeouts = slow.length > 0 ? `. No answer in time from ${formatMemberIds(slow)}` : '';
+  const timeouts = slow.length > 0 ? `. There was no response in time from ${formatMemberIds(slow)}` : '';
   return new ZkdError(
     'refused',
-    `${GERUNDS[command]} ${formatMemberIds(ids)} would take the quorum of ensemble "${name}" away: ` +
-      `${serving.length} of ${voters.length} voting members serve, ${remaining.length} would be left in sync, ${needed} are needed${timeouts}`,
+    `${GERUNDS[command]} ${formatMemberIds(ids)} would break the quorum of ensemble "${name}": ` +
+      `${serving.length} of ${voters.length} voting members are serving, ${remaining.length} would be left in sync, and a quorum needs ${needed}${timeouts}`,
     {
-      suggestions: [cmd`zkd cluster status ${name}`, 'The same command with --force'],
+      suggestions: [cmd`zkd cluster status ${name}`, 'Run the same command with --force'],
       details: { cluster: name, members: ids, serving, needed, override: '--force' },
     },
   );

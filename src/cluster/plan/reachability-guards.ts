@@ -24,7 +24,7 @@ export function refuseUnreachableCreation(
   if (reachability.kind !== 'none') return [];
   const isBindMissing = endpoint.remoteHost !== null && explicitSettings.bind === undefined;
   if (isBindMissing || wait) throw unreachableNewEnsembleError(name, reachability, { endpoint, ownContainer });
-  return [`Its members ${describeUnreachable(reachability)}`];
+  return [`The members of ensemble "${name}" ${describeUnreachable(reachability)}`];
 }
 
 /** Rejects a change to an existing ensemble that zkd cannot reach, if the change has to wait for its members. */

@@ -105,7 +105,7 @@ function requireFreeHost(
   const host = candidates.find(({ unavailableReason }) => unavailableReason === null) ?? candidates[0];
   if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
   if (host.unavailableReason === null && !isTaken) return host;
-  const reason = isTaken ? 'it has one' : `it is ${host.unavailableReason}`;
+  const reason = isTaken ? 'it already has one' : `it is ${host.unavailableReason}`;
   throw new ZkdError('refused', `Host ${name} cannot take a member: ${reason}`, {
     suggestions: [cmd`docker node ls`],
     details: { cluster, host: name },

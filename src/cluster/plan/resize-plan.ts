@@ -203,7 +203,7 @@ function planJoin(
   const key = `create-${member.id}`;
   if (listed.has(member.id)) {
     if (existing?.container.state !== 'exited') return [];
-    return [{ key: `start-${member.id}`, after, kind: 'start-member', member, cause: 'it is a member already' }];
+    return [{ key: `start-${member.id}`, after, kind: 'start-member', member, cause: 'it is already a member' }];
   }
   const created: Operation[] = [];
   if (!existing) created.push({ key, after, kind: 'create-member', member, cause: 'joins the ensemble' });

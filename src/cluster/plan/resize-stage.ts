@@ -43,7 +43,9 @@ export function findListedIds({ members }: EnsembleView): ReadonlySet<number> | 
 function describeConsequences({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
   const ids = removed.map(({ id }) => id);
   return [
-    ...(ids.length > 0 ? [`that ${formatMemberIds(ids)} ${pluralize(ids.length, 'leaves', 'leave')} it`] : []),
+    ...(ids.length > 0
+      ? [`that ${formatMemberIds(ids)} ${pluralize(ids.length, 'leaves', 'leave')} the ensemble`]
+      : []),
     ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that others can join'] : []),
   ];
 }

@@ -71,7 +71,7 @@ export function missingContainersError(
 ): ZkdError {
   const ids = members.map(({ id }) => id);
   const subject = `The ${pluralize(ids.length, 'container')} of ${formatMemberIds(ids)} of ensemble "${name}"`;
-  return new ZkdError(code, `${subject} ${pluralize(ids.length, 'is', 'are')} gone`, {
+  return new ZkdError(code, `${subject} no longer ${pluralize(ids.length, 'exists', 'exist')}`, {
     suggestions: [cmd`zkd cluster up ${name}`],
     details: { cluster: name, members: ids },
   });
@@ -98,7 +98,7 @@ function refuseMissingNetwork(
   const isExternal = settings.network !== null;
   const exists = isExternal ? externalNetwork !== undefined : networks.length > 0;
   if (exists) return;
-  throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" is gone`, {
+  throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" no longer exists`, {
     suggestions: [isExternal ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
     details: { cluster: name, network },
   });
