@@ -13,6 +13,8 @@ import {
   runWithKeys,
   type Configuration,
   type OnChange,
+  type RunListener,
+  type RunWithKeysRequest,
 } from '../../configuration/index.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
@@ -112,34 +114,16 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
         : followConfiguration({ open: this.sessionOpener(flags), signal, onConnection }, { root, prefix, settleMs });
     const { context } = this;
     try {
-      const end = await runWithKeys(
-        {
-          command: [file, ...rest],
-          env: pristine ? {} : context.env,
-          hasOwnGroup: context.stdin.isTTY !== true,
-          prefix,
-          upcase,
-          graceMs,
-          onChange: onChange === 'ignore' ? 'restart' : onChange,
-        },
-        configurations,
-        {
-          onStart: () => {
-            this.handOverSignals();
-            this.#running = finished;
-            this.childReport.isStarted = true;
-          },
-          onOtherUser: (processes) =>
-            this.printWarning(
-              `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
-            ),
-          onChange: () =>
-            this.printInfo(
-              `The keys have changed: ${onChange === 'restart' ? 'restarting the command' : `sending ${onChange}`}`,
-            ),
-          onError: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
-        },
-      );
+      const request: RunWithKeysRequest = {
+        command: [file, ...rest],
+        env: pristine ? {} : context.env,
+        hasOwnGroup: context.stdin.isTTY !== true,
+        prefix,
+        upcase,
+        graceMs,
+        onChange: onChange === 'ignore' ? 'restart' : onChange,
+      };
+      const end = await runWithKeys(request, configurations, this.#createListener(request.onChange, finished));
       if (end.startError !== null)
         context.stderr.write(`Error: Cannot run ${JSON.stringify(file)}: ${end.startError}\n`);
       const { exitCode: code, revision, restarts } = end;
@@ -147,6 +131,23 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     } finally {
       finished.abort();
     }
+  }
+
+  #createListener(onChange: OnChange, finished: AbortController): RunListener {
+    const action = onChange === 'restart' ? 'restarting the command' : `sending ${onChange}`;
+    return {
+      onStart: () => {
+        this.handOverSignals();
+        this.#running = finished;
+        this.childReport.isStarted = true;
+      },
+      onOtherUser: (processes) =>
+        this.printWarning(
+          `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
+        ),
+      onChange: () => this.printInfo(`The keys have changed: ${action}`),
+      onError: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
+    };
   }
 
   async *#readOnce(

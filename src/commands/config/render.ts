@@ -98,15 +98,18 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
       if (!this.jsonEnabled()) await this.writeFile(content);
       return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
-    if (!watch || this.isDryRun)
-      return this.#reportResult(
-        await this.inSession(flags, async (session) => write(await readSources(session, request, signal))),
-      );
+    if (!watch || this.isDryRun) {
+      const result = await this.inSession(flags, async (session) => write(await readSources(session, request, signal)));
+      return this.#reportResult(result);
+    }
     const onConnection = (isConnected: boolean): void =>
       this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the file stays as it is');
     const isUnfinished = placement && (() => isReloadDue(placement));
-    const following = { ...request, settleMs, isUnfinished };
-    return this.#watch(followSources({ open: this.sessionOpener(flags), signal, onConnection }, following), write);
+    const updates = followSources(
+      { open: this.sessionOpener(flags), signal, onConnection },
+      { ...request, settleMs, isUnfinished },
+    );
+    return this.#watch(updates, write);
   }
 
   #checkPlatform(out: string, flags: Partial<Record<'check' | 'exec' | 'signal', unknown>>): void {
@@ -150,11 +153,8 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
           lastErrorMessage = messageOf(error);
         });
         if (!rendered) continue;
-        if (
-          (isFirst || lastErrorMessage !== '' || rendered.changed === true) &&
-          !(await this.#writeEvent(rendered, isFirst))
-        )
-          break;
+        const shouldReport = isFirst || lastErrorMessage !== '' || rendered.changed === true;
+        if (shouldReport && !(await this.#writeEvent(rendered, isFirst))) break;
         isFirst = false;
         lastErrorMessage = '';
       }

@@ -57,8 +57,10 @@ With --version nothing is written if somebody else has changed the key in the me
     if (isFromStream && !flags.trim && isSingleLine(input))
       this.printInfo('The value ends with a line break; --trim removes it');
     return this.inSession(flags, async (session) => {
-      if (argument !== undefined && argument !== '-' && (await findSecrets(session, { root, keys: [key] })).size > 0)
-        throw exposedSecretError(key, repeatedFlags);
+      if (!isFromStream) {
+        const secrets = await findSecrets(session, { root, keys: [key] });
+        if (secrets.size > 0) throw exposedSecretError(key, repeatedFlags);
+      }
       const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
       const [changed] = result.changed;
       this.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
@@ -67,13 +69,17 @@ With --version nothing is written if somebody else has changed the key in the me
   }
 }
 
-const withoutLineBreak = (value: Buffer): Buffer => {
-  const end = value.at(-1) === 10 ? (value.at(-2) === 13 ? -2 : -1) : value.length;
-  return value.subarray(0, end);
-};
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
 
-/** Whether this is one line of text with its end. Longer texts are files, which are meant to have it. */
-const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(10) === value.length - 1;
+function withoutLineBreak(value: Buffer): Buffer {
+  if (value.at(-1) !== LINE_FEED) return value;
+  const lineBreakLength = value.at(-2) === CARRIAGE_RETURN ? 2 : 1;
+  return value.subarray(0, -lineBreakLength);
+}
+
+/** Whether the value is a single line that ends with a line break. In a text with several lines, that is intended. */
+const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(LINE_FEED) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
 function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): string[] {

@@ -20,12 +20,15 @@ import {
   type DeliverySource,
   type FailedRollback,
   type DeliverySpec,
+  type ReconcileRequest,
 } from '../../configuration/index.js';
+import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 interface SyncDocument {
   readonly container: string;
@@ -100,24 +103,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     const request: DeliverySpec = { ...deliveryRulesOf(flags), selector, source, roots, by, createDrain };
     const engine = await this.engine(flags);
     if (flags.watch && !this.isDryRun) {
-      this.isStream = true;
-      await this.stream((signal) =>
-        reconcileDeliveries(
-          { ...request, settleMs: flags.settle },
-          {
-            engine,
-            open: this.sessionOpener(flags),
-            signal,
-            // After an interruption the command ends anyway, so ignore the rejection.
-            onContainer: (outcome) => void this.#writeEvent(outcome).catch(() => undefined),
-            onError: (error) => this.printWarning(messageOf(error)),
-            onConnection: (isConnected) =>
-              this.printInfo(
-                isConnected ? 'Connected again' : 'The connection is lost; the containers stay as they are',
-              ),
-          },
-        ),
-      );
+      await this.#watch({ ...request, settleMs: flags.settle }, engine, flags);
       return { version: '', containers: [], dryRun: false };
     }
     const { version, outcomes } = await this.inSession(flags, async (session, signal) => {
@@ -125,7 +111,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
         signal,
         allowsMissing: flags.watch,
         onContainer: (outcome) => this.#printOutcome(outcome),
-        onMissing: (why) => this.printWarning(messageOf(why)),
+        onMissing: (error) => this.printWarning(messageOf(error)),
       });
       const apply = (): Promise<DeliveryOutcome[]> => {
         signal.throwIfAborted();
@@ -143,6 +129,22 @@ With --dry-run zkd reports once which containers would get the file. It does not
     this.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
     if (!dryRun) this.suggestNext(cmd`zkd config status`);
     return { version, containers: outcomes.map(documentOf), dryRun };
+  }
+
+  async #watch(request: ReconcileRequest, engine: Engine, flags: Parameters<ConfigSync['session']>[0]): Promise<void> {
+    this.isStream = true;
+    await this.stream((signal) =>
+      reconcileDeliveries(request, {
+        engine,
+        open: this.sessionOpener(flags),
+        signal,
+        onContainer: (outcome) =>
+          void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
+        onError: (error) => this.printWarning(messageOf(error)),
+        onConnection: (isConnected) =>
+          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the containers stay as they are'),
+      }),
+    );
   }
 
   async #readSource(
@@ -177,7 +179,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
    * notification.
    */
   override async finally(): Promise<void> {
-    await this.#delivering?.catch(() => undefined);
+    await this.#delivering?.catch(ignoreError('The command has already failed or was interrupted'));
     await super.finally();
   }
 }

@@ -3,6 +3,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { versionOf } from './delivery-source.js';
 import { runInContainer } from './run-in-container.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export type AfterDelivery =
   | { readonly kind: 'nothing' }
@@ -45,19 +46,25 @@ export async function notifyProgram(
     case 'restart':
       await engine.restartContainer(container.id, { timeoutMs: STOP_TIMEOUT_MS });
       return undefined;
-    case 'command': {
-      const { exitCode, output } = await runInContainer(engine, after.line, { containerId: container.id, timeoutMs });
-      if (exitCode === 0) return undefined;
-      const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
-      throw new ZkdError(
-        'failure',
-        `"${after.line}" ended with exit code ${exitCode}${lastLine === '' ? '' : `: ${lastLine}`}`,
-        {
-          details: { exitCode, output: isSecret ? null : output },
-        },
-      );
-    }
+    case 'command':
+      await runCommand(engine, container.id, after.line, { timeoutMs, isSecret });
+      return undefined;
   }
+}
+
+async function runCommand(
+  engine: Engine,
+  containerId: string,
+  line: string,
+  { timeoutMs, isSecret }: NotifyOptions,
+): Promise<void> {
+  const { exitCode, output } = await runInContainer(engine, line, { containerId, timeoutMs });
+  if (exitCode === 0) return;
+  const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
+  const suffix = lastLine === '' ? '' : `: ${lastLine}`;
+  throw new ZkdError('failure', `"${line}" ended with exit code ${exitCode}${suffix}`, {
+    details: { exitCode, output: isSecret ? null : output },
+  });
 }
 
 /**
@@ -89,6 +96,7 @@ async function trySignalFromInside(
     return (await runInContainer(engine, `kill -s ${name} 1`, { containerId, timeoutMs })).exitCode === 0;
   } catch (error) {
     if (hasReason(error, 'not-running', 'no-such-container')) throw error;
+    logIgnoredError('The engine can send the signal instead', error);
     return false;
   }
 }

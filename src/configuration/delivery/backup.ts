@@ -7,6 +7,7 @@ import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { versionOf } from './delivery-source.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export type ContainerFile = FileEntry & { readonly content: Buffer };
 
@@ -45,9 +46,10 @@ export const isSameFile = (a: ContainerFile | undefined, b: ContainerFile | unde
 
 /** Rejects with `refused` if a newer zkd wrote the backup, because then it is not known which file to restore. */
 export async function readWithBackup(engine: Engine, containerId: string, path: string): Promise<FileWithBackup> {
-  const [current, backupEntry] = await Promise.all(
-    [path, backupPathOf(path)].map((each) => engine.readEntry(containerId, each)),
-  );
+  const [current, backupEntry] = await Promise.all([
+    engine.readEntry(containerId, path),
+    engine.readEntry(containerId, backupPathOf(path)),
+  ]);
   const stored = backupEntry && parseBackup(backupEntry);
   if (!stored) return { path, current, backup: current, unproven: [] };
   const before = stored.file
@@ -88,7 +90,8 @@ export async function removeFilesInContainer(
 ): Promise<boolean> {
   try {
     return (await engine.exec(containerId, { command: ['rm', '-f', ...paths], user: '0' })).exitCode === 0;
-  } catch {
+  } catch (error) {
+    logIgnoredError('The caller handles files that could not be removed', error);
     return false;
   }
 }

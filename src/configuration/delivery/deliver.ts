@@ -79,8 +79,6 @@ export async function deliver(
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
   const inService = rollouts.filter(({ isOutOfService }) => !isOutOfService);
   const limit = resolveMaxUnavailable(maxUnavailable, inService.length);
-  const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
-    isServiceInstance(records) && hasReason(outcome.error, 'gone');
   const inFlight = new Set<Promise<void>>();
   const start = (rollout: ContainerRollout): void => {
     rollout.progress = 'in-flight';
@@ -122,6 +120,10 @@ export async function previewDelivery(
 
 const isServiceInstance = (records: readonly TargetRecord[]): boolean =>
   records.some(({ service }) => service !== null);
+
+/** Whether the container is an instance of a service that went away during the delivery, which is not a failure. */
+const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
+  isServiceInstance(records) && hasReason(outcome.error, 'gone');
 
 /** Groups the targets by container: several files of one container are a single delivery. */
 function groupByContainer(targets: readonly Target[]): (readonly [Target, ...Target[]])[] {
@@ -201,9 +203,8 @@ async function deliverToContainer(
   request: DeliveryRequest,
   rollout: ContainerRollout,
 ): Promise<DeliveryOutcome> {
-  const { content, after, by, appliedVersions } = request;
+  const { content, after, by, appliedVersions, roots, timeoutMs, signal } = request;
   const { records, outcome } = rollout;
-  const { roots, timeoutMs, signal } = request;
   const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
   const drainOf = (containerId: string): RestartDrain | undefined =>
     request.createDrain?.({ ...context, containerId, paths: outcome.paths });

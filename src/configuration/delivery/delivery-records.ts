@@ -10,6 +10,7 @@ import type { DeclaredOwner } from '../../sessions/index.js';
 import { createNode } from '../../znodes/index.js';
 import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { SourceRoots, DeliverySource } from './delivery-source.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface TargetFile {
   readonly engine: EngineIdentity;
@@ -135,9 +136,9 @@ function parseRecord(path: string, data: Uint8Array): TargetRecord | undefined {
 }
 
 export async function deleteRecord(session: ZooKeeperSession, path: string): Promise<void> {
-  await session.delete(path).catch((error: unknown) => {
-    if (!hasReason(error, 'no-node')) throw error;
-  });
+  await session
+    .delete(path)
+    .catch(ignoreError('The record is already deleted', { only: (error) => hasReason(error, 'no-node') }));
 }
 
 export async function listRecordNodes(session: ZooKeeperSession): Promise<readonly string[]> {

@@ -23,6 +23,7 @@ import { readWithBackup } from './backup.js';
 import { readSources } from '../templates/sources.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { compareWithRunningInstances } from './running-instances.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface TargetStatus {
   readonly container: string;
@@ -85,13 +86,16 @@ export async function readDeliveryStatus(
     ...stored.filter((record) => !departed.includes(record)),
     ...unrecorded.filter((record) => !isUnread(record)),
   ].sort((a, b) => compare(nameOf(a), nameOf(b)));
-  const desired = new Map<string, Promise<DesiredVersion>>();
+  // Many targets share one source, which is rendered only once.
+  const desiredBySource = new Map<string, Promise<DesiredVersion>>();
   const targets = records.map(async (record): Promise<TargetStatus> => {
     const { root, registry, source } = record;
     const key = JSON.stringify([root, registry, source]);
-    const computing = desired.get(key) ?? computeDesiredVersion(session, record, signal);
-    desired.set(key, computing);
-    return statusOf(record, await computing, await findProblemInContainer(record, await computing, localEngine));
+    const computing = desiredBySource.get(key) ?? computeDesiredVersion(session, record, signal);
+    desiredBySource.set(key, computing);
+    const desired = await computing;
+    const containerProblem = await findProblemInContainer(record, desired, localEngine);
+    return statusOf(record, desired, containerProblem);
   });
   return { targets: await Promise.all(targets), ...unread };
 }
@@ -120,10 +124,9 @@ export async function findNamedTargets(
         suggestions: [cmd`zkd config status`],
       });
     const localPath = view && recordPath({ engine: view.engine, container, path });
-    return {
-      name,
-      paths: [...hidden, ...(localPath !== undefined && paths.includes(localPath) ? [localPath] : paths)],
-    };
+    const isLocal = localPath !== undefined && paths.includes(localPath);
+    const selected = isLocal ? [localPath] : paths;
+    return { name, paths: [...hidden, ...selected] };
   });
 }
 
@@ -141,15 +144,16 @@ export async function forgetTargets(session: ZooKeeperSession, targets: readonly
   await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => deleteRecord(session, path)));
 }
 
+interface StoredRecords extends Pick<DeliveryStatus, 'denied' | 'newer'> {
+  readonly records: readonly TargetRecord[];
+  /** The names of all targets that have a record, including the records that could not be read. */
+  readonly names: ReadonlySet<string>;
+}
+
 async function readRecords(
   session: ZooKeeperSession,
   forgotten: readonly RecordedTarget[] = [],
-): Promise<
-  Pick<DeliveryStatus, 'denied' | 'newer'> & {
-    readonly records: readonly TargetRecord[];
-    readonly names: ReadonlySet<string>;
-  }
-> {
+): Promise<StoredRecords> {
   await session.sync(TARGETS_PATH);
   const denied: string[] = [];
   const newer: string[] = [];
@@ -184,11 +188,8 @@ async function computeDesiredVersion(
   signal?: AbortSignal,
 ): Promise<DesiredVersion> {
   try {
-    const { version } = await renderContent(
-      source,
-      await readSources(session, sourcesRequestOf(source, roots), signal),
-      signal,
-    );
+    const sources = await readSources(session, sourcesRequestOf(source, roots), signal);
+    const { version } = await renderContent(source, sources, signal);
     return { version };
   } catch (error) {
     if (hasReason(error, 'connection-lost', 'session-expired', 'timeout')) throw error;
@@ -212,7 +213,9 @@ async function findProblemInContainer(
   if (!found) return 'the container is gone';
   if (!applied) return undefined;
   if (found.id !== applied.containerId) return 'the container was replaced since';
-  const file = await localEngine.engine.readFile(found.id, path).catch(() => null);
+  const file = await localEngine.engine
+    .readFile(found.id, path)
+    .catch(ignoreError('The status can be taken from the record alone', { fallback: null }));
   if (file === null) return undefined;
   if (!file) return 'the file is gone';
   const version = versionOf(file);
@@ -220,9 +223,11 @@ async function findProblemInContainer(
   // A delivery is running or was killed, and the wanted version may have changed since.
   if ('version' in desired && version === desired.version) return NOT_VERIFIED;
   try {
-    if ((await readWithBackup(localEngine.engine, found.id, path)).unproven.length > 0) return NOT_VERIFIED;
+    const { unproven } = await readWithBackup(localEngine.engine, found.id, path);
+    if (unproven.length > 0) return NOT_VERIFIED;
   } catch (error) {
     if (hasReason(error, 'newer-format')) return messageOf(error);
+    logIgnoredError('The file differs from its record even if the backup cannot be read', error);
   }
   return 'the file was changed by somebody else';
 }

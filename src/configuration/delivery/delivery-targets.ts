@@ -104,22 +104,24 @@ export function findInstances(
 ): FoundTargets {
   if (registrations.length + candidates.length === 0) return { targets: [], missing: [notRegisteredError(service)] };
   const targets = new Map<string, Target>();
-  for (const one of candidates)
-    targets.set(one.name, {
-      container: one.name,
+  for (const candidate of candidates) {
+    targets.set(candidate.name, {
+      container: candidate.name,
       path,
       service,
-      isHealthy: isHealthy(one),
-      isOutOfService: one.isHeld === true || !isHealthy(one),
+      isHealthy: isHealthy(candidate),
+      isOutOfService: candidate.isHeld === true || !isHealthy(candidate),
     });
+  }
   const missing: ZkdError[] = [];
   for (const { id, container } of registrations) {
-    const found = containers.find((own) => own.id === container?.id);
+    const found = containers.find((local) => local.id === container?.id);
     if (found?.state === 'running')
       targets.set(found.name, { container: found.name, path, service, isHealthy: isHealthy(found) });
     else missing.push(remoteInstanceError(service, id));
   }
-  return { targets: [...targets.values()].sort((one, other) => compare(one.container, other.container)), missing };
+  const sorted = [...targets.values()].sort((a, b) => compare(a.container, b.container));
+  return { targets: sorted, missing };
 }
 
 const notRegisteredError = (service: string): ZkdError =>

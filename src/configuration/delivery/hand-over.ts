@@ -18,12 +18,10 @@ async function readRecordsOf(
   { id }: EngineIdentity,
   container: string,
 ): Promise<TargetRecord[]> {
-  const nodes = (await listRecordNodes(session)).filter(
-    (node) => node.startsWith(`${container}:`) && node.endsWith(`@${id}`),
-  );
-  return (await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS_PATH, node))))).filter(
-    (record) => record !== undefined,
-  );
+  const allNodes = await listRecordNodes(session);
+  const nodes = allNodes.filter((node) => node.startsWith(`${container}:`) && node.endsWith(`@${id}`));
+  const records = await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS_PATH, node))));
+  return records.filter((record) => record !== undefined);
 }
 
 /** For a container that has not run yet, so that its program needs no notice. */

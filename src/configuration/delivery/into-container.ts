@@ -7,7 +7,7 @@ import type { ContainerDetails, Engine, FileEntry } from '../../engine/index.js'
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { Reason } from '../../reasons.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
+import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { notifyProgram, type AfterDelivery } from './after-delivery.js';
@@ -95,11 +95,11 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
 
 /** Whether the container is gone or being removed. The engine kills its processes before it reports the removal. */
 async function isRemoved(engine: Engine, containerId: string): Promise<boolean> {
-  const look = async (): Promise<true | undefined> => {
-    const state = (await engine.findContainer(containerId))?.state ?? 'dead';
-    return state === 'removing' || state === 'dead' ? true : undefined;
+  const isBeingRemoved = async (): Promise<boolean> => {
+    const container = await engine.findContainer(containerId);
+    return !container || container.state === 'removing' || container.state === 'dead';
   };
-  return (await retryUntil(look, { timeoutMs: REMOVAL_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS })) ?? false;
+  return waitUntil(isBeingRemoved, { timeoutMs: REMOVAL_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
 }
 
 /** Whether a delivery would leave the container as it is. Changes nothing. */
@@ -192,13 +192,10 @@ async function replaceFiles(
   try {
     caution = await notifyProgram(engine, container, after, { timeoutMs, isSecret });
     isNotified = true;
-    await (delivery.isServiceInstance
-      ? detectExternalStop(engine, { containerId, signal }, waitUntilServing)
-      : waitUntilServing());
+    if (delivery.isServiceInstance) await detectExternalStop(engine, { containerId, signal }, waitUntilServing);
+    else await waitUntilServing();
   } catch (error) {
-    if (hasCode(error, 'zookeeper-unavailable')) throw error;
-    // After an abort, a failure with another cause is still rolled back.
-    if ((signal.aborted && error === signal.reason) || isGone(error) || hasReason(error, 'unreachable')) throw error;
+    if (!shouldRollBack(error, signal)) throw error;
     const hadSameFiles = found.every(({ backup }, index) => isSameFile(backup, desired[index]));
     if (hadSameFiles) throw new ZkdError('failure', `${messageOf(error)}; it already had this file`, { cause: error });
     const { summary, details } = await rollBack(engine, replaced, isNotified ? after : undefined);
@@ -206,6 +203,14 @@ async function replaceFiles(
   }
   if (isUnfinished || backups.length > 0) await removeBackups(engine, containerId, paths);
   return caution;
+}
+
+/** Whether an error may be caused by the new file. An outage, a container that is gone, or an abort is not. */
+function shouldRollBack(error: unknown, signal: AbortSignal): boolean {
+  if (hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'unreachable') || isGone(error)) return false;
+  // After an abort, a failure with another cause is still rolled back.
+  const isAbort = signal.aborted && error === signal.reason;
+  return !isAbort;
 }
 
 function entryOf(path: string, content: Buffer, defaults: Ownership, overrides: OwnershipOverrides): ContainerFile {

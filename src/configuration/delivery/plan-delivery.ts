@@ -38,7 +38,8 @@ export async function planDelivery(
 ): Promise<DeliveryRequest> {
   const view = await viewEngine(engine);
   const { targets, missing } = await findTargets(session, request.roots, selector, view);
-  if (missing[0] && !allowsMissing && (selector.kind === 'named' || targets.length === 0)) throw missing[0];
+  const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
+  if (missing[0] && isMissingFatal) throw missing[0];
   for (const error of missing) onMissing(error);
   const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
   const content = await renderContent(request.source, sources, context.signal);
@@ -58,5 +59,6 @@ async function findTargets(
     { root, service: selector.service },
     Promise.resolve(view),
   );
-  return findInstances(selector, registrations, view, await findCandidates(session, root, selector.service, view));
+  const candidates = await findCandidates(session, root, selector.service, view);
+  return findInstances(selector, registrations, view, candidates);
 }

@@ -4,30 +4,20 @@
  * rolled out further until the content changes or the container is replaced. Meanwhile, new containers get the last
  * good content.
  */
-import type { Engine, EngineIdentity } from '../../engine/index.js';
+import type { Engine } from '../../engine/index.js';
 import { hasReason, isUnavailable, messageOf } from '../../errors.js';
-import {
-  ContainerObserver,
-  followRegistry,
-  joinContainers,
-  labelledService,
-  observeContainers,
-  STOP_GRACE_MS,
-  type EngineView,
-  type RegistryView,
-} from '../../registry/index.js';
-import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
+import type { EngineView } from '../../registry/index.js';
+import { ReconcileLoop, RETRY_MS } from '../../runtime/async/reconcile-loop.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
-import { deliver, type DeliveryOutcome } from './deliver.js';
-import type { DeliverySpec } from './plan-delivery.js';
-import { renderContent, sourcesRequestOf, type RenderedContent } from './delivery-source.js';
-import { findInstances, findNamedContainers, type FoundTargets, type Target } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { followSources } from '../templates/sources.js';
-import { ReconcileLoop, RETRY_MS } from '../../runtime/async/reconcile-loop.js';
 import type { Sources } from '../templates/template-data.js';
-import { RegistrationGate } from './registration-gate.js';
-import { findCandidates, listRunningInstances } from './running-instances.js';
+import { deliver, type DeliveryOutcome } from './deliver.js';
+import { renderContent, sourcesRequestOf, type RenderedContent } from './delivery-source.js';
+import type { Target } from './delivery-targets.js';
+import type { DeliverySpec } from './plan-delivery.js';
+import { TargetTracker } from './target-tracker.js';
 
 export interface ReconcileRequest extends DeliverySpec {
   /** How long nothing must have changed before the delivery starts. */
@@ -84,19 +74,14 @@ interface Rejection {
 class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #context: ReconcileContext;
-  readonly #observer: ContainerObserver;
-  readonly #gate: RegistrationGate | undefined;
-  /** The last start seen of each target container, by container name. */
-  readonly #lastStarts = new Map<string, string>();
+  readonly #tracker: TargetTracker;
   /** The latest delivery. */
   delivering: Promise<unknown> = Promise.resolve();
   #sources: Sources | undefined;
-  #registry: RegistryView | undefined;
   #session: ZooKeeperSession | undefined;
   readonly #appliedVersions = new Map<string, string>();
   /** The version with which each container was healthy, by container name. */
   readonly #healthyVersions = new Map<string, string>();
-  #identity: EngineIdentity | undefined;
   #rejection: Rejection | undefined;
   /** The last content with which all containers were healthy. */
   #lastGood: GoodContent | undefined;
@@ -107,34 +92,23 @@ class Reconciler {
   constructor(request: ReconcileRequest, context: ReconcileContext) {
     this.#request = request;
     this.#context = context;
-    if (request.selector.kind === 'service')
-      this.#gate = new RegistrationGate(request.roots.registry, request.selector.service);
-    this.#observer = new ContainerObserver(context.engine, {
-      onChange: (id) => this.#onContainerChange(id),
-      stopGraceMs: STOP_GRACE_MS,
+    this.#tracker = new TargetTracker(request, {
+      ...context,
+      sharedSession: () => this.#openSession(),
+      onChange: () => this.#loop.wake(),
+      scheduleRetry: () => this.#scheduleRetry(),
     });
-    if (request.selector.kind === 'named')
-      for (const { container } of request.selector.targets) this.#lastStarts.set(container, '');
   }
 
   /** These promises settle only on a failure or an abort. */
   follow(): Promise<void>[] {
-    const { selector } = this.#request;
-    return [
-      this.#followSources(),
-      observeContainers(this.#context.engine, this.#observer, {
-        signal: this.#context.signal,
-        onRefresh: () => undefined,
-        onAvailabilityChange: () => this.#loop.wake(),
-      }),
-      ...(selector.kind === 'service' ? [this.#followService(selector.service)] : []),
-    ];
+    return [this.#followSources(), ...this.#tracker.follow()];
   }
 
   run(): Promise<void> {
     const pass = async (): Promise<void> => {
       this.#retryAtMs = Infinity;
-      if (!this.#sources || (this.#request.selector.kind === 'service' && !this.#registry)) return;
+      if (!this.#sources || !this.#tracker.isReady) return;
       if (await this.#runPass(this.#sources)) this.#scheduleRetry();
     };
     return this.#loop.run({ pass, nextPassAtMs: () => this.#retryAtMs }, this.#context.signal);
@@ -144,45 +118,42 @@ class Reconciler {
     this.#retryAtMs = Date.now() + RETRY_MS;
   }
 
-  /** Returns true if the pass failed for a reason that may disappear without a change. */
+  /** Runs one pass and reports its error. Returns true if the pass should be retried even if nothing changes. */
   async #runPass(sources: Sources): Promise<boolean> {
-    const { signal } = this.#context;
     try {
-      const [view, content, isSecret] = await Promise.all([
-        this.#viewEngine(),
-        renderContent(this.#request.source, sources, signal),
-        this.#openSession().then((session) => hasSecrets(session, sources.configuration)),
-      ]);
-      const isRejected = this.#isStillRejected(content, view);
-      const { targets: all, missing } = await this.#findTargets(view);
-      for (const { container } of all) if (!this.#lastStarts.has(container)) this.#lastStarts.set(container, '');
-      // A refused content is delivered only to containers that were healthy with it, because they may have been
-      // replaced since.
-      const targets = isRejected
-        ? all.filter(({ container }) => this.#healthyVersions.get(container) === content.version)
-        : all;
-      const pass = { targets, content, isSecret, view };
-      const outcomes = await this.#deliver(pass);
-      this.#reportError(missing[0]);
-      const failed = outcomes.find(({ outcome }) => outcome === 'failed');
-      if (hasReason(failed?.error, 'gone')) return false;
-      if (isUnavailable(failed?.error)) return true;
-      if (failed) this.#healthyVersions.delete(failed.container);
-      if (failed && !isRejected) {
-        this.#rejection = {
-          version: content.version,
-          container: failed.container,
-          containerId: idOf(failed.container, view),
-        };
-      }
-      if (this.#rejection) return await this.#deliverLastGood({ ...pass, targets: all });
-      if (outcomes.length > 0) this.#lastGood = { content, isSecret, rejectedBy: new Set() };
-      return false;
+      return await this.#deliverLatest(sources);
     } catch (error) {
-      if (signal.aborted) throw error;
+      if (this.#context.signal.aborted) throw error;
       this.#reportError(error);
       return isUnavailable(error);
     }
+  }
+
+  /** Renders and delivers the latest content. Returns true if the pass should be retried. */
+  async #deliverLatest(sources: Sources): Promise<boolean> {
+    const [view, content, isSecret] = await Promise.all([
+      this.#tracker.viewEngine(),
+      renderContent(this.#request.source, sources, this.#context.signal),
+      this.#openSession().then((session) => hasSecrets(session, sources.configuration)),
+    ]);
+    const isRejected = this.#isStillRejected(content, view);
+    const { targets, missing } = await this.#tracker.findTargets(view);
+    const pass = { targets, content, isSecret, view };
+    // Rejected content still goes to the containers that were healthy with it, because they may have been replaced.
+    const wasHealthy = ({ container }: Target): boolean => this.#healthyVersions.get(container) === content.version;
+    const outcomes = await this.#deliver({ ...pass, targets: isRejected ? targets.filter(wasHealthy) : targets });
+    this.#reportError(missing[0]);
+    const failed = outcomes.find(({ outcome }) => outcome === 'failed');
+    if (failed) {
+      const { container, error } = failed;
+      if (hasReason(error, 'gone')) return false;
+      if (isUnavailable(error)) return true;
+      this.#healthyVersions.delete(container);
+      if (!isRejected) this.#rejection = { version: content.version, container, containerId: idOf(container, view) };
+    }
+    if (this.#rejection) return this.#deliverLastGood(pass);
+    if (outcomes.length > 0) this.#lastGood = { content, isSecret, rejectedBy: new Set() };
+    return false;
   }
 
   /**
@@ -208,28 +179,18 @@ class Reconciler {
     return true;
   }
 
-  /** Caches the engine's identity, which takes longer to read than all its containers and does not change. */
-  async #viewEngine(): Promise<EngineView> {
-    const { engine } = this.#context;
-    const [identity, containers] = await Promise.all([this.#identity ?? engine.identify(), engine.listContainers({})]);
-    this.#identity = identity;
-    return { engine: identity, containers };
-  }
-
-  async #deliver({ targets, content, isSecret, view, warning = '' }: Pass): Promise<DeliveryOutcome[]> {
+  /** Delivers the content of a pass. Failures of out-of-service instances are retried, and left out of the result. */
+  async #deliver({ targets, content, isSecret, view, warning }: Pass): Promise<DeliveryOutcome[]> {
     const { engine, signal } = this.#context;
     const session = await this.#openSession();
     const admissions: Promise<void>[] = [];
     const onContainer = (outcome: DeliveryOutcome): void => {
       if (outcome.outcome === 'delivered' || outcome.outcome === 'unchanged') {
         this.#healthyVersions.set(outcome.container, content.version);
-        if (this.#gate)
-          admissions.push(
-            this.#gate.admit(session, view, idOf(outcome.container, view) ?? '').catch(() => this.#scheduleRetry()),
-          );
+        admissions.push(this.#admit(session, view, outcome.container));
       }
       if (outcome.outcome !== 'unchanged')
-        this.#context.onContainer({ ...outcome, warning: outcome.warning ?? (warning || null) });
+        this.#context.onContainer({ ...outcome, warning: outcome.warning ?? warning ?? null });
     };
     const delivering = deliver(session, engine, {
       ...this.#request,
@@ -252,6 +213,16 @@ class Reconciler {
     return relevant;
   }
 
+  /** Lets the agent register a container that now has its file. */
+  async #admit(session: ZooKeeperSession, view: EngineView, container: string): Promise<void> {
+    try {
+      await this.#tracker.gate?.admit(session, view, idOf(container, view) ?? '');
+    } catch (error) {
+      logIgnoredError('The next pass admits the container again', error);
+      this.#scheduleRetry();
+    }
+  }
+
   /** Whether the container that was not healthy with this content still exists. */
   #isStillRejected({ version }: RenderedContent, view: EngineView): boolean {
     const rejection = this.#rejection;
@@ -263,25 +234,7 @@ class Reconciler {
     return isSame;
   }
 
-  async #findTargets(view: EngineView): Promise<FoundTargets> {
-    const { selector, roots } = this.#request;
-    if (selector.kind === 'named') return findNamedContainers(selector.targets, view);
-    const session = await this.#openSession();
-    await this.#gate?.close(session, view);
-    const found = await findCandidates(session, roots.registry, selector.service, view);
-    const registrations = joinContainers(this.#registry?.instances ?? [], view);
-    const isKnown = (id: string): boolean =>
-      found.length > 0 || registrations.some(({ container }) => container?.id === id);
-    // The first agent of this engine may start later.
-    if (!listRunningInstances(selector.service, view).every(({ id }) => isKnown(id))) this.#scheduleRetry();
-    const isStopping = (id: string): boolean =>
-      this.#observer.find(id)?.state === 'running' && !this.#observer.isUp(id);
-    const candidates = found
-      .filter(({ id }) => !isStopping(id))
-      .map((candidate) => ({ ...candidate, isHeld: this.#gate?.holds(candidate.id) === true }));
-    return findInstances(selector, registrations, view, candidates);
-  }
-
+  /** Reports an error unless it repeats the previous one. Undefined means that the last error is resolved. */
   #reportError(error: unknown): void {
     const message = error === undefined ? '' : messageOf(error);
     if (message !== '' && message !== this.#lastErrorMessage) this.#context.onError(error);
@@ -300,35 +253,6 @@ class Reconciler {
       this.#sources = sources;
       this.#loop.wake();
     }
-  }
-
-  async #followService(service: string): Promise<void> {
-    const { open, signal } = this.#context;
-    await retryDuringOutage(
-      { signal, isOutage: (error) => isUnavailable(error) && this.#registry !== undefined },
-      async () => {
-        for await (const view of followRegistry({ root: this.#request.roots.registry, service }, { open, signal })) {
-          this.#registry = view;
-          this.#loop.wake();
-        }
-      },
-    );
-  }
-
-  /**
-   * Starts a pass when a container has started: it may have lost the file, never had it, or missed an update while it
-   * was paused.
-   */
-  #onContainerChange(id: string): void {
-    const found = this.#observer.find(id);
-    const { selector } = this.#request;
-    const isInstance = found && selector.kind === 'service' && labelledService(found.labels) === selector.service;
-    const last =
-      found && (this.#lastStarts.get(found.name) ?? this.#lastStarts.get(id) ?? (isInstance ? '' : undefined));
-    if (!found || last === undefined) return;
-    const start = found.state === 'running' ? `${id} ${found.startedAt ?? ''}` : '';
-    this.#lastStarts.set(found.name, start);
-    if (start !== '' && last !== start) this.#loop.wake();
   }
 }
 

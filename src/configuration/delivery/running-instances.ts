@@ -43,57 +43,80 @@ function isOnOtherNetwork(labels: Labels, cluster: string | undefined, { contain
 }
 
 interface InstanceChanges {
+  /** The records of instances that no longer run. */
   readonly departed: readonly TargetRecord[];
-  /** For instances without a record. */
+  /** Placeholder records for running instances that have never received the file. */
   readonly unrecorded: readonly TargetRecord[];
 }
 
+interface RunningInstance {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+}
+
+/** Identifies a file that is delivered to all instances of a service. */
+const serviceFileOf = ({ registry, service, path }: TargetRecord): string => JSON.stringify([registry, service, path]);
+
+const belongsTo = (record: TargetRecord, { name, host }: RunningInstance): boolean =>
+  record.container === name && record.engine.name === host;
+
+/** Compares the records of all files that are delivered to services with the instances that run now. */
 export async function compareWithRunningInstances(
   session: ZooKeeperSession,
   records: readonly TargetRecord[],
   view: EngineView | undefined,
 ): Promise<InstanceChanges> {
-  const keyOf = ({ registry, service, path }: TargetRecord): string => JSON.stringify([registry, service, path]);
   const byAge = records.toSorted((a, b) => compare(a.applied?.at ?? '', b.applied?.at ?? ''));
-  const latest = new Map(byAge.map((record) => [keyOf(record), record]));
-  const found = await Promise.all(
-    Array.from(latest, async ([key, latestRecord]): Promise<InstanceChanges> => {
-      const { registry: root, service, path } = latestRecord;
-      if (service === null) return { departed: [], unrecorded: [] };
-      const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(view));
-      const candidates = view
-        ? (await findCandidates(session, root, service, view)).map(({ id, name }) => ({
-            id,
-            name,
-            host: view.engine.name,
-          }))
-        : [];
-      const all = [
-        ...candidates,
-        ...registrations.flatMap(({ container, stale }) => (container && !stale ? [container] : [])),
-      ];
-      const running = [...new Map(all.map((instance) => [instance.id, instance])).values()];
-      const belongsTo = (record: TargetRecord, { name, host }: (typeof all)[number]): boolean =>
-        record.container === name && record.engine.name === host;
-      const isRunning = (record: TargetRecord): boolean =>
-        record.engine.id === view?.engine.id
-          ? view.containers.some((instance) => instance.name === record.container && isUp(instance))
-          : denied.length > 0 || running.some((instance) => belongsTo(record, instance));
-      return {
-        departed: records.filter((record) => keyOf(record) === key && !isRunning(record)),
-        unrecorded: running
-          .filter((instance) => !records.some((record) => record.path === path && belongsTo(record, instance)))
-          .map(({ name, host }) => ({
-            ...latestRecord,
-            container: name,
-            engine: { id: '', name: host },
-            applied: null,
-          })),
-      };
-    }),
+  const latestByFile = new Map(byAge.map((record) => [serviceFileOf(record), record]));
+  const changes = await Promise.all(
+    Array.from(latestByFile.values(), (latest) => compareServiceFile(session, latest, records, view)),
   );
   return {
-    departed: found.flatMap(({ departed }) => departed),
-    unrecorded: found.flatMap(({ unrecorded }) => unrecorded),
+    departed: changes.flatMap(({ departed }) => departed),
+    unrecorded: changes.flatMap(({ unrecorded }) => unrecorded),
   };
+}
+
+/** Makes the comparison for one file. `latest` is the record of its most recent delivery. */
+async function compareServiceFile(
+  session: ZooKeeperSession,
+  latest: TargetRecord,
+  records: readonly TargetRecord[],
+  view: EngineView | undefined,
+): Promise<InstanceChanges> {
+  const { registry, service, path } = latest;
+  if (service === null) return { departed: [], unrecorded: [] };
+  const { instances, isComplete } = await findAllInstances(session, registry, service, view);
+  const isRunning = (record: TargetRecord): boolean => {
+    if (record.engine.id === view?.engine.id)
+      return view.containers.some((container) => container.name === record.container && isUp(container));
+    return !isComplete || instances.some((instance) => belongsTo(record, instance));
+  };
+  const hasRecord = (instance: RunningInstance): boolean =>
+    records.some((record) => record.path === path && belongsTo(record, instance));
+  const departed = records.filter((record) => serviceFileOf(record) === serviceFileOf(latest) && !isRunning(record));
+  const unrecorded = instances
+    .filter((instance) => !hasRecord(instance))
+    .map(({ name, host }) => ({ ...latest, container: name, engine: { id: '', name: host }, applied: null }));
+  return { departed, unrecorded };
+}
+
+/** Finds a service's instances on all engines. The list is incomplete if a part of the registry cannot be read. */
+async function findAllInstances(
+  session: ZooKeeperSession,
+  root: string,
+  service: string,
+  view: EngineView | undefined,
+): Promise<{ readonly instances: readonly RunningInstance[]; readonly isComplete: boolean }> {
+  const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(view));
+  const byId = new Map<string, RunningInstance>();
+  if (view) {
+    const candidates = await findCandidates(session, root, service, view);
+    for (const { id, name } of candidates) byId.set(id, { id, name, host: view.engine.name });
+  }
+  for (const { container, stale } of registrations) {
+    if (container && !stale) byId.set(container.id, container);
+  }
+  return { instances: [...byId.values()], isComplete: denied.length === 0 };
 }

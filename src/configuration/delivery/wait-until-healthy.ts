@@ -2,7 +2,7 @@
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { hasCode, hasReason, ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -10,6 +10,8 @@ const POLL_INTERVAL_MS = 100;
  * usually ends at once.
  */
 const MIN_UPTIME_MS = 1000;
+/** The numbers of SIGQUIT, SIGKILL and SIGTERM, as the engine's events report them. */
+const STOP_SIGNALS = ['3', '9', '15'];
 
 /** A container that was notified of a new file. */
 export interface NotifiedContainer {
@@ -31,18 +33,21 @@ export function evaluateHealth(
   { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
 ): HealthResult {
   if (!current) return { problem: 'it is gone' };
-  const { state, health, lastHealthCheck, restarts, exitCode, outOfMemory } = current;
-  if (state === 'restarting' || restarts > (wasRestarted ? 0 : before.restarts))
+  const { state, health, lastHealthCheck, restarts } = current;
+  const expectedRestarts = wasRestarted ? 0 : before.restarts;
+  if (state === 'restarting' || restarts > expectedRestarts)
     return { problem: 'it crashes and is restarted by its restart policy' };
-  if (state !== 'running')
-    return {
-      problem: `its state is "${state}"${exitCode === null ? '' : ` (exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`}`,
-    };
+  if (state !== 'running') return { problem: `its state is "${state}"${describeExit(current)}` };
   if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
   const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
   if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
     return { problem: 'its health check fails' };
   return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
+}
+
+function describeExit({ exitCode, outOfMemory }: ContainerDetails): string {
+  if (exitCode === null) return '';
+  return outOfMemory ? ` (exit code ${exitCode}, out of memory)` : ` (exit code ${exitCode})`;
 }
 
 /**
@@ -58,15 +63,15 @@ export async function waitUntilHealthy(
   const startedAt = performance.now();
   // A health check that began before the notification says nothing about the new file.
   const notifiedAt = health === null ? 0 : await engine.readClock();
-  const look = async (): Promise<true | undefined> => {
+  const isHealthy = async (): Promise<boolean> => {
     const result = evaluateHealth(notified, await engine.findContainer(id), {
       elapsedMs: performance.now() - startedAt,
       notifiedAt,
     });
     if (typeof result === 'object') throw new ZkdError('failure', result.problem, { details: { reason: 'unwell' } });
-    return result === 'healthy' ? true : undefined;
+    return result === 'healthy';
   };
-  if (await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  if (await waitUntil(isHealthy, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   const problem = health === null ? 'it does not run steadily' : 'no health check succeeds';
   throw new ZkdError('timeout', `${problem} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
 }
@@ -86,12 +91,11 @@ export async function detectExternalStop(
     const waitedMs = Math.floor(performance.now() - startedAt);
     const nowMs = await engine.readClock();
     const period = { since: new Date(nowMs + 1 - waitedMs).toISOString(), until: new Date(nowMs).toISOString() };
-    for await (const { id, action, attributes } of engine.events({ labels: {}, signal, ...period }))
-      if (
-        id === containerId &&
-        (action === 'stop' || (action === 'kill' && ['3', '9', '15'].includes(attributes['signal'] ?? '')))
-      )
+    for await (const { id, action, attributes } of engine.events({ labels: {}, signal, ...period })) {
+      const isStop = action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(attributes['signal'] ?? ''));
+      if (id === containerId && isStop)
         throw new ZkdError('conflict', 'it was stopped', { details: { reason: 'not-running' } });
+    }
     throw error;
   });
 }

@@ -1,6 +1,7 @@
 /** Resolves owners of files that are given by name or number. */
 import { readFile } from 'node:fs/promises';
 import { ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface FileOwner {
   readonly uid: number;
@@ -17,7 +18,8 @@ export async function resolveOwner(text: string): Promise<FileOwner> {
   if (user === '') throw new ZkdError('usage', `Owner ${JSON.stringify(text)} is not valid: use USER or USER:GROUP`);
   const account = isNumber(user) ? { id: Number(user), gid: null } : await readAccountEntry('/etc/passwd', user);
   if (group === undefined) return { uid: account.id, gid: account.gid };
-  return { uid: account.id, gid: isNumber(group) ? Number(group) : (await readAccountEntry('/etc/group', group)).id };
+  const gid = isNumber(group) ? Number(group) : (await readAccountEntry('/etc/group', group)).id;
+  return { uid: account.id, gid };
 }
 
 const isNumber = (text: string): boolean => /^\d{1,9}$/.test(text);
@@ -27,8 +29,11 @@ async function readAccountEntry(
   file: string,
   name: string,
 ): Promise<{ readonly id: number; readonly gid: number | null }> {
-  const lines = (await readFile(file, 'utf8').catch(() => '')).split('\n').map((line) => line.split(':'));
-  const [, , id, gid] = lines.find(([first]) => first === name) ?? [];
+  const text = await readFile(file, 'utf8').catch(
+    ignoreError('The error for an unknown name asks for a numeric id', { fallback: '' }),
+  );
+  const entries = text.split('\n').map((line) => line.split(':'));
+  const [, , id, gid] = entries.find(([entryName]) => entryName === name) ?? [];
   if (id === undefined) throw new ZkdError('usage', `"${name}" is not in ${file}: give a number`);
   return { id: Number(id), gid: file === '/etc/passwd' ? Number(gid) : null };
 }

@@ -8,7 +8,6 @@ import {
 import { forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
 import { isGroupAlive, signalCommand } from '../../runtime/process/process-group.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { startChild, type ChildExit, type StartedChild } from '../../runtime/process/run-child.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { Configuration } from '../store/read.js';
@@ -21,6 +20,8 @@ import {
   type Variables,
 } from '../formats/variables.js';
 import { Notifier } from '../../runtime/async/notifier.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** What to do with the command when its variables change. */
 export type OnChange = 'restart' | NodeJS.Signals;
@@ -109,9 +110,8 @@ class DesiredVariables {
       for (let next = await configurations.next(); !next.done; next = await configurations.next())
         this.#update(next.value);
     } catch (error) {
-      // Following is aborted when the command ends, which is not a problem.
-      if (!(error instanceof ZkdError)) return;
-      this.#listener.onError(`zkd no longer follows changes: ${messageOf(error)}`);
+      if (error instanceof ZkdError) this.#listener.onError(`zkd no longer follows changes: ${messageOf(error)}`);
+      else logIgnoredError('The watch is aborted when the command exits', error);
     }
   }
 
@@ -142,9 +142,10 @@ class CommandSupervisor {
   readonly #signals = forwardSignals((signal) => {
     this.#isTerminating ||= TERMINATING_SIGNALS.includes(signal);
     // The terminal itself sends its signals to all processes in the foreground.
-    const isPassed = !(this.#request.hasOwnGroup || signal === 'SIGTERM') || this.#signal(signal);
-    if (!isPassed) this.#listener.onError(`it runs as another user, and ${signal} cannot be passed on`);
-    return isPassed;
+    const needsForwarding = this.#request.hasOwnGroup || signal === 'SIGTERM';
+    const isDelivered = !needsForwarding || this.#signal(signal);
+    if (!isDelivered) this.#listener.onError(`it runs as another user, and ${signal} cannot be passed on`);
+    return isDelivered;
   });
   /** Rejects if the command must be killed but this process has no permission to do that. */
   readonly abandoned = this.#signals.exhausted.catch((error: unknown) => {
@@ -218,15 +219,13 @@ class CommandSupervisor {
   /** Waits until the stopped command and its process group have ended, because the next run may need the same ports. */
   async #waitForExit({ process: { pid }, end }: StartedChild): Promise<ChildExit> {
     const { hasOwnGroup, graceMs } = this.#request;
-    const hasExited = async (): Promise<true | undefined> => {
+    const hasExited = async (): Promise<boolean> => {
       await end;
-      return hasOwnGroup && pid !== undefined && isGroupAlive(pid) ? undefined : true;
+      return !hasOwnGroup || pid === undefined || !isGroupAlive(pid);
     };
-    const hasExitedInTime = await waitAtMost(
-      graceMs,
-      retryUntil(hasExited, { timeoutMs: graceMs, intervalMs: POLL_INTERVAL_MS }),
-    );
-    if (hasExitedInTime === undefined) this.#signal('SIGKILL');
+    const waiting = waitUntil(hasExited, { timeoutMs: graceMs, intervalMs: POLL_INTERVAL_MS });
+    const hasExitedInTime = await waitAtMost(graceMs, waiting);
+    if (hasExitedInTime !== true) this.#signal('SIGKILL');
     return end;
   }
 

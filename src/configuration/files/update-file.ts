@@ -2,9 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { access, constants, readFile, realpath, rm, stat, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import type { FileOwner } from './file-owner.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface OutputFile {
   readonly path: string;
@@ -33,7 +34,7 @@ export async function updateFile(
   content: Uint8Array,
   { path, mode, owner, check, reload }: OutputFile,
 ): Promise<boolean> {
-  const target = await realpath(path).catch(() => path);
+  const target = await resolveLinks(path);
   const before = await readExistingFile(target);
   const reloadMarker = siblingOf(target, 'due');
   const isChanged = !before || !isUpToDate(before, { content, mode, owner });
@@ -62,7 +63,7 @@ export async function updateFile(
 
 /** Returns what {@link updateFile} would return, without writing or running anything. Rejects if it could not write. */
 export async function previewFileUpdate(content: Uint8Array, { path, mode, owner }: OutputFile): Promise<boolean> {
-  const target = await realpath(path).catch(() => path);
+  const target = await resolveLinks(path);
   const before = await readExistingFile(target);
   if (before && isUpToDate(before, { content, mode, owner })) return false;
   await withWriteError(target, () => access(dirname(target), constants.W_OK));
@@ -71,7 +72,9 @@ export async function previewFileUpdate(content: Uint8Array, { path, mode, owner
 
 /** Whether the last reload hook was not completed. */
 export async function isReloadDue({ path, reload }: OutputFile): Promise<boolean> {
-  return reload !== undefined && (await exists(siblingOf(await realpath(path).catch(() => path), 'due')));
+  if (reload === undefined) return false;
+  const target = await resolveLinks(path);
+  return exists(siblingOf(target, 'due'));
 }
 
 interface ExistingFile extends FileOwner {
@@ -85,15 +88,15 @@ interface ExistingFile extends FileOwner {
 const siblingOf = (target: string, suffix: string): string =>
   join(dirname(target), `.${basename(target)}.zkd-${suffix}`);
 
+const resolveLinks = (path: string): Promise<string> =>
+  realpath(path).catch(ignoreError('The file may not exist yet', { fallback: path }));
+
 const exists = (path: string): Promise<boolean> =>
-  access(path).then(
-    () => true,
-    () => false,
-  );
+  access(path).then(() => true, ignoreError('The marker exists only while a reload is pending', { fallback: false }));
 
 async function readExistingFile(target: string): Promise<ExistingFile | undefined> {
   const found = await stat(target).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (hasSystemCode(error, 'ENOENT')) return undefined;
     throw writeError(target, error);
   });
   if (!found) return undefined;

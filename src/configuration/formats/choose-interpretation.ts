@@ -36,17 +36,7 @@ export function chooseInterpretation(interpretations: Interpretations, stored: S
   const { source, app, current, earlier } = interpretations;
   if ('file' in current && current.asDotenv && wasExpanded(current.file, stored))
     return chooseInterpretation({ ...interpretations, current: current.asDotenv, earlier: [] }, stored);
-  if ('error' in current) {
-    for (const interpretation of earlier) {
-      const key = findAppliedKey(interpretation.file, stored);
-      if (key !== undefined) return useEarlierInterpretation(interpretation, key, source);
-    }
-    const { code, message, details, suggestions } = current.error;
-    const choices = earlier.map(
-      (interpretation) => `--format ${interpretation.format} reads the file as ${releasesOf(interpretation)} did`,
-    );
-    throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
-  }
+  if ('error' in current) return findAppliedInterpretation(interpretations, current.error, stored);
   let file = current.file;
   for (const interpretation of earlier.filter((candidate) => !haveSameValues(candidate.file, current.file))) {
     const evidence = findEvidence(current.file, interpretation.file, stored);
@@ -61,6 +51,23 @@ export function chooseInterpretation(interpretations: Interpretations, stored: S
       );
   }
   return app === undefined ? file : omitEmptyFolders(file, stored);
+}
+
+/** Returns the keys of a file that this release rejects, if an earlier release applied it. Otherwise throws `error`. */
+function findAppliedInterpretation(
+  { source, earlier }: Interpretations,
+  error: ZkdError,
+  stored: StoredKeys,
+): ConfigurationFile {
+  for (const interpretation of earlier) {
+    const key = findAppliedKey(interpretation.file, stored);
+    if (key !== undefined) return useEarlierInterpretation(interpretation, key, source);
+  }
+  const { code, message, details, suggestions } = error;
+  const choices = earlier.map(
+    (interpretation) => `--format ${interpretation.format} reads the file as ${releasesOf(interpretation)} did`,
+  );
+  throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
 }
 
 /** Whether a stored value is that of the file with its references expanded, so that the file was applied as dotenv. */
@@ -120,16 +127,17 @@ function findEvidence(current: ConfigurationFile, earlier: ConfigurationFile, st
   const evidence: Evidence = {};
   // The keys of a profile are usually stored for the application as well, by another file. That is no evidence.
   const hasProfile = [...earlier.values.keys()].some((key) => isActivationKey(key) && !current.values.has(key));
-  for (const [key, { value }] of stored) {
+  const originOfKey = (key: string, value: Buffer): Origin | undefined => {
     const currentValue = current.values.get(key);
     const earlierValue = earlier.values.get(key);
-    let origin: Origin | undefined;
-    if (currentValue !== undefined && earlierValue !== undefined)
-      origin = originOfValue(String(value), String(currentValue ?? value), String(earlierValue ?? value));
-    else if (currentValue !== undefined) origin = 'current';
-    else if (earlierValue === undefined) continue;
-    else if (isActivationKey(key)) origin = earlierValue?.equals(value) === false ? 'unclear' : 'earlier';
-    else if (!hasProfile) origin = 'earlier';
+    if (earlierValue === undefined) return currentValue === undefined ? undefined : 'current';
+    if (currentValue !== undefined)
+      return originOfValue(String(value), String(currentValue ?? value), String(earlierValue ?? value));
+    if (isActivationKey(key)) return earlierValue?.equals(value) === false ? 'unclear' : 'earlier';
+    return hasProfile ? undefined : 'earlier';
+  };
+  for (const [key, { value }] of stored) {
+    const origin = originOfKey(key, value);
     if (origin !== undefined) evidence[origin] ??= key;
   }
   return evidence;

@@ -52,22 +52,18 @@ export function compareWithFile(
   { root, keys, denied }: Configuration,
   { apps, values, lists, ambiguities }: ConfigurationFile,
 ): Comparison {
-  const isBeyondList = (key: string): boolean =>
-    Array.from(key.matchAll(/\[(\d+)\]/g)).some(
-      ({ 1: position, index }) => Number(position) >= (lists.get(key.slice(0, index)) ?? Infinity),
-    );
   const differences: KeyDifference[] = [];
   const unchanged: ConfigurationKey[] = [];
   const unreadable: string[] = [];
   const ephemeral: string[] = [];
   const unreadableNodes = denied
-    .map((path) => ({ path, above: keyOfPath(root, path) ?? '' }))
-    .filter(({ above }) => apps.has(appOf(above)));
+    .map((path) => ({ path, name: keyOfPath(root, path) ?? '' }))
+    .filter(({ name }) => apps.has(appOf(name)));
   for (const [key, after] of values) {
     const before = keys.get(key) ?? null;
     if (before && (after === null || before.value.equals(after))) unchanged.push(before);
     else if (before) differences.push({ key, kind: 'changed', before, after, isBeyondList: false });
-    else if (!unreadableNodes.some(({ above }) => isBelow(above, key)))
+    else if (!unreadableNodes.some(({ name }) => isBelow(name, key)))
       differences.push({ key, kind: 'missing', before, after, isBeyondList: false });
     else if (after !== null) unreadable.push(key);
   }
@@ -75,7 +71,7 @@ export function compareWithFile(
   for (const [key, before] of keys) {
     if (values.has(key) || !apps.has(appOf(key))) continue;
     if (inUse.has(before.path)) ephemeral.push(key);
-    else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key) });
+    else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key, lists) });
   }
   return {
     differences: differences.sort((a, b) => compare(a.key, b.key)),
@@ -85,6 +81,14 @@ export function compareWithFile(
     ambiguities,
     denied: unreadableNodes.map(({ path }) => path),
   };
+}
+
+/** Whether the key belongs to a list element whose index is past the end of that list in the file. */
+function isBeyondList(key: string, lists: ConfigurationFile['lists']): boolean {
+  return Array.from(key.matchAll(/\[(\d+)\]/g)).some(({ 1: position, index }) => {
+    const length = lists.get(key.slice(0, index));
+    return length !== undefined && Number(position) >= length;
+  });
 }
 
 /** Returns the paths of the ephemeral keys and of all their parents. */
@@ -155,4 +159,4 @@ export function withLineOfKey(error: unknown, { origins }: ConfigurationFile): u
 }
 
 /** Whether only ZooKeeper has the key, and applying the file deletes it only with `--prune`. */
-export const isExtra = ({ kind, isBeyondList }: KeyDifference): boolean => kind === 'extra' && !isBeyondList;
+export const isExtra = (difference: KeyDifference): boolean => difference.kind === 'extra' && !difference.isBeyondList;

@@ -15,16 +15,6 @@ interface Branch {
  */
 export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promise<string> {
   const { Document, Scalar } = await import('yaml');
-  const root: Branch = { children: new Map() };
-  for (const [key, value] of values) {
-    let branch = root;
-    for (const name of partsOf(key)) {
-      const next = branch.children.get(name) ?? { children: new Map() };
-      branch.children.set(name, next);
-      branch = next;
-    }
-    branch.value = value;
-  }
   const quoted = (text: string): unknown => Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
   /** Without quotes, `a:{b` looks as if a space were missing. */
   const nameOf = (name: string): unknown => (COLON_IN_NAME.test(name) ? quoted(name) : name);
@@ -48,8 +38,22 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
       if (branch.value === undefined) return [[nameOf(fullName), new Map(entries(branch))]];
       return [[nameOf(fullName), scalarOf(branch.value)], ...entries(branch, `${fullName}.`)];
     });
-  const document = new Document(new Map(entries(root)), { compat: 'yaml-1.1', customTags: ['binary'] });
+  const document = new Document(new Map(entries(buildTree(values))), { compat: 'yaml-1.1', customTags: ['binary'] });
   return document.toString({ lineWidth: 0 });
+}
+
+function buildTree(values: ReadonlyMap<string, FileValue>): Branch {
+  const root: Branch = { children: new Map() };
+  for (const [key, value] of values) {
+    let branch = root;
+    for (const name of partsOf(key)) {
+      const next = branch.children.get(name) ?? { children: new Map() };
+      branch.children.set(name, next);
+      branch = next;
+    }
+    branch.value = value;
+  }
+  return root;
 }
 
 /**

@@ -85,8 +85,10 @@ function nestKeys(texts: ReadonlyMap<string, string>): object {
     let folder = root;
     let namePrefix = '';
     for (const part of parts.slice(0, -1)) {
-      const next = (folder[`${namePrefix}${part}`] ??= createFolder());
-      if (typeof next === 'string') namePrefix = `${namePrefix}${part}.`;
+      const field = `${namePrefix}${part}`;
+      const next = folder[field] ?? createFolder();
+      folder[field] = next;
+      if (typeof next === 'string') namePrefix = `${field}.`;
       else {
         folder = next;
         namePrefix = '';

@@ -41,7 +41,10 @@ export function parseDotenv(lines: readonly string[], report: ReportProblem, war
       continue;
     }
     const warnHere: Warn = (warning) => warn(line, warning);
-    const nextLine = (): string | undefined => lines[(index += 1)];
+    const nextLine = (): string | undefined => {
+      index += 1;
+      return lines[index];
+    };
     let value = '';
     try {
       value = readValue(rest, { nextLine, variables, warn: warnHere });

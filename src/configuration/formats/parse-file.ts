@@ -60,12 +60,11 @@ export async function parseFile(bytes: Buffer, source: string, { app, format }: 
   const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
-  const current = rejectCollisions(
-    format === undefined ? await interpretByName(input) : await interpretAs(input, format),
-    source,
-  );
+  const selected = format === undefined ? await interpretByName(input) : await interpretAs(input, format);
+  const current = rejectCollisions(selected, source);
+  const earlierFormats = format === undefined ? earlierFormatsOf(current, input) : [];
   const earlier: Interpretation[] = [];
-  for (const earlierFormat of format === undefined ? earlierFormatsOf(current, input) : []) {
+  for (const earlierFormat of earlierFormats) {
     const interpretation = rejectCollisions(await interpretAs(input, earlierFormat), source);
     if ('file' in interpretation) earlier.push(interpretation);
   }

@@ -2,6 +2,12 @@
 import type { Assignment, ReportProblem } from './configuration-file.js';
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
+const MAX_NAME_LENGTH = 4096;
+const NAME_AND_SEPARATOR = /^((?:\\.|[^\\=: \t\f]){0,4096})[ \t\f]*[=:]?[ \t\f]*/s;
+/** Lines that Java would mistake for keys: merge markers, code fences, INI sections and comments of other formats. */
+const OTHER_SYNTAX = /^(<{7}|={7}|>{7}|```|~~~|\[.*\]\s*$|[;\u00a0\ufeff]|\/\/)/;
+/** A non-breaking space, or a full-width colon or equals sign. Java would make them a part of the key. */
+const LOOKALIKE_SEPARATOR = /[\u00a0：＝]/;
 
 export function parseProperties(lines: readonly string[], report: ReportProblem): Assignment[][] {
   const documents: Assignment[][] = [[]];
@@ -14,23 +20,32 @@ export function parseProperties(lines: readonly string[], report: ReportProblem)
     if (/^([#!]|\s*$)/.test(text)) continue;
     // A comment can follow a continued line that is still empty.
     if (text === '\\' && /^[#!\\]/.test(trimmedLine(index + 1))) continue;
-    for (let part = text; isContinued(part); text = text.slice(0, -1) + part) part = trimmedLine((index += 1));
-    const [head = '', name = ''] = /^((?:\\.|[^\\=: \t\f]){0,4096})[ \t\f]*[=:]?[ \t\f]*/s.exec(text) ?? [];
-    // Java would take these for keys.
-    if (
-      /^(<{7}|={7}|>{7}|```|~~~|\[.*\]\s*$|[;\u00a0\ufeff]|\/\/)/.test(text) ||
-      /[\u00a0：＝]/.test(name) ||
-      name.length >= 4096
-    )
-      report(line, 'this is neither KEY=VALUE nor a comment');
-    else if (name.endsWith('[]')) report(line, 'number the elements of this list: KEY[0], KEY[1]');
-    else {
-      const decode = (escaped: string): string =>
-        unescape(escaped, () => report(line, String.raw`\u needs four hex digits; a backslash is \\`));
-      documents.at(-1)?.push({ line, name: decode(name), value: decode(text.slice(head.length)) });
+    let part = text;
+    while (isContinued(part)) {
+      index += 1;
+      part = trimmedLine(index);
+      text = text.slice(0, -1) + part;
     }
+    const assignment = parseAssignment(text, line, report);
+    if (assignment) documents.at(-1)?.push(assignment);
   }
   return documents;
+}
+
+/** Parses one logical line. Reports a problem and returns undefined if the line is not an assignment. */
+function parseAssignment(text: string, line: number, report: ReportProblem): Assignment | undefined {
+  const [head = '', name = ''] = NAME_AND_SEPARATOR.exec(text) ?? [];
+  if (OTHER_SYNTAX.test(text) || LOOKALIKE_SEPARATOR.test(name) || name.length >= MAX_NAME_LENGTH) {
+    report(line, 'this is neither KEY=VALUE nor a comment');
+    return undefined;
+  }
+  if (name.endsWith('[]')) {
+    report(line, 'number the elements of this list: KEY[0], KEY[1]');
+    return undefined;
+  }
+  const decode = (escaped: string): string =>
+    unescape(escaped, () => report(line, String.raw`\u needs four hex digits; a backslash is \\`));
+  return { line, name: decode(name), value: decode(text.slice(head.length)) };
 }
 
 function isContinued(text: string): boolean {

@@ -57,22 +57,7 @@ export async function parseYaml(
     ]);
   const yaml = await import('yaml');
   const lines = new yaml.LineCounter();
-  const options: Parameters<typeof yaml.parseDocument>[1] = {
-    schema: 'failsafe',
-    merge: true,
-    uniqueKeys: false,
-    lineCounter: lines,
-    prettyErrors: false,
-    logLevel: 'error',
-    customTags: [
-      { tag: SECRET_TAG, resolve: () => SECRET },
-      {
-        tag: BINARY_TAG,
-        resolve: (encoded: string, onError: (message: string) => void) =>
-          decodeBase64(encoded) ?? onError('not valid base64'),
-      },
-    ],
-  };
+  const options = createParserOptions(lines);
   const used = { count: 0, size: 0 };
   const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], used };
   const parsed = isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)];
@@ -89,6 +74,25 @@ export async function parseYaml(
   return { ...keys, warnings: [...context.warnings, ...keys.warnings], ambiguities };
 }
 
+function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Yaml.parseDocument>[1] {
+  return {
+    schema: 'failsafe',
+    merge: true,
+    uniqueKeys: false,
+    lineCounter,
+    prettyErrors: false,
+    logLevel: 'error',
+    customTags: [
+      { tag: SECRET_TAG, resolve: () => SECRET },
+      {
+        tag: BINARY_TAG,
+        resolve: (encoded: string, onError: (message: string) => void) =>
+          decodeBase64(encoded) ?? onError('not valid base64'),
+      },
+    ],
+  };
+}
+
 const NO_MAPPING = 'the file must be a mapping of applications, each with its keys';
 
 interface ParseContext extends FlattenContext {
@@ -99,9 +103,9 @@ interface ParseContext extends FlattenContext {
 
 /** Undefined for an empty one. For Spring, a missing value is an empty one. */
 function readDocument(document: Yaml.Document.Parsed, context: ParseContext): FlatDocument | undefined {
-  const { yaml, text, lines, source, isSpring, ambiguousTexts, warnings } = context;
+  const { yaml, text, lines, source, isSpring } = context;
   const problems: string[] = [];
-  const report = (offset: number, description: string): void =>
+  const report: ReportAtOffset = (offset, description) =>
     void problems.push(`line ${lines.linePos(offset).line}: ${description}`);
   if (!checkStructure(yaml, document, report)) throw invalidFileError(source, problems.slice(-1));
   const syntaxError = findSyntaxError(yaml, document);
@@ -112,42 +116,9 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
   }
   for (const { message, pos } of document.errors) report(pos[0], withoutQuotedText(message));
   for (const { pos } of document.warnings) report(pos[0], 'unknown tag: use !!binary or !secret');
-  const addAmbiguousText = (offset: number, written: string, names: readonly string[]): void =>
-    void ambiguousTexts.push({ line: lines.linePos(offset).line, text: written, names });
   yaml.visit(document, {
-    Pair(_, { key, value }) {
-      // In `{a:1}` the whole text is a key.
-      const { source: name = '', range } = key as SourceNode;
-      if (value === null) report(range?.[0] ?? 0, /:\S/.test(name) ? NO_SPACE_AFTER_COLON : NO_VALUE);
-      const problem = isSpring && (yaml.isCollection(key) ? 'put a key with brackets in quotes' : problemOfName(name));
-      if (problem) report(range?.[0] ?? 0, problem);
-      else if (yaml.isCollection(key))
-        warnings.push(`line ${lines.linePos(range?.[0] ?? 0).line}: the key loses its brackets: put it in quotes`);
-    },
-    Scalar(role, node) {
-      const { type, tag, source: written = '', range } = node;
-      if (range && hasLoneSurrogate(written)) report(range[0], LONE_SURROGATE_PROBLEM);
-      if (type !== 'PLAIN' || !range) return;
-      if (role === 'key') {
-        if (COLON_IN_NAME.test(written)) addAmbiguousText(range[0], written, []);
-        return;
-      }
-      const startedLines = linesStartedBy(text, range);
-      for (const { at: offset, line } of startedLines)
-        if (UNUSUAL_COLON.test(line)) report(offset, NO_SPACE_AFTER_COLON);
-      const first = startedLines.find(({ line }) => nameWithoutSpace(line) !== undefined);
-      // A single word in a list is an address far more often than a key.
-      if (first && (role === 'value' || first.at > range[0]))
-        addAmbiguousText(
-          first.at,
-          written,
-          startedLines.flatMap(({ line }) => nameWithoutSpace(line) ?? []),
-        );
-      if (isListWithoutSpaces(text, range)) report(range[0], NO_SPACE_AFTER_DASH);
-      if (tag !== undefined || !/^(~|null|)$/i.test(written)) return;
-      if (isSpring) node.value = '';
-      else report(range[0], NO_VALUE);
-    },
+    Pair: (_, pair) => checkPair(pair, context, report),
+    Scalar: (role, node) => checkScalar(node, role, context, report),
   });
   if (problems.length > 0) throw invalidFileError(source, problems, text);
   const content = contentOf(() => document.toJS({ mapAsMap: true, maxAliasCount: -1 }) as unknown, source);
@@ -155,6 +126,56 @@ function readDocument(document: Yaml.Document.Parsed, context: ParseContext): Fl
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
   if (!(content instanceof Map)) throw invalidFileError(source, [`line ${line}: ${NO_MAPPING}`], text);
   return flattenDocument({ value: content, node: document.contents, line }, context);
+}
+
+type ReportAtOffset = (offset: number, description: string) => void;
+
+function checkPair({ key, value }: Yaml.Pair, context: ParseContext, report: ReportAtOffset): void {
+  const { yaml, lines, isSpring, warnings } = context;
+  const { source: name = '', range } = key as SourceNode;
+  const offset = range?.[0] ?? 0;
+  // In `{a:1}`, the whole text is a key without a value.
+  if (value === null) report(offset, /:\S/.test(name) ? NO_SPACE_AFTER_COLON : NO_VALUE);
+  if (isSpring) {
+    const problem = yaml.isCollection(key) ? 'put a key with brackets in quotes' : problemOfName(name);
+    if (problem) report(offset, problem);
+  } else if (yaml.isCollection(key)) {
+    warnings.push(`line ${lines.linePos(offset).line}: the key loses its brackets: put it in quotes`);
+  }
+}
+
+/** Checks a key or a value for likely typing errors. In a Spring file, it also replaces a null value with "". */
+function checkScalar(
+  node: Yaml.Scalar,
+  role: number | string | null,
+  context: ParseContext,
+  report: ReportAtOffset,
+): void {
+  const { text, lines, isSpring, ambiguousTexts } = context;
+  const { type, tag, source: written = '', range } = node;
+  if (!range) return;
+  const [start] = range;
+  if (hasLoneSurrogate(written)) report(start, LONE_SURROGATE_PROBLEM);
+  if (type !== 'PLAIN') return;
+  if (role === 'key') {
+    if (COLON_IN_NAME.test(written)) ambiguousTexts.push({ line: lines.linePos(start).line, text: written, names: [] });
+    return;
+  }
+  const startedLines = linesStartedBy(text, range);
+  for (const { at, line } of startedLines) {
+    if (UNUSUAL_COLON.test(line)) report(at, NO_SPACE_AFTER_COLON);
+  }
+  const first = startedLines.find(({ line }) => nameWithoutSpace(line) !== undefined);
+  // A single word in a list is far more often an address than a key.
+  if (first && (role === 'value' || first.at > start)) {
+    const names = startedLines.flatMap(({ line }) => nameWithoutSpace(line) ?? []);
+    ambiguousTexts.push({ line: lines.linePos(first.at).line, text: written, names });
+  }
+  if (isListWithoutSpaces(text, range)) report(start, NO_SPACE_AFTER_DASH);
+  const isNull = tag === undefined && /^(~|null|)$/i.test(written);
+  if (!isNull) return;
+  if (isSpring) node.value = '';
+  else report(start, NO_VALUE);
 }
 
 interface SourceNode {

@@ -34,20 +34,17 @@ export function joinDocuments(documents: readonly FileDocument[], app: string, s
   const apps = new Set<string>();
   const lists = new Map<string, number>();
   const collector = new KeyCollector();
-  const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
   for (const document of documents) {
     const documentApps = appsOf(document, app, source);
-    // A list is replaced as a whole.
-    const replaced = new Set(
-      [...document.entries.map(({ key }) => key), ...document.lists.keys()].map((key) => withoutIndex(withoutApp(key))),
-    );
-    for (const earlier of [collector.values, lists])
-      for (const key of earlier.keys())
-        if (
-          replaced.has(withoutIndex(withoutApp(key))) &&
-          (documentApps.includes(app) || documentApps.includes(appOf(key)))
-        )
-          earlier.delete(key);
+    // A document overrides earlier keys and whole lists: in its own profiles, or in all if it has no profile.
+    const documentKeys = [...document.entries.map(({ key }) => key), ...document.lists.keys()];
+    const replacedNames = new Set(documentKeys.map((key) => withoutIndex(withoutApp(key))));
+    const appliesTo = (key: string): boolean => documentApps.includes(app) || documentApps.includes(appOf(key));
+    for (const earlier of [collector.values, lists]) {
+      for (const key of earlier.keys()) {
+        if (replacedNames.has(withoutIndex(withoutApp(key))) && appliesTo(key)) earlier.delete(key);
+      }
+    }
     for (const documentApp of documentApps) {
       apps.add(documentApp);
       for (const entry of document.entries) {
@@ -66,6 +63,7 @@ export function joinDocuments(documents: readonly FileDocument[], app: string, s
 }
 
 const withoutIndex = (key: string): string => key.replace(/\[\d+\].*/, '');
+const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
 
 function appsOf({ entries, line }: FileDocument, app: string, source: string): string[] {
   const values = new Map(entries.map(({ key, value }) => [key, value]));

@@ -50,10 +50,7 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
     keysByName.set(name, key);
     variables.set(name, value);
   }
-  const size = [...variables].reduce(
-    (sum, [name, value]) => sum + name.length + value.length * (isUtf8(value) ? 1 : OCTAL_ESCAPE.length),
-    0,
-  );
+  const size = [...variables].reduce((sum, [name, value]) => sum + name.length + encodedLength(value), 0);
   if (size > MAX_TOTAL_BYTES) {
     throw new ZkdError('usage', `The keys below "${prefix}" are too large for the environment of one command`, {
       details: { prefix, keys: keys.size },
@@ -62,6 +59,8 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
   }
   return variables;
 }
+
+const encodedLength = (value: Buffer): number => (isUtf8(value) ? value.length : value.length * OCTAL_ESCAPE.length);
 
 /**
  * Replaces characters that a shell does not allow in names by `_`. If the prefix itself is a key, its name is its last
@@ -73,13 +72,15 @@ function nameOf(key: string, prefix: string, upcase: boolean): string {
   return upcase ? name.toUpperCase() : name;
 }
 
-function checkValue(key: string, name: string, value: Buffer): void {
+function findValueProblem(name: string, value: Buffer): string | undefined {
+  if (value.includes(0)) return 'it contains null bytes';
   const maxBytes = MAX_VARIABLE_BYTES - name.length - 2;
-  const problem = value.includes(0)
-    ? 'it contains null bytes'
-    : value.length > maxBytes
-      ? `it has ${value.length} bytes, and at most ${maxBytes} are possible`
-      : undefined;
+  if (value.length > maxBytes) return `it has ${value.length} bytes, and at most ${maxBytes} are possible`;
+  return undefined;
+}
+
+function checkValue(key: string, name: string, value: Buffer): void {
+  const problem = findValueProblem(name, value);
   if (problem === undefined) return;
   throw new ZkdError('usage', `The value of "${key}" cannot be a variable: ${problem}`, {
     details: { key, variable: name, dataLength: value.length },
@@ -124,7 +125,8 @@ export function withVariables(variables: Variables, { command, env }: Launch): L
     for (const [chunk, variable] of chunkNames.entries())
       encodedEnv[variable] = toOctal(value.subarray(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES));
     // `$(...)` removes line breaks at the end, so a dot is added and removed again.
-    const decode = `${name}=$(printf '%b.' "${chunkNames.map((variable) => `$${variable}`).join('')}") && ${name}=\${${name}%.}`;
+    const encoded = chunkNames.map((variable) => `$${variable}`).join('');
+    const decode = `${name}=$(printf '%b.' "${encoded}") && ${name}=\${${name}%.}`;
     return `${decode} && export ${name} && unset ${chunkNames.join(' ')}`;
   });
   // In other locales, a shell may combine bytes to characters. The command gets its own `LC_ALL` back.

@@ -49,7 +49,10 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
   const problems: string[] = [];
   const add = ({ path, line, value }: Leaf): void => {
     apps.add(appOf(parseKey(path)));
-    if (typeof value === 'number') return void lists.set(parseKey(path), value);
+    if (typeof value === 'number') {
+      lists.set(parseKey(path), value);
+      return;
+    }
     const entry = entryOf(path, line, value);
     const earlierLine = linesByName.get(entry.name);
     if (earlierLine !== undefined) {

@@ -18,6 +18,7 @@ import { preparePlan } from './prepare.js';
 import { isWritten, readStaged, removeStaged } from './staged.js';
 import { CHANGERS_PATH, readState, statePath, type VersionedState } from './state.js';
 import { countFitting, findCapacity } from './transaction-size.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** Maximum number of bytes per transaction, because other clients wait while it is executed. */
 const MAX_TRANSACTION_BYTES = 256 * 1024;
@@ -42,6 +43,7 @@ export async function waitUntilWritten(session: ZooKeeperSession, root: string, 
     await applyStaged(session, root, state);
   } catch (error) {
     if (!hasReason(error, 'no-auth') || !(await session.exists(changer))) throw error;
+    logIgnoredError('The process that decided the change can still write it', error);
   }
 }
 
@@ -57,21 +59,20 @@ export async function applyStaged(
 ): Promise<void> {
   const { pending } = state;
   if (pending === null) return;
+  const isStillPending: TransactionStep = { kind: 'check', path: statePath(root), version: state.version ?? 0 };
   let connectionLosses = 0;
-  for (let [steps, attempt] = [plannedSteps, 1]; ; [steps, attempt] = [undefined, attempt + 1]) {
+  for (let attempt = 1; ; attempt++) {
     try {
-      await writeSteps(session, steps ?? (await planRemainingSteps(session, root, state)), {
-        kind: 'check',
-        path: statePath(root),
-        version: state.version ?? 0,
-      });
+      const steps = attempt === 1 && plannedSteps ? plannedSteps : await planRemainingSteps(session, root, state);
+      await writeSteps(session, steps, isStillPending);
       await session.transact([stateStep(root, state, { ...state, pending: null })]);
       break;
     } catch (error) {
-      // The state shows the outcome.
-      if ((!isWriteConflict(error) && !mayBeDone(error)) || attempt === MAX_ATTEMPTS) throw error;
-      if (mayBeDone(error) && (connectionLosses += 1) === MAX_CONNECTION_LOSSES)
-        throw repeatedConnectionLossError(root, error);
+      // After a conflict or a lost response, the state that is read below shows whether the change is finished.
+      const isRetryable = isWriteConflict(error) || mayBeDone(error);
+      if (!isRetryable || attempt === MAX_ATTEMPTS) throw error;
+      if (mayBeDone(error)) connectionLosses += 1;
+      if (connectionLosses === MAX_CONNECTION_LOSSES) throw repeatedConnectionLossError(root, error);
       await backOff(attempt);
     }
     if ((await readState(session, root)).zxid !== state.zxid) break;
@@ -106,12 +107,12 @@ async function writeSteps(
   }
 }
 
-function unreadableChangeError(root: string, { by, at: offset }: VersionedState): ZkdError {
+function unreadableChangeError(root: string, { by, at }: VersionedState): ZkdError {
   return new ZkdError(
     'denied',
     `The last change of "${root}" is not finished, and you have no permission to read its values`,
     {
-      details: { reason: 'no-auth', path: root, by, at: offset },
+      details: { reason: 'no-auth', path: root, by, at },
       suggestions: ['Give the credentials of that change with --auth-file or ZKD_AUTH'],
     },
   );

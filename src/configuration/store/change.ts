@@ -22,6 +22,7 @@ import { readState, ROOTS_PATH } from './state.js';
 import { waitUntilWritten, applyStaged } from './apply-staged.js';
 import { withChecks } from './transaction-size.js';
 import { checkSizes, validatePlan } from './validate.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface ChangeRequest {
   readonly root: string;
@@ -50,8 +51,8 @@ export async function changeKeys(session: ZooKeeperSession, request: ChangeReque
   await checkSizes(session, request.changes);
   let connectionLosses = 0;
   const onConflict = ({ cause }: Error): void => {
-    if (mayBeDone(cause) && (connectionLosses += 1) === MAX_CONNECTION_LOSSES)
-      throw repeatedConnectionLossError(request.root, cause);
+    if (mayBeDone(cause)) connectionLosses += 1;
+    if (connectionLosses === MAX_CONNECTION_LOSSES) throw repeatedConnectionLossError(request.root, cause);
   };
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
     const result = await tryToChange(session, request, onConflict);
@@ -75,8 +76,9 @@ async function tryToChange(
     return undefined;
   }
   const validated = await validatePlan(session, root, changes);
-  // Failures to remove what other processes left behind are ignored.
-  await removeAbandonedChanges(session).catch(() => undefined);
+  await removeAbandonedChanges(session).catch(
+    ignoreError('A later change can remove what other processes left behind'),
+  );
   const { prepared, capacity, isStaged } = validated;
   if (needsRoot(prepared)) {
     await ensureNode(session, root);

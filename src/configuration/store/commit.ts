@@ -67,7 +67,8 @@ export async function commit(session: ZooKeeperSession, { root, state, change, k
       return next.revision;
     } catch (error) {
       const isLost = mayBeDone(error);
-      if (!isLost && (!isStateConflict(root, error) || attempt >= MAX_ATTEMPTS)) throw error;
+      const isRetryable = isLost || (isStateConflict(root, error) && attempt < MAX_ATTEMPTS);
+      if (!isRetryable) throw error;
       await backOff(attempt);
       const latest = await readState(session, root).catch((reason: unknown) => {
         throw isLost ? unknownOutcomeError(root, error) : reason;
@@ -76,7 +77,8 @@ export async function commit(session: ZooKeeperSession, { root, state, change, k
       if (age >= 0) return latest.revision - age;
       // After so many newer changes, this one may no longer be in the list of recent changes.
       if (isLost && latest.revision - known.revision >= MAX_RECENT_CHANGES) throw unknownOutcomeError(root, error);
-      if (isLost && (connectionLosses += 1) === MAX_CONNECTION_LOSSES) throw repeatedConnectionLossError(root, error);
+      if (isLost) connectionLosses += 1;
+      if (connectionLosses === MAX_CONNECTION_LOSSES) throw repeatedConnectionLossError(root, error);
       if (!isUntouched(known, latest, keys)) throw writeConflictError(root, error);
       known = latest;
     }

@@ -17,6 +17,7 @@ import { ensureNode, readAcls, type PreparedPlan } from './prepare.js';
 import { packChanges, removeStaged, type StagedPart } from './staged.js';
 import { CHANGERS_PATH, STAGED_PATH, statePath } from './state.js';
 import { tooLargeError, withChecks } from './transaction-size.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface Decision extends Omit<Commit, 'steps'> {
   readonly changes: readonly KeyChange[];
@@ -48,7 +49,8 @@ export async function decideStaged(
     return await commit(session, { ...decision, steps: await withChecks(session, conditions, checks) });
   } catch (error) {
     // If the outcome is unknown, the change may have been decided, so its values must stay.
-    if (!mayBeDone(error)) await removeStaged(session, change.id).catch(() => undefined);
+    if (!mayBeDone(error))
+      await removeStaged(session, change.id).catch(ignoreError('The next change removes abandoned values'));
     throw error;
   }
 }
@@ -79,20 +81,16 @@ async function buildStagedParts(
   session: ZooKeeperSession,
   { root, changes, prepared: { plan, tree }, capacity }: Pick<Decision, 'root' | 'capacity' | 'changes' | 'prepared'>,
 ): Promise<StagedPart[]> {
-  const aclSources = new Map(
-    plan.changed.map(({ key }) => [
-      key,
-      (tree.find(key) ?? tree.nodesNamed(key)[0] ?? tree.locate(key).folder)?.path ?? root,
-    ]),
-  );
+  const aclSourceOf = (key: string): string => {
+    const node = tree.find(key) ?? tree.nodesNamed(key)[0] ?? tree.locate(key).folder;
+    return node?.path ?? root;
+  };
+  const aclSources = new Map(plan.changed.map(({ key }) => [key, aclSourceOf(key)]));
   const acls = await readAcls(session, [...new Set(aclSources.values())]);
-  return packChanges(
-    changes
-      .filter(({ key }) => aclSources.has(key))
-      .map(({ key, value }) => ({ key, value, existed: tree.nodesNamed(key).length > 0 })),
-    (key) => acls.get(aclSources.get(key) ?? root) ?? OPEN_ACL,
-    capacity,
-  );
+  const staged = changes
+    .filter(({ key }) => aclSources.has(key))
+    .map(({ key, value }) => ({ key, value, existed: tree.nodesNamed(key).length > 0 }));
+  return packChanges(staged, (key) => acls.get(aclSources.get(key) ?? root) ?? OPEN_ACL, capacity);
 }
 
 /**

@@ -148,11 +148,14 @@ class ConfigurationWatcher {
     const { open, signal } = this.#context;
     const isOutage = (error: unknown): boolean =>
       this.#pendingWatches === 0 && error instanceof ZkdError && !hasCode(error, 'usage', 'denied');
-    return (this.#session = await retryDuringOutage({ signal, isOutage }, open));
+    const session = await retryDuringOutage({ signal, isOutage }, open);
+    this.#session = session;
+    return session;
   }
 
   #recordChange(): void {
-    [this.#hasChanged, this.#changedAtMs] = [true, performance.now()];
+    this.#hasChanged = true;
+    this.#changedAtMs = performance.now();
     this.#notifier.notify();
   }
 }

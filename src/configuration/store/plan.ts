@@ -148,12 +148,10 @@ class PlanBuilder {
     const { folder, path } = this.#tree.locate(key);
     const acl = this.#acls.get(folder?.path ?? this.#tree.root) ?? [];
     const missing: string[] = [];
-    for (
-      let above = parentPath(path);
-      above !== null && above !== folder?.path && !this.#createdPaths.has(above);
-      above = parentPath(above)
-    ) {
-      missing.unshift(above);
+    let parent = parentPath(path);
+    while (parent !== null && parent !== folder?.path && !this.#createdPaths.has(parent)) {
+      missing.unshift(parent);
+      parent = parentPath(parent);
     }
     for (const above of missing) this.#create(above, new Uint8Array(), acl);
     if (value.length === 0) this.#emptyKeys.push({ key, path, numChildren: 0 });

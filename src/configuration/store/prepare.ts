@@ -5,6 +5,7 @@ import { createNode } from '../../znodes/index.js';
 import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
 import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface PreparedPlan {
   readonly plan: Plan;
@@ -37,16 +38,15 @@ export async function readPlan(
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
     const tree = await readAffectedNodes(session, root, changes);
     if (!tree.hasRoot) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
-    const acls = await readAcls(session, findAffectedFolders(tree, changes)).catch(unlessGone);
-    // If a folder has disappeared meanwhile, the loop starts again.
+    const acls = await readAcls(session, findAffectedFolders(tree, changes)).catch(
+      ignoreError('A folder was deleted meanwhile, so the tree is read again', {
+        only: (error) => hasReason(error, 'no-node'),
+      }),
+    );
     if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };
     await backOff(attempt);
   }
   throw writeConflictError(root, undefined);
-}
-
-function unlessGone(error: unknown): undefined {
-  if (!hasReason(error, 'no-node')) throw error;
 }
 
 /** Reads the nodes of these keys and the folders above them. Rejects with `denied` if one of them may not be read. */
@@ -88,9 +88,7 @@ function deniedError(path: string, problem: string): ZkdError {
 
 /** Creates a node and its parents if they are missing: empty, and open to everybody. */
 export async function ensureNode(session: ZooKeeperSession, path: string): Promise<void> {
-  try {
-    await createNode(session, { path, data: Buffer.alloc(0), parents: true });
-  } catch (error) {
-    if (!hasReason(error, 'node-exists')) throw error;
-  }
+  await createNode(session, { path, data: Buffer.alloc(0), parents: true }).catch(
+    ignoreError('The znode already exists', { only: (error) => hasReason(error, 'node-exists') }),
+  );
 }

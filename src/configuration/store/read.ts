@@ -137,14 +137,16 @@ function configurationOf({ state, tree, staged }: Snapshot, prefix: string | und
   for (const change of staged) {
     const { key, value } = change;
     if (isWritten(tree, change, state)) continue;
-    const node = tree.find(key) ?? tree.nodesNamed(key)[0];
-    if (value === null) keys.delete(key);
-    else {
-      // An empty node above the key is a folder and not a key.
-      for (const folder of foldersOf(key)) if (keys.get(folder)?.value.length === 0) keys.delete(folder);
-      const [path, version] = node ? [node.path, node.stat.version + 1] : [tree.locate(key).path, 0];
-      keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
+    if (value === null) {
+      keys.delete(key);
+      continue;
     }
+    // An empty node above the key is a folder and not a key.
+    for (const folder of foldersOf(key)) if (keys.get(folder)?.value.length === 0) keys.delete(folder);
+    const node = tree.find(key) ?? tree.nodesNamed(key)[0];
+    const path = node?.path ?? tree.locate(key).path;
+    const version = node ? node.stat.version + 1 : 0;
+    keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
   }
   const selected = [...keys].filter(([key]) => prefix === undefined || isBelow(prefix, key));
   return {

@@ -8,6 +8,7 @@ import { formatAclEntry, joinPath, type AclEntry, type ZooKeeperSession } from '
 import { removeTree } from '../../znodes/index.js';
 import { CHANGERS_PATH, readState, STAGED_PATH, type VersionedState } from './state.js';
 import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** The new value of a key; null deletes it. */
 export interface StagedChange {
@@ -108,12 +109,9 @@ export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, 
 
 /** Removes the staged values of a change, and the node of the process that works on it. */
 export async function removeStaged(session: ZooKeeperSession, change: string): Promise<void> {
-  await removeTree(session, joinPath(STAGED_PATH, change)).catch(unlessGone);
-  await session.delete(joinPath(CHANGERS_PATH, change)).catch(unlessGone);
-}
-
-function unlessGone(error: unknown): void {
-  if (!hasReason(error, 'no-node')) throw error;
+  const ignoreMissing = ignoreError('The znode is already removed', { only: (error) => hasReason(error, 'no-node') });
+  await removeTree(session, joinPath(STAGED_PATH, change)).catch(ignoreMissing);
+  await session.delete(joinPath(CHANGERS_PATH, change)).catch(ignoreMissing);
 }
 
 /**

@@ -21,8 +21,11 @@ export async function findCapacity(session: ZooKeeperSession, steps: readonly Tr
 /** Returns how many of the steps fit, counted from the first. */
 export function countFitting(steps: readonly TransactionStep[], chroot: string | null, capacity: number): number {
   let remaining = capacity;
-  const end = steps.findIndex((step) => (remaining -= stepSize(step, chroot ?? '')) < 0);
-  return end < 0 ? steps.length : end;
+  for (const [index, step] of steps.entries()) {
+    remaining -= stepSize(step, chroot ?? '');
+    if (remaining < 0) return index;
+  }
+  return steps.length;
 }
 
 /** Returns the steps and as many of the checks as fit. */
@@ -31,8 +34,11 @@ export async function withChecks(
   steps: readonly TransactionStep[],
   checks: readonly TransactionStep[],
 ): Promise<TransactionStep[]> {
-  const all = [...steps, ...checks.slice(0, countFitting(checks, session.chroot, MAX_CHECKS_BYTES))];
-  return all.slice(0, Math.max(steps.length, countFitting(all, session.chroot, await findCapacity(session, all))));
+  const checkCount = countFitting(checks, session.chroot, MAX_CHECKS_BYTES);
+  const all = [...steps, ...checks.slice(0, checkCount)];
+  const capacity = await findCapacity(session, all);
+  const fittingCount = countFitting(all, session.chroot, capacity);
+  return all.slice(0, Math.max(steps.length, fittingCount));
 }
 
 export const tooLargeError = (

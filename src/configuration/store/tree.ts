@@ -132,11 +132,8 @@ export async function readTree(
     return name === undefined || !shouldRead(name);
   };
   try {
-    for await (const { path, data, stat, isDenied } of walk(session, root, {
-      withData: true,
-      skip,
-      ...(signal && { signal }),
-    })) {
+    const entries = walk(session, root, { withData: true, skip, ...(signal && { signal }) });
+    for await (const { path, data, stat, isDenied } of entries) {
       if (isDenied) denied.push(path);
       if (data && stat) nodes.push({ path, data, stat });
     }

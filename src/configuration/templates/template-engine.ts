@@ -5,6 +5,7 @@
 import { messageOf, ZkdError } from '../../errors.js';
 import { splitLines } from '../../runtime/text/decode-text.js';
 import { MIB } from '../../runtime/bytes.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /** The arguments of a helper: positional values and named options. */
 export interface HelperCall {
@@ -170,24 +171,24 @@ function wrapHelper(name: string, { arity: [min, max], options = [], isLookup = 
   };
 }
 
+const LOOKUP_PROBLEMS: Partial<Record<ZkdError['code'], string>> = {
+  'not-found': 'does not find',
+  denied: 'has no permission to read',
+};
+
 /** Removes the name from errors. */
 function hideNameInErrors(name: string, work: () => unknown): unknown {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof ZkdError)) throw error;
-    const what =
-      error.code === 'not-found'
-        ? 'does not find'
-        : error.code === 'denied'
-          ? 'has no permission to read'
-          : 'cannot use';
-    throw new ZkdError(error.code, `${name} ${what} the given name, which is not shown because it may be secret`);
+    const problem = LOOKUP_PROBLEMS[error.code] ?? 'cannot use';
+    throw new ZkdError(error.code, `${name} ${problem} the given name, which is not shown because it may be secret`);
   }
 }
 
 const formatValueCount = (min: number, max: number): string =>
-  min === max ? `${min} value${min === 1 ? '' : 's'}` : `${min} to ${max} values`;
+  min === max ? formatCount(min, 'value') : `${min} to ${max} values`;
 
 /** Rejects other values, which the library would treat as an empty list. */
 function requireObjectArgument(helper: Handlebars.HelperDelegate | undefined): Handlebars.HelperDelegate {

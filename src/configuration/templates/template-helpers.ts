@@ -9,65 +9,13 @@ import type { Sources } from './template-data.js';
 import { createPlainObject, isObject, type HelperCall, type Helper } from './template-engine.js';
 
 export function createHelpers(sources: Sources): Readonly<Record<string, Helper>> {
-  const { configuration, services, env } = sources;
   return {
-    get: {
-      arity: [1, 1],
-      isLookup: true,
-      options: ['default'],
-      run({ values, named }) {
-        const key = requireKey(values[0]);
-        const found = configuration.keys.get(key);
-        if (found) return textOf(found.value);
-        checkKeyIsReadable(sources, key);
-        return (
-          defaultOf(named) ??
-          throwNotFound(`There is no key "${key}"`, { key }, cmd`zkd config ls ${partsOf(key)[0] ?? ''}`)
-        );
-      },
-    },
-    has: {
-      arity: [1, 1],
-      isLookup: true,
-      run({ values }) {
-        const key = requireKey(values[0]);
-        if (!configuration.keys.has(key)) checkKeyIsReadable(sources, key);
-        return configuration.keys.has(key);
-      },
-    },
-    ls: {
-      arity: [0, 1],
-      isLookup: true,
-      options: ['min'],
-      run: (call) =>
-        keysBelow(sources, call).map(([name, { key, value }]) =>
-          createPlainObject(Object.entries({ name, key, value: textOf(value) })),
-        ),
-    },
-    tree: { arity: [0, 1], options: ['min'], isLookup: true, run: (call) => treeOf(keysBelow(sources, call)) },
-    services: {
-      arity: [1, 1],
-      isLookup: true,
-      options: ['min'],
-      run({ values, named }) {
-        const service = requireText(values[0], 'the name of a service');
-        checkServiceIsReadable(sources, service);
-        const instances = services.get(service) ?? [];
-        checkCount(instances.length, named, `available instances of service "${service}"`, { service });
-        return instances.map(({ metadata, ...rest }) =>
-          createPlainObject(Object.entries({ ...rest, metadata: createPlainObject(Object.entries(metadata)) })),
-        );
-      },
-    },
-    env: {
-      arity: [1, 1],
-      isLookup: true,
-      options: ['default'],
-      run({ values, named }) {
-        const name = requireText(values[0], 'the name of a variable');
-        return env[name] ?? defaultOf(named) ?? throwNotFound(`There is no variable ${name}`, { variable: name });
-      },
-    },
+    get: { arity: [1, 1], isLookup: true, options: ['default'], run: (call) => getValue(sources, call) },
+    has: { arity: [1, 1], isLookup: true, run: (call) => hasKey(sources, call) },
+    ls: { arity: [0, 1], isLookup: true, options: ['min'], run: (call) => listKeys(sources, call) },
+    tree: { arity: [0, 1], isLookup: true, options: ['min'], run: (call) => treeOf(keysBelow(sources, call)) },
+    services: { arity: [1, 1], isLookup: true, options: ['min'], run: (call) => listInstances(sources, call) },
+    env: { arity: [1, 1], isLookup: true, options: ['default'], run: (call) => getVariable(sources, call) },
     json: {
       arity: [1, 1],
       options: ['indent'],
@@ -75,8 +23,45 @@ export function createHelpers(sources: Sources): Readonly<Record<string, Helper>
     },
     parse: { arity: [1, 1], run: ({ values }) => fromJson(requireText(values[0], 'JSON text')) },
     base64: { arity: [1, 1], run: ({ values }) => bytesOf(requireText(values[0], 'text')).toString('base64') },
-    eq: { arity: [2, 2], run: ({ values: [one, other] }) => String(one) === String(other) },
+    eq: { arity: [2, 2], run: ({ values: [a, b] }) => String(a) === String(b) },
   };
+}
+
+function getValue(sources: Sources, { values, named }: HelperCall): unknown {
+  const key = requireKey(values[0]);
+  const found = sources.configuration.keys.get(key);
+  if (found) return textOf(found.value);
+  checkKeyIsReadable(sources, key);
+  const [app = ''] = partsOf(key);
+  return defaultOf(named) ?? throwNotFound(`There is no key "${key}"`, { key }, cmd`zkd config ls ${app}`);
+}
+
+function hasKey(sources: Sources, { values }: HelperCall): boolean {
+  const key = requireKey(values[0]);
+  if (sources.configuration.keys.has(key)) return true;
+  checkKeyIsReadable(sources, key);
+  return false;
+}
+
+function listKeys(sources: Sources, call: HelperCall): object[] {
+  return keysBelow(sources, call).map(([name, { key, value }]) =>
+    createPlainObject(Object.entries({ name, key, value: textOf(value) })),
+  );
+}
+
+function listInstances(sources: Sources, { values, named }: HelperCall): object[] {
+  const service = requireText(values[0], 'the name of a service');
+  checkServiceIsReadable(sources, service);
+  const instances = sources.services.get(service) ?? [];
+  checkCount(instances.length, named, `available instances of service "${service}"`, { service });
+  return instances.map(({ metadata, ...rest }) =>
+    createPlainObject(Object.entries({ ...rest, metadata: createPlainObject(Object.entries(metadata)) })),
+  );
+}
+
+function getVariable({ env }: Sources, { values, named }: HelperCall): unknown {
+  const name = requireText(values[0], 'the name of a variable');
+  return env[name] ?? defaultOf(named) ?? throwNotFound(`There is no variable ${name}`, { variable: name });
 }
 
 function requireText(value: unknown, description: string): string {
@@ -131,7 +116,7 @@ function keysBelow(
   checkKeyIsReadable(sources, prefix, true);
   const found = [...keys].filter(([key]) => key !== prefix && isBelow(prefix, key));
   checkCount(found.length, named, `keys below "${prefix}"`, { prefix });
-  return found.map(([key, one]) => [key.slice(prefix.length + 1), one]);
+  return found.map(([key, entry]) => [key.slice(prefix.length + 1), entry]);
 }
 
 /** Treats an empty list like a missing key, because the result is rarely what the author wants. */
@@ -176,15 +161,17 @@ function withLists(
   entries: readonly (readonly [name: string, value: unknown])[],
 ): readonly (readonly [name: string, value: unknown])[] {
   const lists = new Map<string, (readonly [index: number, value: unknown])[]>();
-  const others = entries.filter(([name, value]) => {
+  const others: (readonly [name: string, value: unknown])[] = [];
+  for (const [name, value] of entries) {
     const [, list, index] = /^(.+)\[(\d+)\]$/.exec(name) ?? [];
-    if (list !== undefined) lists.set(list, [...(lists.get(list) ?? []), [Number(index), value]]);
-    return list === undefined;
-  });
+    if (list === undefined) others.push([name, value]);
+    else lists.set(list, [...(lists.get(list) ?? []), [Number(index), value]]);
+  }
   if (lists.size === 0) return entries;
-  const gathered = [...lists].map(
-    ([name, items]) => [name, items.sort(([one], [other]) => one - other).map(([, value]) => value)] as const,
-  );
+  const gathered = [...lists].map(([name, items]) => {
+    const sorted = items.toSorted(([a], [b]) => a - b);
+    return [name, sorted.map(([, value]) => value)] as const;
+  });
   // Lists can be nested. If another value has the same name, that value is kept.
   return withLists([...gathered, ...others]);
 }

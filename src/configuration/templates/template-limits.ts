@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { Worker } from 'node:worker_threads';
-import { ZkdError } from '../../errors.js';
+import { hasSystemCode, ZkdError } from '../../errors.js';
 import type { InputLimit } from '../../runtime/streams/read-at-most.js';
 import { Advice } from '../../runtime/text/suggestion.js';
 import { prepareTask, type ResultOf, type TemplateTask } from './template-task.js';
@@ -42,7 +42,7 @@ export async function runWithinLimits<Task extends TemplateTask>(
   try {
     return runInMainThread(work);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    if (!hasSystemCode(error, 'ERR_SCRIPT_EXECUTION_TIMEOUT')) throw error;
   }
   return (await runInWorker(task, limits)) as ResultOf<Task>;
 }
@@ -72,9 +72,8 @@ async function runInWorker(
   });
   const timeout = AbortSignal.timeout(timeoutMs);
   try {
-    const [response] = (await once(worker, 'message', {
-      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
-    })) as [WorkerResponse];
+    const stopWaiting = signal ? AbortSignal.any([signal, timeout]) : timeout;
+    const [response] = (await once(worker, 'message', { signal: stopWaiting })) as [WorkerResponse];
     if ('result' in response) return response.result;
     const { code, message, details, suggestions } = response.failure;
     // An object loses its class on the way between threads.
