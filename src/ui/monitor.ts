@@ -33,10 +33,10 @@ export class StatusMonitor {
   async run({ own, probe, connection }: UiContext, signal: AbortSignal): Promise<void> {
     let view: StatusCheck['view'] = { members: [] };
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
-      const checked = await (own
-        ? checkStatus(own.engine, own.name, probe, after)
-        : checkExternalServers(await connection(), { probe, after, signal }));
-      ({ view } = checked);
+      const checked = own
+        ? await checkStatus(own.engine, own.name, probe, after)
+        : await checkExternalServers(await connection(), { probe, after, signal });
+      view = checked.view;
       return checked;
     };
     const onOutage = (error: unknown): void => {
@@ -72,16 +72,14 @@ export class StatusMonitor {
     const seconds = (timeMs - (this.samples.at(-1)?.timeMs ?? 0)) / 1000;
     const received = new Map(view.members.map(({ id, health }) => [id, health.status?.received]));
     const metrics = members.map(({ id, latencyMs, connections }) => {
-      // A server counts from 0 after each election.
+      // A server's counter restarts at 0 after each election, which makes the difference negative.
       const count = (received.get(id) ?? NaN) - (this.#received.get(id) ?? NaN);
-      return [
-        id,
-        { latency: latencyMs?.avg ?? null, connections, requests: count >= 0 ? Math.round(count / seconds) : null },
-      ] as const;
+      const requests = count >= 0 ? Math.round(count / seconds) : null;
+      return [id, { latency: latencyMs?.avg ?? null, connections, requests }] as const;
     });
     const newEpoch = this.#epoch !== null && epoch !== this.#epoch ? epoch : null;
-    if (this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(metrics) }) > MAX_SAMPLES)
-      this.samples.shift();
+    this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(metrics) });
+    if (this.samples.length > MAX_SAMPLES) this.samples.shift();
     this.#received = received;
     this.#epoch = epoch ?? this.#epoch;
   }

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Defer } from '../runtime/async/clean-up.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** The address has the token, and all users can read the arguments of a process. So a private file leads to it. */
 export async function openBrowser(address: string, env: NodeJS.ProcessEnv, defer: Defer): Promise<void> {
@@ -12,8 +13,7 @@ export async function openBrowser(address: string, env: NodeJS.ProcessEnv, defer
   const file = join(folder, 'open.html');
   await writeFile(file, `<!doctype html><meta http-equiv="refresh" content="0;url=${address}">`, { mode: 0o600 });
   const program = env['BROWSER'] || (process.platform === 'darwin' ? 'open' : 'xdg-open');
-  // Without a browser, the user still has the printed address.
   spawn(program, [file], { stdio: 'ignore', detached: true, env: { ...env, ZKD_AUTH: undefined } })
-    .on('error', () => undefined)
+    .on('error', ignoreError('The user can open the printed URL by hand'))
     .unref();
 }

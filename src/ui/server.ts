@@ -13,7 +13,7 @@ import { StatusMonitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
 import type { Greeting } from './protocol.js';
 import { problemOf, Tab, type ServerContext } from './tab.js';
-import { applyWrite, WRITE_ACTIONS } from './write.js';
+import { applyWrite, isWriteAction } from './write.js';
 
 interface ServeOptions {
   /** 0: any that is free. */
@@ -136,13 +136,18 @@ async function routeRequest(request: IncomingMessage, response: ServerResponse, 
   const body = parseStoredObject(await readAtMost(request, REQUEST_LIMIT)) ?? {};
   const action = method === 'POST' ? url.replace(/^\/api\//, '') : '';
   if (action === 'tab') return openTab(response, site);
-  const kind = WRITE_ACTIONS.find((one) => one === action);
-  const tab = site.tabs.get(String(body['tab']));
-  const { keys } = body;
-  if (kind) await applyWrite(kind, body, site.context);
-  else if (action === 'subscribe' && tab && Array.isArray(keys)) tab.subscribe(keys.slice(0, MAX_FEEDS).map(String));
-  else throw new ZkdError('not-found', 'There is nothing at this address');
+  if (isWriteAction(action)) await applyWrite(action, body, site.context);
+  else if (action === 'subscribe') subscribe(site.tabs, body);
+  else throw notFoundError();
   response.writeHead(200, HEADERS).end('{}');
+}
+
+const notFoundError = (): ZkdError => new ZkdError('not-found', 'There is nothing at this address');
+
+function subscribe(tabs: Site['tabs'], { tab: id, keys }: Readonly<Record<string, unknown>>): void {
+  const tab = tabs.get(String(id));
+  if (!tab || !Array.isArray(keys)) throw notFoundError();
+  tab.subscribe(keys.slice(0, MAX_FEEDS).map(String));
 }
 
 async function openTab(response: ServerResponse, { context, tabs }: Site): Promise<void> {
@@ -154,16 +159,12 @@ async function openTab(response: ServerResponse, { context, tabs }: Site): Promi
     tabs.delete(id);
     void tab.close();
   });
-  await send(
-    JSON.stringify({
-      tab: id,
-      name: context.name,
-      target: context
-        .renderSuggestions([cmd`zkd doctor`])
-        .join()
-        .replace('zkd doctor', ''),
-      isManaged: context.own !== undefined,
-      mayWrite: context.mayWrite,
-    } satisfies Greeting),
-  );
+  await send(JSON.stringify(greetingOf(id, context)));
+}
+
+function greetingOf(tab: string, { name, own, mayWrite, renderSuggestions }: UiContext): Greeting {
+  // Any command shows which flags select the ensemble.
+  const sampleCommand = renderSuggestions([cmd`zkd doctor`]).join();
+  const target = sampleCommand.replace('zkd doctor', '');
+  return { tab, name, target, isManaged: own !== undefined, mayWrite };
 }

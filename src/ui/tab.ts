@@ -5,6 +5,7 @@ import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
 import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export type ServerContext = Omit<FeedContext, 'openLookup' | 'signal'>;
 
@@ -45,7 +46,8 @@ export class Tab {
 
   async close(): Promise<void> {
     this.subscribe([]);
-    await (await this.#connecting?.catch(() => undefined))?.session.close();
+    const connected = await this.#connecting?.catch(ignoreError('A session that never opened needs no closing'));
+    await connected?.session.close();
   }
 
   async #runFeed(key: string, feed: Feed<unknown>, argument: string, signal: AbortSignal): Promise<void> {
@@ -57,7 +59,9 @@ export class Tab {
     let lastLine = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
       const line = JSON.stringify({ key, command, ...update });
-      if (line !== lastLine && !signal.aborted) await this.#send((lastLine = line));
+      if (line === lastLine || signal.aborted) return;
+      lastLine = line;
+      await this.#send(line);
     };
     const onOutage = (error: unknown): void => void send({ problem: problemOf(error, context) });
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
@@ -71,7 +75,7 @@ export class Tab {
 
   async #connect(signal: AbortSignal): Promise<ConnectedSession> {
     const earlier = this.#connecting;
-    const existing = await earlier?.catch(() => undefined);
+    const existing = await earlier?.catch(ignoreError('A new session is opened instead'));
     signal.throwIfAborted();
     if (existing?.session.state === 'connected') return existing;
     // It holds nothing, and the ensemble may be at other addresses by now.

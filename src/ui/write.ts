@@ -1,13 +1,17 @@
 /** The changes that the page can make. */
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
-import { checkPath, isUnmaskedAcl, parentPath } from '../zookeeper/index.js';
+import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
 
-export const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
+const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
+type WriteAction = (typeof WRITE_ACTIONS)[number];
 
+export const isWriteAction = (action: string): action is WriteAction => WRITE_ACTIONS.some((name) => name === action);
+
+/** Validates a write request from the browser, and performs it in a session of its own. */
 export async function applyWrite(
-  action: (typeof WRITE_ACTIONS)[number],
+  action: WriteAction,
   { path, text = '', version, czxid }: Readonly<Record<string, unknown>>,
   context: UiContext,
 ): Promise<void> {
@@ -17,26 +21,40 @@ export async function applyWrite(
   const { session } = await context.connect();
   try {
     if (action === 'create') {
-      // As "config set" does: a new secret must not be readable by everybody.
-      const { acl } = await session.getAcl(parentPath(checkPath(path)) ?? '/');
-      if (!isUnmaskedAcl(acl))
-        throw new ZkdError('denied', 'No permission to read the whole ACL of the parent, which the new znode gets');
-      await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
+      await createWithParentAcl(session, path, text);
       return;
     }
-    // To ZooKeeper, -1 means any version.
-    if (typeof version !== 'number' || version !== (version | 0) || version === -1 || typeof czxid !== 'string')
+    if (!isExactVersion(version) || typeof czxid !== 'string')
       throw new ZkdError('usage', 'A change needs the version that was read');
     await checkSameNode(session, checkPath(path), czxid);
-    if (action === 'set')
-      await session.set(path, decompress(path, (await session.get(path)).data).compress(Buffer.from(text)), {
-        version,
-      });
-    else {
-      checkRemovable(path, session.chroot);
-      await session.delete(path, { version });
-    }
+    if (action === 'set') await setText(session, path, text, version);
+    else await removeNode(session, path, version);
   } finally {
     await session.close();
   }
+}
+
+/** Whether the value is a 32-bit integer other than -1, which means any version to ZooKeeper. */
+const isExactVersion = (value: unknown): value is number =>
+  typeof value === 'number' && value === (value | 0) && value !== -1;
+
+/** Creates a znode with its parent's ACL, as `config set` does, so that a new secret is not readable by everyone. */
+async function createWithParentAcl(session: ZooKeeperSession, path: string, text: string): Promise<void> {
+  const parent = parentPath(checkPath(path)) ?? '/';
+  const { acl } = await session.getAcl(parent);
+  if (!isUnmaskedAcl(acl))
+    throw new ZkdError('denied', 'No permission to read the whole ACL of the parent, which the new znode gets');
+  await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
+}
+
+/** Replaces the data of a znode. If the old data is compressed, the new data is compressed in the same way. */
+async function setText(session: ZooKeeperSession, path: string, text: string, version: number): Promise<void> {
+  const { data } = await session.get(path);
+  const newData = decompress(path, data).compress(Buffer.from(text));
+  await session.set(path, newData, { version });
+}
+
+async function removeNode(session: ZooKeeperSession, path: string, version: number): Promise<void> {
+  checkRemovable(path, session.chroot);
+  await session.delete(path, { version });
 }

@@ -1,11 +1,12 @@
 /** A feed yields one part of a view: at once, and again when it may have changed. */
 import { ZkdError } from '../../errors.js';
-import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
+import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 import type { LookupContext } from '../../sessions/index.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { UiContext } from '../context.js';
 import type { StatusMonitor } from '../monitor.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface FeedContext extends UiContext {
   readonly monitor: StatusMonitor;
@@ -27,15 +28,20 @@ const POLL_INTERVAL_MS = 25;
 const PAUSE_FACTOR = 4;
 /** The same if nothing is known to have changed. */
 const IDLE_PAUSE_FACTOR = 20;
+/** The longest pause after a read, in addition to the time that the read took. */
+const MAX_PAUSE_MS = 5000;
+
+interface PollOptions {
+  readonly signal: AbortSignal;
+  readonly intervalMs: number;
+  /** Returns a number that changes whenever the data may have changed. */
+  readonly revision?: () => number;
+}
 
 /** Reads again after `intervalMs`, or sooner if `revision` changes. */
 export async function* poll<Data>(
   read: () => Promise<Data>,
-  {
-    signal,
-    intervalMs,
-    revision = () => 0,
-  }: { readonly signal: AbortSignal; readonly intervalMs: number; readonly revision?: () => number },
+  { signal, intervalMs, revision = () => 0 }: PollOptions,
 ): AsyncGenerator<Data, never, undefined> {
   for (;;) {
     const startedAt = performance.now();
@@ -43,7 +49,8 @@ export async function* poll<Data>(
     const data = await read();
     const durationMs = performance.now() - startedAt;
     yield data;
-    await systemClock.sleep(Math.min(Math.max(POLL_INTERVAL_MS, PAUSE_FACTOR * durationMs), 5000 + durationMs), signal);
+    const pauseMs = Math.max(POLL_INTERVAL_MS, PAUSE_FACTOR * durationMs);
+    await systemClock.sleep(Math.min(pauseMs, MAX_PAUSE_MS + durationMs), signal);
     const dueAt = startedAt + Math.max(intervalMs, IDLE_PAUSE_FACTOR * durationMs);
     while (revision() === lastRevision && performance.now() < dueAt) await systemClock.sleep(POLL_INTERVAL_MS, signal);
   }
@@ -69,7 +76,7 @@ export class ChangeCounter {
     this.isWatching = true;
     void watch
       .next()
-      .catch(() => 'disconnected')
+      .catch(ignoreError('A failed watch is handled like a lost connection', { fallback: 'disconnected' }))
       .then((signal) => {
         this.isWatching = false;
         this.#isLost = signal === 'disconnected';
@@ -97,7 +104,7 @@ export async function* pollOnTreeChange<Data>(
 
 /** Without its connection a session cannot be closed. It would expire, and the doctor would count that. */
 export async function closeWhenReconnected(session: ZooKeeperSession): Promise<void> {
-  await retryUntil(async () => session.state !== 'disconnected' || undefined, {
+  await waitUntil(() => session.state !== 'disconnected', {
     timeoutMs: session.timeoutMs,
     intervalMs: 100,
   });

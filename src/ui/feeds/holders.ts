@@ -7,39 +7,38 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 export const locks = {
   command: (root: string) => cmd`zkd lock ls ${root}`,
-  follow: (root: string, context: FeedContext) =>
-    pollOnTreeChange(
-      checkPath(root),
-      async () => {
-        const { reportLocks, graphOf } = await loadInspection();
-        const found = await reportLocks(await context.openLookup(), root);
-        return { locks: found, graph: graphOf(found) };
-      },
-      context,
-    ),
+  follow(root: string, context: FeedContext) {
+    const read = async () => {
+      const { reportLocks, graphOf } = await loadInspection();
+      const found = await reportLocks(await context.openLookup(), root);
+      return { locks: found, graph: graphOf(found) };
+    };
+    return pollOnTreeChange(checkPath(root), read, context);
+  },
 };
 
 export const leaders = {
   command: (root: string) => cmd`zkd leader ls ${root}`,
-  follow: (root: string, context: FeedContext) =>
-    pollOnTreeChange(
-      checkPath(root),
-      async () => (await loadInspection()).reportElections(await context.openLookup(), root),
-      context,
-    ),
+  follow(root: string, context: FeedContext) {
+    const read = async () => {
+      const { reportElections } = await loadInspection();
+      return reportElections(await context.openLookup(), root);
+    };
+    return pollOnTreeChange(checkPath(root), read, context);
+  },
 };
 
 export const sessions = {
   command: () => cmd`zkd session ls`,
-  follow: (_: string, { openLookup, signal, listOwnSessions }: FeedContext) =>
-    poll(
-      async () => {
-        const { sessions: all, view } = await reportSessions(await openLookup(), false);
-        const ownIds = await listOwnSessions();
-        return all
-          .filter(({ id }) => !ownIds.includes(id))
-          .map((entry) => ({ ...entry, paths: view.ephemerals && (view.ephemerals.get(entry.id) ?? []) }));
-      },
-      { signal, intervalMs: 1000 },
-    ),
+  follow(_: string, { openLookup, signal, listOwnSessions }: FeedContext) {
+    const read = async () => {
+      const { sessions: allSessions, view } = await reportSessions(await openLookup(), false);
+      const ownIds = await listOwnSessions();
+      const ephemeralPathsOf = (id: string) => view.ephemerals && (view.ephemerals.get(id) ?? []);
+      return allSessions
+        .filter(({ id }) => !ownIds.includes(id))
+        .map((session) => ({ ...session, paths: ephemeralPathsOf(session.id) }));
+    };
+    return poll(read, { signal, intervalMs: 1000 });
+  },
 };

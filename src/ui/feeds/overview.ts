@@ -39,17 +39,17 @@ export const doctor = {
   command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
     const { inspectorOptions, own, probe, signal, connection, renderSuggestions } = context;
-    const read = async () =>
-      diagnose(
-        await examine({
-          ...inspectorOptions,
-          own,
-          probe,
-          signal,
-          connection: await connection(),
-          onTreeProgress: undefined,
-        }),
-      ).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
+    const read = async () => {
+      const facts = await examine({
+        ...inspectorOptions,
+        own,
+        probe,
+        signal,
+        connection: await connection(),
+        onTreeProgress: undefined,
+      });
+      return diagnose(facts).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
+    };
     return pollOnStatusChange(read, 60_000, context);
   },
 };
@@ -59,18 +59,16 @@ export const election = {
   follow(_: string, context: FeedContext) {
     const { own, signal, inspectorOptions } = context;
     const read = async (): Promise<readonly TraceEvent[]> => {
-      let last: readonly TraceEvent[] = [];
+      if (!own) return [];
+      let lastElection: readonly TraceEvent[] = [];
       const output = {
-        show: async (events: readonly TraceEvent[]) => (last = findLastElection(events)),
+        async show(events: readonly TraceEvent[]) {
+          lastElection = findLastElection(events);
+        },
         warn: inspectorOptions.warn,
       };
-      if (own)
-        await traceEnsemble(
-          { name: own.name, since: undefined, follow: false },
-          { engine: own.engine, signal },
-          output,
-        );
-      return last;
+      await traceEnsemble({ name: own.name, since: undefined, follow: false }, { engine: own.engine, signal }, output);
+      return lastElection;
     };
     return pollOnStatusChange(read, Infinity, context);
   },
@@ -85,14 +83,12 @@ const MAX_FAULT_DELAY_MS = 30_000;
 function findLastElection(events: readonly TraceEvent[]): TraceEvent[] {
   const epoch = events.findLast(({ kind }) => kind === 'epoch');
   if (!epoch) return [];
-  const start =
-    events.findLast(({ kind, member, time }) => kind === 'election' && member === epoch.member && time < epoch.time) ??
-    epoch;
-  const from =
-    Date.parse(start.time) -
-    (start.afterMs !== null && start.afterMs < MAX_FAULT_DELAY_MS ? start.afterMs : MARGIN_BEFORE_MS);
-  return events.filter(
-    ({ kind, time }) =>
-      kind !== 'log' && Date.parse(time) >= from && Date.parse(time) <= Date.parse(epoch.time) + MARGIN_AFTER_MS,
+  const firstVote = events.findLast(
+    ({ kind, member, time }) => kind === 'election' && member === epoch.member && time < epoch.time,
   );
+  const { time: startTime, afterMs: sinceFaultMs } = firstVote ?? epoch;
+  const followsFault = sinceFaultMs !== null && sinceFaultMs < MAX_FAULT_DELAY_MS;
+  const fromMs = Date.parse(startTime) - (followsFault ? sinceFaultMs : MARGIN_BEFORE_MS);
+  const untilMs = Date.parse(epoch.time) + MARGIN_AFTER_MS;
+  return events.filter(({ kind, time }) => kind !== 'log' && Date.parse(time) >= fromMs && Date.parse(time) <= untilMs);
 }

@@ -10,44 +10,38 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export const instances = {
   command: (_: string, { registry }: UiContext) =>
     cmd`zkd containers ls ${registry === DEFAULT_ROOT ? [] : ['--root', registry]}`,
-  follow: (_: string, context: FeedContext) =>
-    pollOnTreeChange(
-      context.registry,
-      async () => {
-        const { session, queryEngine, warn } = await context.openLookup();
-        const { registrations, denied, warnings } = await listRegistrations(
-          session,
-          { root: context.registry },
-          queryEngine(viewEngine),
-        );
-        for (const text of [...warnings, ...denied.map((path) => `no permission to read "${path}"`)]) warn(text);
-        return registrations.map((registration) => ({ ...registration, note: noteOf(registration) }));
-      },
-      context,
-    ),
+  follow(_: string, context: FeedContext) {
+    const root = context.registry;
+    const read = async () => {
+      const { session, queryEngine, warn } = await context.openLookup();
+      const { registrations, denied, warnings } = await listRegistrations(session, { root }, queryEngine(viewEngine));
+      for (const warning of warnings) warn(warning);
+      for (const path of denied) warn(`no permission to read "${path}"`);
+      return registrations.map((registration) => ({ ...registration, note: noteOf(registration) }));
+    };
+    return pollOnTreeChange(root, read, context);
+  },
 };
 
 export const balancers = {
   command: () => cmd`zkd lb ls`,
-  follow: (_: string, { engine, inspectorOptions, signal }: FeedContext) =>
-    poll(async () => listBalancers(await engine(), ({ message }) => inspectorOptions.warn(message)), {
-      signal,
-      intervalMs: 2000,
-    }),
+  follow(_: string, { engine, inspectorOptions, signal }: FeedContext) {
+    const read = async () => listBalancers(await engine(), ({ message }) => inspectorOptions.warn(message));
+    return poll(read, { signal, intervalMs: 2000 });
+  },
 };
 
 export const deliveries = {
   command: () => cmd`zkd config status`,
-  follow: (_: string, { openLookup, signal }: FeedContext) =>
-    poll(
-      async () => {
-        const { session, queryEngine, warn } = await openLookup();
-        const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
-        const { targets, denied, newer } = await readDeliveryStatus(session, localEngine, signal);
-        for (const text of [...newer, ...denied.map((target) => `no permission to read the record of "${target}"`)])
-          warn(text);
-        return targets;
-      },
-      { signal, intervalMs: 2000 },
-    ),
+  follow(_: string, { openLookup, signal }: FeedContext) {
+    const read = async () => {
+      const { session, queryEngine, warn } = await openLookup();
+      const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
+      const { targets, denied, newer } = await readDeliveryStatus(session, localEngine, signal);
+      for (const message of newer) warn(message);
+      for (const target of denied) warn(`no permission to read the record of "${target}"`);
+      return targets;
+    };
+    return poll(read, { signal, intervalMs: 2000 });
+  },
 };

@@ -9,8 +9,15 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwners, type LookupContext } from '../../sessions/index.js';
 import { decompress, findNodes } from '../../znodes/index.js';
-import { checkPath, formatAclEntry, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  checkPath,
+  formatAclEntry,
+  type AclEntry,
+  type NodeData,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 const MAX_RESULTS = 200;
 const MAX_HEX_BYTES = 65_536;
@@ -34,49 +41,64 @@ export const rows = {
   command: () => cmd`zkd znode tree /`,
   async *follow(paths: string, { openLookup, signal }: FeedContext) {
     const { session } = await openLookup();
-    const describe = async (path: string) => {
-      const stat = await session.exists(checkPath(path)).catch(() => null);
+    const summarize = async (path: string) => {
+      const stat = await session
+        .exists(checkPath(path))
+        .catch(ignoreError('A row can be shown without its child count', { fallback: null }));
       return stat ? [[path, { count: stat.numChildren, kind: stat.kind }] as const] : [];
     };
-    yield* poll(async () => (await Promise.all(paths.split('\n', MAX_RESULTS).map(describe))).flat(), {
-      signal,
-      intervalMs: 1000,
-    });
+    const read = async () => {
+      const summaries = await Promise.all(paths.split('\n', MAX_RESULTS).map(summarize));
+      return summaries.flat();
+    };
+    yield* poll(read, { signal, intervalMs: 1000 });
   },
 };
 
-/** A configuration may be below any root, so the rule for its keys holds for the whole tree. */
-const isHidden = async (session: ZooKeeperSession, path: string, { showsSecrets }: FeedContext): Promise<boolean> =>
-  !showsSecrets &&
-  (await findSecrets(session, { root: '/', keys: [path], known: new Map([[path, { path }]]) })).size > 0;
+/**
+ * Whether the data of a znode is hidden as a secret. A configuration can be below any root, so the rule for secret keys
+ * applies to the entire tree.
+ */
+async function isHidden(session: ZooKeeperSession, path: string, { showsSecrets }: FeedContext): Promise<boolean> {
+  if (showsSecrets) return false;
+  const secrets = await findSecrets(session, { root: '/', keys: [path], known: new Map([[path, { path }]]) });
+  return secrets.size > 0;
+}
+
+/** Removes the hash from a digest entry, because the password could be guessed from it. */
+const withoutPasswordHash = (entry: AclEntry): AclEntry =>
+  entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':…') } : entry;
 
 async function describeNode(path: string, { data, stat }: NodeData, lookup: LookupContext, context: FeedContext) {
-  const [{ acl }, hidden] = await Promise.all([lookup.session.getAcl(path), isHidden(lookup.session, path, context)]);
-  const declared = hidden ? null : readDeclaration(data);
+  const [{ acl }, isSecret] = await Promise.all([lookup.session.getAcl(path), isHidden(lookup.session, path, context)]);
+  const declaration = isSecret ? null : readDeclaration(data);
+  const findOwner = async (sessionId: string) => {
+    const owners = await readOwners(lookup, [declaration]);
+    return owners.of(sessionId, declaration);
+  };
   return {
     stat,
-    // A password can be guessed from its hash.
-    acl: acl.map((entry) =>
-      formatAclEntry(entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':…') } : entry),
-    ),
-    owner:
-      stat.ephemeralOwner === null ? null : (await readOwners(lookup, [declared])).of(stat.ephemeralOwner, declared),
-    content: hidden ? null : describeData(path, data, lookup),
+    acl: acl.map((entry) => formatAclEntry(withoutPasswordHash(entry))),
+    owner: stat.ephemeralOwner === null ? null : await findOwner(stat.ephemeralOwner),
+    content: isSecret ? null : describeData(path, data, lookup),
   };
 }
 
 function describeData(path: string, stored: Buffer, { warn }: LookupContext) {
   let data = stored;
   try {
-    ({ data } = decompress(path, stored));
+    data = decompress(path, stored).data;
   } catch (error) {
     warn(messageOf(error));
   }
   const text = dataDocument(data).data;
+  const looksLikeJson = /^\s*[[{]/.test(text ?? '');
+  const hexLines = [...renderHex(stored.subarray(0, MAX_HEX_BYTES))];
+  if (stored.length > MAX_HEX_BYTES) hexLines.push('…');
   return {
     text,
-    json: /^\s*[[{]/.test(text ?? '') ? renderPretty(data).join('\n') : null,
-    hex: [...renderHex(stored.subarray(0, MAX_HEX_BYTES)), ...(stored.length > MAX_HEX_BYTES ? ['…'] : [])].join('\n'),
+    json: looksLikeJson ? renderPretty(data).join('\n') : null,
+    hex: hexLines.join('\n'),
     isCompressed: data !== stored,
   };
 }
@@ -88,8 +110,12 @@ export const node = {
     const lookup = await context.openLookup();
     const { session } = lookup;
     const read = async () => {
-      if (!changes.isWatching) changes.follow((await session.watchNode(checkPath(path))).watch);
-      return (await session.exists(path)) && describeNode(path, await session.get(path), lookup, context);
+      if (!changes.isWatching) {
+        const { watch } = await session.watchNode(checkPath(path));
+        changes.follow(watch);
+      }
+      if (!(await session.exists(path))) return null;
+      return describeNode(path, await session.get(path), lookup, context);
     };
     // A new ACL or child fires no watch.
     yield* poll(read, { signal: context.signal, intervalMs: 2000, revision: changes.revision });
@@ -133,7 +159,8 @@ const createSearchFeed = (field: 'name' | 'data') => ({
     try {
       for await (const { path } of findNodes(session, '/', { [field]: new RegExp(escapeRegExp(text)) }, context)) {
         if (field === 'data' && (await isHidden(session, path, context))) continue;
-        if (paths.push(path) < MAX_RESULTS) continue;
+        paths.push(path);
+        if (paths.length < MAX_RESULTS) continue;
         warn(`these are the first ${MAX_RESULTS}`);
         break;
       }

@@ -41,10 +41,12 @@ export const Alert = ({ message, suggestions }: Omit<Problem, 'code'>) => (
 
 export function Empty({ children, command }: WithChildren & { readonly command?: string }) {
   const target = useConnection().greeting?.target ?? '';
+  // The flags go before the " -- " that starts a child command, or else at the end.
+  const fullCommand = command?.replace(/(?= -- )|$/, () => target);
   return (
     <div class="empty">
       <p>{children}</p>
-      {command && <Command text={command.replace(/(?= -- )|$/, () => target)} />}
+      {fullCommand && <Command text={fullCommand} />}
     </div>
   );
 }
@@ -68,11 +70,8 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
       {warnings.map((text) => (
         <p class="notice warn">{text}</p>
       ))}
-      {data === undefined ? (
-        !problem && <Empty>Loading…</Empty>
-      ) : (
-        <div class={problem ? 'body old' : 'body'}>{children(data)}</div>
-      )}
+      {data === undefined && !problem && <Empty>Loading…</Empty>}
+      {data !== undefined && <div class={problem ? 'body old' : 'body'}>{children(data)}</div>}
     </section>
   );
 }

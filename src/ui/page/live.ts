@@ -53,22 +53,26 @@ export async function post(
 /** One request at a time, with the keys that are wanted by then. */
 function subscribe(): void {
   subscribing = subscribing.then(async () => {
-    const body = { tab: connection.greeting?.tab, keys: [...new Set([...listeners.values()].flat())].sort() };
-    if (!body.tab || JSON.stringify(body) === subscribed) return;
-    subscribed = JSON.stringify(body);
-    for (const key of updates.keys()) if (!body.keys.includes(key)) updates.delete(key);
-    await post('subscribe', body);
+    const tab = connection.greeting?.tab;
+    const keys = [...new Set([...listeners.values()].flat())].sort();
+    const subscription = JSON.stringify({ tab, keys });
+    if (!tab || subscription === subscribed) return;
+    subscribed = subscription;
+    for (const key of updates.keys()) if (!keys.includes(key)) updates.delete(key);
+    await post('subscribe', { tab, keys });
   });
 }
 
 function receive(message: Greeting | Update): void {
-  if ('key' in message) updates.set(message.key, { ...updates.get(message.key), ...message });
-  else {
-    connection.greeting = message;
-    connection.problem = undefined;
-    subscribe();
+  if ('key' in message) {
+    updates.set(message.key, { ...updates.get(message.key), ...message });
+    notifyListeners(message.key);
+    return;
   }
-  notifyListeners('key' in message ? message.key : CONNECTION_KEY);
+  connection.greeting = message;
+  connection.problem = undefined;
+  subscribe();
+  notifyListeners(CONNECTION_KEY);
 }
 
 async function listen(signal: AbortSignal): Promise<Problem> {
@@ -103,9 +107,9 @@ export async function stayConnected(): Promise<never> {
 
 /** Returns a number that grows with each update. */
 function useKeys(keys: readonly string[]): number {
-  const [revision, count] = useReducer((before: number, moreButton: number) => before + moreButton, 0);
+  const [revision, addToRevision] = useReducer((current: number, increment: number) => current + increment, 0);
   useLayoutEffect(() => {
-    const listener = (): void => count(1);
+    const listener = (): void => addToRevision(1);
     listeners.set(listener, keys);
     subscribe();
     return () => {

@@ -32,6 +32,11 @@ function ThemeButton() {
   );
 }
 
+function HealthBadge({ isHealthy }: { readonly isHealthy: boolean | undefined }) {
+  if (isHealthy === undefined) return <Badge>unknown</Badge>;
+  return isHealthy ? <Badge tone="good">healthy</Badge> : <Badge tone="bad">unhealthy</Badge>;
+}
+
 function Page() {
   const { view, query } = useAddress();
   const { greeting, problem } = useConnection();
@@ -49,13 +54,7 @@ function Page() {
         <img src="/icon.svg" alt="zkd" width="22" height="22" />
         <h1 title={greeting?.name}>{greeting?.name ?? 'zkd'}</h1>
         <span class="health" role="status">
-          {currentStatus ? (
-            <Badge tone={currentStatus.healthy ? 'good' : 'bad'}>
-              {currentStatus.healthy ? 'healthy' : 'unhealthy'}
-            </Badge>
-          ) : (
-            <Badge>unknown</Badge>
-          )}
+          <HealthBadge isHealthy={currentStatus?.healthy} />
         </span>
         <nav>
           {VIEWS.map((entry) => (

@@ -32,6 +32,33 @@ function markElections(plot: uPlot, samples: readonly Sample[]): void {
   ctx.restore();
 }
 
+function createPlot(element: HTMLElement, ids: readonly number[], onDraw: (plot: uPlot) => void): uPlot {
+  const axis = {
+    stroke: AXIS_COLOUR,
+    font: '11px system-ui, sans-serif',
+    grid: { stroke: GRID_COLOUR, width: 1 },
+    ticks: { show: false },
+  };
+  const options: uPlot.Options = {
+    width: element.clientWidth,
+    height: HEIGHT_PX,
+    padding: [16, 24, 0, 0],
+    cursor: { show: false },
+    legend: { show: false },
+    scales: {
+      x: { range: (_, min, max) => [Math.min(min, max - 30), max] },
+      y: { range: (_, __, max) => [0, Math.max(1, 1.15 * max)] },
+    },
+    axes: [
+      { ...axis, size: 22, space: 80, values: '{HH}:{mm}:{ss}' },
+      { ...axis, size: 42, incrs: Y_AXIS_STEPS },
+    ],
+    series: [{}, ...ids.map((id) => ({ stroke: colourOf(id), width: 1.5, points: { show: false } }))],
+    hooks: { draw: [onDraw] },
+  };
+  return new uPlot(options, [[], ...ids.map(() => [])], element);
+}
+
 export function Chart({ title, metric, ids, samples }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
@@ -39,33 +66,7 @@ export function Chart({ title, metric, ids, samples }: ChartProps) {
   useEffect(() => {
     const element = container.current;
     if (!element) return undefined;
-    const axis = {
-      stroke: AXIS_COLOUR,
-      font: '11px system-ui, sans-serif',
-      grid: { stroke: GRID_COLOUR, width: 1 },
-      ticks: { show: false },
-    };
-    const chart = new uPlot(
-      {
-        width: element.clientWidth,
-        height: HEIGHT_PX,
-        padding: [16, 24, 0, 0],
-        cursor: { show: false },
-        legend: { show: false },
-        scales: {
-          x: { range: (_, min, max) => [Math.min(min, max - 30), max] },
-          y: { range: (_, __, max) => [0, Math.max(1, 1.15 * max)] },
-        },
-        axes: [
-          { ...axis, size: 22, space: 80, values: '{HH}:{mm}:{ss}' },
-          { ...axis, size: 42, incrs: Y_AXIS_STEPS },
-        ],
-        series: [{}, ...ids.map((id) => ({ stroke: colourOf(id), width: 1.5, points: { show: false } }))],
-        hooks: { draw: [(self) => markElections(self, latestSamples.current)] },
-      },
-      [[], ...ids.map(() => [])],
-      element,
-    );
+    const chart = createPlot(element, ids, (drawn) => markElections(drawn, latestSamples.current));
     plot.current = chart;
     const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
     resizeObserver.observe(element);

@@ -13,30 +13,55 @@ export interface Change {
   readonly read: ZnodeData;
 }
 
-/** A text field makes all line ends the same, so mixed ones would be lost. */
-export const isEditable = ({ content }: ZnodeData): boolean =>
-  typeof content?.text === 'string' &&
-  !/\0|\r(?!\n)/.test(content.text) &&
-  new Set(content.text.match(/\r?\n/g)).size < 2;
+/** Whether the data can be edited as text. A text area normalizes line endings, so mixed ones would be lost. */
+export function isEditable({ content }: ZnodeData): boolean {
+  const text = content?.text;
+  if (typeof text !== 'string' || /\0|\r(?!\n)/.test(text)) return false;
+  const lineEndings = new Set(text.match(/\r?\n/g));
+  return lineEndings.size < 2;
+}
 
 const SUBMIT_LABELS = { create: 'Create', set: 'Save', remove: 'Remove for good' };
+const CONFLICT_MESSAGE = 'Nothing was written: another client has changed this znode since you began.';
 
-export function Editor({
-  kind,
-  read,
-  path,
-  now,
-  onEnd,
-}: Change & { readonly path: string; readonly now: ZnodeData | null; readonly onEnd: () => void }) {
+interface TextAreasProps {
+  readonly text: string;
+  readonly onInput: (text: string) => void;
+  /** The version that another client wrote meanwhile, which is shown next to the user's text. */
+  readonly conflicting: ZnodeData | null;
+}
+
+const TextAreas = ({ text, onInput, conflicting }: TextAreasProps) => (
+  <div class="texts">
+    <label>
+      Your text
+      <textarea spellcheck={false} value={text} onInput={({ currentTarget }) => onInput(currentTarget.value)} />
+    </label>
+    {conflicting && (
+      <label>
+        Stored now, version {conflicting.stat.version}
+        <textarea readOnly value={conflicting.content?.text ?? '(not shown)'} />
+      </label>
+    )}
+  </div>
+);
+
+interface EditorProps extends Change {
+  readonly path: string;
+  /** The znode as it is now, or null if it was deleted. */
+  readonly current: ZnodeData | null;
+  readonly onClose: () => void;
+}
+
+/** Holds the state of the form, and sends its write request. */
+function useWriteForm({ kind, read, path, current, onClose }: EditorProps) {
   const originalText = kind === 'create' ? '' : (read.content?.text ?? '');
   const [text, setText] = useState(originalText);
   const [name, setName] = useState('');
   const [problem, setProblem] = useState<Problem>();
   const [isBusy, setBusy] = useState(false);
-  const form = useRef<HTMLFormElement>(null);
-  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, [type=button]')?.focus(), []);
-  const conflicting =
-    kind === 'set' && problem?.code === 'conflict' && now?.stat.mzxid !== read.stat.mzxid ? now : null;
+  const hasConflict = kind === 'set' && problem?.code === 'conflict' && current?.stat.mzxid !== read.stat.mzxid;
+  const conflicting = hasConflict ? current : null;
   const submit = async (): Promise<void> => {
     const { version, czxid } = (conflicting ?? read).stat;
     const write: WriteRequest = {
@@ -52,9 +77,17 @@ export function Editor({
       setProblem(response);
       return;
     }
-    onEnd();
+    onClose();
     goTo('znodes', { path: kind === 'remove' ? (parentPath(path) ?? '/') : write.path });
   };
+  return { text, setText, name, setName, problem, isBusy, conflicting, submit };
+}
+
+export function Editor(props: EditorProps) {
+  const { kind, read, onClose } = props;
+  const { text, setText, name, setName, problem, isBusy, conflicting, submit } = useWriteForm(props);
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, [type=button]')?.focus(), []);
   return (
     <form
       ref={form}
@@ -64,16 +97,7 @@ export function Editor({
         void submit();
       }}
     >
-      {problem && (
-        <Alert
-          message={
-            conflicting
-              ? 'Nothing was written: another client has changed this znode since you began.'
-              : problem.message
-          }
-          suggestions={[]}
-        />
-      )}
+      {problem && <Alert message={conflicting ? CONFLICT_MESSAGE : problem.message} suggestions={[]} />}
       {kind === 'create' && (
         <label>
           Name
@@ -83,24 +107,13 @@ export function Editor({
       {kind === 'remove' ? (
         <p>Remove this znode, as it was in version {read.stat.version}?</p>
       ) : (
-        <div class="texts">
-          <label>
-            Your text
-            <textarea spellcheck={false} value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
-          </label>
-          {conflicting && (
-            <label>
-              Stored now, version {conflicting.stat.version}
-              <textarea readOnly value={conflicting.content?.text ?? '(not shown)'} />
-            </label>
-          )}
-        </div>
+        <TextAreas text={text} onInput={setText} conflicting={conflicting} />
       )}
       <p>
         <button class={kind === 'remove' || conflicting ? 'danger' : 'primary'} disabled={isBusy}>
           {conflicting ? `Replace version ${conflicting.stat.version}` : SUBMIT_LABELS[kind]}
         </button>{' '}
-        <button type="button" onClick={onEnd}>
+        <button type="button" onClick={onClose}>
           Cancel
         </button>
       </p>

@@ -2,11 +2,16 @@
 import type { Member } from '../../../cluster/index.js';
 import type { CheckResult } from '../../../doctor/index.js';
 import { useFeed, useConnection } from '../live.js';
-import { Badge, Card, Empty, Suggestions } from '../components.js';
+import { Badge, Card, Empty, Suggestions, type Tone } from '../components.js';
 import { Chart, colourOf } from './chart.js';
 import { Election } from './election.js';
 
-function MemberTile({ member, leads }: { readonly member: Member; readonly leads: boolean }) {
+function toneOf({ error }: Member, isLeader: boolean): Tone {
+  if (error) return 'bad';
+  return isLeader ? 'accent' : 'plain';
+}
+
+function MemberTile({ member, isLeader }: { readonly member: Member; readonly isLeader: boolean }) {
   const { id, mode, state, address, version, zxid, lag, connections, error } = member;
   const facts = { zxid, Lag: lag, Connections: connections, Version: version };
   return (
@@ -14,7 +19,7 @@ function MemberTile({ member, leads }: { readonly member: Member; readonly leads
       <header>
         <i class="dot" style={{ background: colourOf(id) }} />
         <h3>Member {id}</h3>
-        <Badge tone={error ? 'bad' : leads ? 'accent' : 'plain'}>{mode ?? state}</Badge>
+        <Badge tone={toneOf(member, isLeader)}>{mode ?? state}</Badge>
         <code class="faint">{address}</code>
       </header>
       {mode && (
@@ -79,7 +84,7 @@ export function Overview() {
           <>
             <div class="tiles">
               {cluster.members.map((member) => (
-                <MemberTile member={member} leads={member.id === cluster.leader} />
+                <MemberTile member={member} isLeader={member.id === cluster.leader} />
               ))}
             </div>
             {suggestions.length > 0 && (

@@ -1,6 +1,7 @@
 /** Each session with its container and all that it holds. The page's own are left out. */
 import type { Contender } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import type { DataOf } from '../../protocol.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
 import {
@@ -20,22 +21,20 @@ import {
 type Roles = ReadonlyMap<string, { readonly label: string; readonly tone: Tone; readonly path: string }>;
 
 function useRoles(): Roles {
-  const [locks = [], elections = []] = [useFeed('locks', '/').data?.locks, useFeed('leaders', '/').data];
+  const locks = useFeed('locks', '/').data?.locks ?? [];
+  const elections = useFeed('leaders', '/').data ?? [];
   const toEntries = (contenders: readonly Contender[], label: string, tone: Tone, path: string) =>
     contenders.map(({ node }) => [node, { label, tone, path }] as const);
-  // A queue that can be both counts as a lock.
-  return new Map(
-    [
-      ...locks.flatMap(({ path, holders, waiters }) => [
-        ...toEntries(holders, 'holds', 'good', path),
-        ...toEntries(waiters, 'waits for', 'warn', path),
-      ]),
-      ...elections.flatMap(({ path, leader, candidates }) => [
-        ...toEntries(leader ? [leader] : [], 'leads', 'accent', path),
-        ...toEntries(candidates, 'stands by', 'plain', path),
-      ]),
-    ].reverse(),
-  );
+  const lockRoles = locks.flatMap(({ path, holders, waiters }) => [
+    ...toEntries(holders, 'holds', 'good', path),
+    ...toEntries(waiters, 'waits for', 'warn', path),
+  ]);
+  const electionRoles = elections.flatMap(({ path, leader, candidates }) => [
+    ...toEntries(leader ? [leader] : [], 'leads', 'accent', path),
+    ...toEntries(candidates, 'stands by', 'plain', path),
+  ]);
+  // The last entry for a path wins, so a queue that could be a lock or an election counts as a lock.
+  return new Map([...lockRoles, ...electionRoles].reverse());
 }
 
 function EphemeralPaths({ paths, roles }: { readonly paths: readonly string[]; readonly roles: Roles }) {
@@ -55,9 +54,8 @@ function EphemeralPaths({ paths, roles }: { readonly paths: readonly string[]; r
       </p>
     );
   };
-  return paths.length === 0 ? (
-    <span class="faint">nothing</span>
-  ) : (
+  if (paths.length === 0) return <span class="faint">nothing</span>;
+  return (
     <>
       {visible.map(renderPath)}
       {moreButton}
@@ -65,19 +63,36 @@ function EphemeralPaths({ paths, roles }: { readonly paths: readonly string[]; r
   );
 }
 
+type Session = DataOf<'sessions'>[number];
+
+const renderOwnerCell = ({ owner, containerGone }: Session) => (
+  <>
+    <OwnerLink owner={owner} /> {containerGone && <Badge tone="bad">container gone</Badge>}{' '}
+    <p>
+      <small>
+        {owner.container?.image}{' '}
+        {owner.container?.service && (
+          <a href={linkTo('services', { service: owner.container.service })}>· its service</a>
+        )}
+      </small>
+    </p>
+  </>
+);
+
 export function Sessions({ query: { id, container } }: { readonly query: Query }) {
   const roles = useRoles();
+  const isSelected = (session: Session): boolean => {
+    const matchesId = id === undefined || id === session.id;
+    const matchesContainer = container === undefined || container === session.owner.container?.name;
+    return matchesId && matchesContainer;
+  };
   return (
     <>
       <Filter view="sessions" text={id ?? container} />
       <Card title="Sessions" feed={useFeed('sessions')}>
         {(all) => (
           <Table
-            rows={all.filter(
-              (session) =>
-                (id ?? session.id) === session.id &&
-                (container === undefined || container === session.owner.container?.name),
-            )}
+            rows={all.filter(isSelected)}
             empty={
               <Empty>
                 The servers list no {(id ?? container) ? 'such' : 'other'} session. A client shows here as soon as it
@@ -93,19 +108,7 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
                   </p>
                 </>
               ),
-              Owner: ({ owner, containerGone }) => (
-                <>
-                  <OwnerLink owner={owner} /> {containerGone && <Badge tone="bad">container gone</Badge>}{' '}
-                  <p>
-                    <small>
-                      {owner.container?.image}{' '}
-                      {owner.container?.service && (
-                        <a href={linkTo('services', { service: owner.container.service })}>· its service</a>
-                      )}
-                    </small>
-                  </p>
-                </>
-              ),
+              Owner: renderOwnerCell,
               Member: ({ member }) => member,
               Timeout: ({ timeoutMs }) => timeoutMs && formatDurationMs(timeoutMs),
               Holds: ({ paths }) => (paths ? <EphemeralPaths paths={paths} roles={roles} /> : 'unknown'),

@@ -4,7 +4,7 @@ import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf } from '../../protocol.js';
 import { goTo } from '../address.js';
-import { useFeed, useFeeds } from '../live.js';
+import { useFeed, useFeeds, type FeedState } from '../live.js';
 
 /** As in the style sheet. */
 const ROW_HEIGHT_PX = 26;
@@ -26,107 +26,150 @@ function listRows(childrenOf: (path: string) => readonly string[] | undefined): 
   return rows;
 }
 
-export function Tree({ selected }: { readonly selected: string }) {
-  const [open, setOpen] = useState<readonly string[]>(['/', selected]);
-  const [firstIndex, setFirstIndex] = useState(0);
-  const box = useRef<HTMLDivElement>(null);
-  const summaries = useRef(new Map<string, DataOf<'rows'>[number][1]>());
-  const children = useFeeds('children', open);
-  const rows = useMemo(
-    () => listRows((path) => (open.includes(path) ? children.get(path).data : undefined)),
-    [open, children.revision],
+type RowSummary = DataOf<'rows'>[number][1];
+
+/** Returns the path that a navigation key selects. */
+function findPathForKey(key: string, rows: readonly string[], selected: string): string | null | undefined {
+  const index = rows.indexOf(selected);
+  const pathsByKey: Readonly<Record<string, string | null | undefined>> = {
+    ArrowDown: rows[index + 1],
+    ArrowRight: rows[index + 1],
+    ArrowUp: rows[index - 1],
+    ArrowLeft: parentPath(selected),
+    Home: '/',
+    End: rows.at(-1),
+    PageDown: rows[index + BLOCK_ROWS] ?? rows.at(-1),
+    PageUp: rows[index - BLOCK_ROWS] ?? '/',
+  };
+  return pathsByKey[key];
+}
+
+/** Scrolls as little as possible to make a row visible. */
+function scrollToRow(element: HTMLElement, index: number): void {
+  const maxScrollTop = index * ROW_HEIGHT_PX;
+  const minScrollTop = (index + 1) * ROW_HEIGHT_PX - element.clientHeight;
+  element.scrollTop = Math.min(maxScrollTop, Math.max(element.scrollTop, minScrollTop));
+}
+
+/** Returns the index of the first row to render, which starts the block before the first visible one. */
+function firstRenderedIndex(scrollTop: number): number {
+  const visibleBlock = Math.floor(scrollTop / ROW_HEIGHT_PX / BLOCK_ROWS);
+  return Math.max(0, visibleBlock - 1) * BLOCK_ROWS;
+}
+
+/** Returns the text at the end of a row: the number of children, or the kind of a znode that is not persistent. */
+function annotationOf(count: number, summary: RowSummary | undefined, isDenied: boolean): string | undefined {
+  if (isDenied) return 'no permission';
+  if (count > 0) return count.toLocaleString('en');
+  return summary?.kind === 'persistent' ? undefined : summary?.kind;
+}
+
+interface TreeRowProps {
+  readonly path: string;
+  readonly index: number;
+  readonly isOpen: boolean;
+  readonly isSelected: boolean;
+  readonly childrenFeed: FeedState<'children'>;
+  readonly summary: RowSummary | undefined;
+  readonly onToggle: () => void;
+}
+
+function TreeRow({ path, index, isOpen, isSelected, childrenFeed, summary, onToggle }: TreeRowProps) {
+  const { data: names, problem } = childrenFeed;
+  const depth = ancestorsOf(path).length;
+  const count = names?.length ?? summary?.count ?? 0;
+  const onRowClick = (): void => {
+    if (isSelected || !isOpen) onToggle();
+    goTo('znodes', { path });
+  };
+  const onArrowClick = (event: Event): void => {
+    event.stopPropagation();
+    onToggle();
+  };
+  return (
+    <div
+      id={`row-${index}`}
+      role="treeitem"
+      aria-level={depth + 1}
+      aria-selected={isSelected}
+      aria-expanded={count > 0 ? isOpen : undefined}
+      style={{ top: `${index * ROW_HEIGHT_PX}px`, paddingLeft: `${4 + depth * 14}px` }}
+      onClick={onRowClick}
+    >
+      <i onClick={onArrowClick} />
+      <span class="name">{escapeLine(nodeName(path)) || '/'}</span>
+      <small title={problem?.message}>{annotationOf(count, summary, problem?.code === 'denied')}</small>
+    </div>
   );
+}
+
+/** Tracks which znodes are expanded. The ancestors of the selected znode are expanded automatically. */
+function useOpenPaths(selected: string) {
+  const [open, setOpen] = useState<readonly string[]>(['/', selected]);
+  useLayoutEffect(() => setOpen((before) => [...new Set([...before, ...ancestorsOf(selected)])]), [selected]);
+  const toggle = (path: string): void => {
+    const isOutsideSubtree = (openPath: string): boolean => openPath !== path && !ancestorsOf(openPath).includes(path);
+    setOpen(open.includes(path) ? open.filter(isOutsideSubtree) : [...open, path]);
+  };
+  return { open, toggle };
+}
+
+/** Returns the summaries of these rows. The previous ones are kept while new ones load. */
+function useRowSummaries(paths: readonly string[]): ReadonlyMap<string, RowSummary> {
+  const summaries = useRef(new Map<string, RowSummary>());
+  const { data } = useFeed('rows', paths.join('\n') || '/');
+  if (data) summaries.current = new Map(data);
+  return summaries.current;
+}
+
+export function Tree({ selected }: { readonly selected: string }) {
+  const { open, toggle } = useOpenPaths(selected);
+  const [firstIndex, setFirstIndex] = useState(0);
+  const scroller = useRef<HTMLDivElement>(null);
+  const children = useFeeds('children', open);
+  const childrenOf = (path: string) => (open.includes(path) ? children.get(path).data : undefined);
+  const rows = useMemo(() => listRows(childrenOf), [open, children.revision]);
   const selectedIndex = useMemo(() => rows.indexOf(selected), [rows, selected]);
   const visible = rows.slice(firstIndex, firstIndex + Math.ceil(screen.height / ROW_HEIGHT_PX) + 3 * BLOCK_ROWS);
-  const { data } = useFeed('rows', visible.join('\n') || '/');
-  if (data) summaries.current = new Map(data);
+  const summaries = useRowSummaries(visible);
 
-  useLayoutEffect(() => setOpen((before) => [...new Set([...before, ...ancestorsOf(selected)])]), [selected]);
   useLayoutEffect(() => {
-    const element = box.current;
-    if (element && selectedIndex >= 0)
-      element.scrollTop = Math.min(
-        selectedIndex * ROW_HEIGHT_PX,
-        Math.max(element.scrollTop, (selectedIndex + 1) * ROW_HEIGHT_PX - element.clientHeight),
-      );
+    if (scroller.current && selectedIndex >= 0) scrollToRow(scroller.current, selectedIndex);
   }, [selected, selectedIndex >= 0]);
 
-  const toggle = (path: string): void =>
-    setOpen(
-      open.includes(path)
-        ? open.filter((openPath) => openPath !== path && !ancestorsOf(openPath).includes(path))
-        : [...open, path],
-    );
   const onKeyDown = (event: KeyboardEvent): void => {
-    const moves: Readonly<Record<string, string | null | undefined>> = {
-      ArrowDown: rows[selectedIndex + 1],
-      ArrowRight: rows[selectedIndex + 1],
-      ArrowUp: rows[selectedIndex - 1],
-      ArrowLeft: parentPath(selected),
-      Home: '/',
-      End: rows.at(-1),
-      PageDown: rows[selectedIndex + BLOCK_ROWS] ?? rows.at(-1),
-      PageUp: rows[selectedIndex - BLOCK_ROWS] ?? '/',
-    };
-    const path = moves[event.key];
     if (event.altKey) return;
-    if (['Enter', open.includes(selected) ? 'ArrowLeft' : 'ArrowRight'].includes(event.key)) toggle(selected);
+    const toggleKey = open.includes(selected) ? 'ArrowLeft' : 'ArrowRight';
+    const path = findPathForKey(event.key, rows, selected);
+    if (event.key === 'Enter' || event.key === toggleKey) toggle(selected);
     else if (path) goTo('znodes', { path });
     else return;
     event.preventDefault();
   };
-  const row = (path: string, index: number) => {
-    const isOpen = open.includes(path);
-    const depth = ancestorsOf(path).length;
-    const { data: names, problem } = children.get(path);
-    const summary = summaries.current.get(path);
-    const count = names?.length ?? summary?.count ?? 0;
-    const choose = (): void => {
-      if (path === selected || !isOpen) toggle(path);
-      goTo('znodes', { path });
-    };
-    return (
-      <div
-        key={path}
-        id={`row-${firstIndex + index}`}
-        role="treeitem"
-        aria-level={depth + 1}
-        aria-selected={path === selected}
-        aria-expanded={count > 0 ? isOpen : undefined}
-        style={{ top: `${(firstIndex + index) * ROW_HEIGHT_PX}px`, paddingLeft: `${4 + depth * 14}px` }}
-        onClick={choose}
-      >
-        <i
-          onClick={(event) => {
-            event.stopPropagation();
-            toggle(path);
-          }}
-        />
-        <span class="name">{escapeLine(nodeName(path)) || '/'}</span>
-        <small title={problem?.message}>
-          {problem?.code === 'denied'
-            ? 'no permission'
-            : count > 0
-              ? count.toLocaleString('en')
-              : summary?.kind !== 'persistent' && summary?.kind}
-        </small>
-      </div>
-    );
-  };
+  const renderRow = (path: string, offset: number) => (
+    <TreeRow
+      key={path}
+      path={path}
+      index={firstIndex + offset}
+      isOpen={open.includes(path)}
+      isSelected={path === selected}
+      childrenFeed={children.get(path)}
+      summary={summaries.get(path)}
+      onToggle={() => toggle(path)}
+    />
+  );
   return (
     <div
-      ref={box}
+      ref={scroller}
       class="tree body"
       role="tree"
       aria-label="Znodes"
       aria-activedescendant={`row-${selectedIndex}`}
       tabIndex={0}
       onKeyDown={onKeyDown}
-      onScroll={({ currentTarget }) =>
-        setFirstIndex(Math.max(0, Math.floor(currentTarget.scrollTop / ROW_HEIGHT_PX / BLOCK_ROWS) - 1) * BLOCK_ROWS)
-      }
+      onScroll={({ currentTarget }) => setFirstIndex(firstRenderedIndex(currentTarget.scrollTop))}
     >
-      <div style={{ height: `${rows.length * ROW_HEIGHT_PX}px` }}>{visible.map(row)}</div>
+      <div style={{ height: `${rows.length * ROW_HEIGHT_PX}px` }}>{visible.map(renderRow)}</div>
     </div>
   );
 }

@@ -9,13 +9,24 @@ import { Editor, isEditable, type Change, type ZnodeData } from './editor.js';
 
 const FORMAT_LABELS = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;
 
-function Data({
-  node,
-  onChange,
-}: {
+function Content({ node, format }: { readonly node: ZnodeData; readonly format: keyof typeof FORMAT_LABELS }) {
+  if (node.stat.dataLength === 0) return <Empty>This znode has no data.</Empty>;
+  if (node.content) return <pre tabIndex={0}>{node.content[format]}</pre>;
+  return (
+    <Empty>
+      The data is secret: not everybody may read this znode, or one above it. To see it, start with{' '}
+      <code>--show-secrets</code>.
+    </Empty>
+  );
+}
+
+interface DataPanelProps {
   readonly node: ZnodeData;
+  /** Opens the editor. It is undefined if the web UI is read-only. */
   readonly onChange: ((kind: Change['kind']) => void) | undefined;
-}) {
+}
+
+function DataPanel({ node, onChange }: DataPanelProps) {
   const { content, stat } = node;
   const [selected, setSelected] = useState('');
   const formats = (['json', 'text', 'hex'] as const).filter((candidate) => typeof content?.[candidate] === 'string');
@@ -49,16 +60,7 @@ function Data({
           </>
         )}
       </div>
-      {stat.dataLength === 0 ? (
-        <Empty>This znode has no data.</Empty>
-      ) : content ? (
-        <pre tabIndex={0}>{content[format]}</pre>
-      ) : (
-        <Empty>
-          The data is secret: not everybody may read this znode, or one above it. To see it, start with{' '}
-          <code>--show-secrets</code>.
-        </Empty>
-      )}
+      <Content node={node} format={format} />
     </>
   );
 }
@@ -129,11 +131,11 @@ export function Znode({ path }: { readonly path: string }) {
   const [change, setChange] = useState<Change>();
   const [showsHistory, setShowsHistory] = useState(false);
   const body = (node: ZnodeData | null) => {
-    if (change) return <Editor {...change} path={path} now={node} onEnd={() => setChange(undefined)} />;
+    if (change) return <Editor {...change} path={path} current={node} onClose={() => setChange(undefined)} />;
     if (!node) return <Empty>This znode does not exist. It shows here as soon as it is created.</Empty>;
     return (
       <>
-        <Data node={node} onChange={greeting?.mayWrite ? (kind) => setChange({ kind, read: node }) : undefined} />
+        <DataPanel node={node} onChange={greeting?.mayWrite ? (kind) => setChange({ kind, read: node }) : undefined} />
         <Metadata path={path} node={node} />
       </>
     );

@@ -21,8 +21,11 @@ function SearchResults({ text, inData }: { readonly text: string; readonly inDat
 
 function submitSearch(event: Event): void {
   event.preventDefault();
-  const { find = '', field = '' } = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)) as Query;
-  goTo('znodes', find.startsWith('/') && field === 'name' ? { path: find.replace(/(.)\/$/, '$1') } : { find, field });
+  const form = new FormData(event.currentTarget as HTMLFormElement);
+  const { find = '', field = '' } = Object.fromEntries(form) as Query;
+  const isPath = find.startsWith('/') && field === 'name';
+  if (isPath) goTo('znodes', { path: find.replace(/(.)\/$/, '$1') });
+  else goTo('znodes', { find, field });
 }
 
 export function Znodes({ query: { path: requestedPath = '', find, field } }: { readonly query: Query }) {
