@@ -40,7 +40,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
-    // A wrong name or file fails here. Servers that are away do not: the page shows that.
+    // An invalid name or file fails here. Unavailable servers do not, because the web UI reports them.
     await this.connection(flags);
     const uiContext = {
       name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),

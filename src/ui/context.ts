@@ -1,4 +1,4 @@
-/** What the server of the page works with. The command provides it. */
+/** The settings and connections that `zkd ui` passes to the server of the web UI. */
 import type { ConnectedSession, Connection, InspectorOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
@@ -7,7 +7,7 @@ import type { ServerProbe } from '../zookeeper/index.js';
 export interface UiContext {
   /** The ensemble's name, or its connection string. */
   readonly name: string;
-  /** Set for an ensemble of zkd. */
+  /** The ensemble's name and engine, if zkd manages it. */
   readonly own: { readonly name: string; readonly engine: Engine } | undefined;
   readonly mayWrite: boolean;
   readonly showsSecrets: boolean;
@@ -18,6 +18,6 @@ export interface UiContext {
   readonly engine: () => Promise<Engine>;
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<ConnectedSession>;
-  /** Completes commands, so that they work on the same ensemble. */
+  /** Renders suggested commands with the flags that select this ensemble. */
   readonly renderSuggestions: (commands: readonly Suggestion[]) => string[];
 }

@@ -1,4 +1,4 @@
-/** Follows the status for all tabs. ZooKeeper keeps no past figures, so this keeps the last ones. */
+/** Follows the ensemble's status for all tabs. ZooKeeper keeps no history of metrics, so recent samples stay here. */
 import { EventEmitter, once } from 'node:events';
 import {
   checkExternalServers,
@@ -12,9 +12,9 @@ import type { UiContext } from './context.js';
 
 export interface Sample {
   readonly timeMs: number;
-  /** Set if an epoch has begun since the sample before. */
+  /** The epoch that has started since the previous sample, or null. */
   readonly newEpoch: number | null;
-  /** By member id. `requests`: for each second. */
+  /** The metrics by member id. `requests` is a rate per second. */
   readonly members: Readonly<Record<number, Readonly<Record<'latency' | 'requests' | 'connections', number | null>>>>;
 }
 
@@ -23,7 +23,7 @@ const MAX_SAMPLES = 900;
 
 export class StatusMonitor {
   readonly samples: Sample[] = [];
-  /** Grows when more than a counter has changed. */
+  /** Increases whenever the status changes in more than its counters. */
   revision = 0;
   readonly #events = new EventEmitter().setMaxListeners(0);
   #latest: { readonly status: StatusResult } | { readonly error: unknown } | undefined;

@@ -1,4 +1,4 @@
-/** Opens an address in the user's browser. */
+/** Opens a URL in the user's browser. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Defer } from '../runtime/async/clean-up.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
-/** The address has the token, and all users can read the arguments of a process. So a private file leads to it. */
+/** Opens the URL through a private redirect file, because it contains the token and process arguments are public. */
 export async function openBrowser(address: string, env: NodeJS.ProcessEnv, defer: Defer): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
   defer(() => rm(folder, { recursive: true, force: true }));

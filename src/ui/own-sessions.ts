@@ -1,9 +1,9 @@
-/** Tells the sessions of this process from those of other clients. */
+/** Tracks the sessions of this process, to distinguish them from those of other clients. */
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
 import type { ServerContext } from './tab.js';
 
-/** A list of the servers can be older than the end of a session, so this many ended ones are remembered. */
+/** How many ended sessions are remembered. A server's session list may have been read before a session ended. */
 const MAX_ENDED_SESSIONS = 100;
 
 const hasEnded = ({ state }: ZooKeeperSession): boolean => state === 'closed' || state === 'expired';
@@ -25,7 +25,7 @@ export function trackSessions({
       return connecting.finally(() => opening.delete(connecting));
     },
     async listOwnSessions() {
-      // The servers know a session before its client does.
+      // The servers list a new session before its client has learned the id.
       await Promise.allSettled(opening);
       return [...endedIds, ...sessions.map(({ id }) => id)];
     },

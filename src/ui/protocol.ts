@@ -1,7 +1,7 @@
 /**
- * What page and server send to each other. Each request is a POST of JSON with the token.
- * - `/api/tab` stays open, and answers with a `Greeting` and then with `Update`s, one in each line.
- * - `/api/subscribe` sets the feeds of a tab. A feed's key is its name, a space, and what it is about.
+ * The protocol between the browser and the server of the web UI. Each request is a POST of JSON with the token.
+ * - `/api/tab` stays open, and responds with a `Greeting` and then with one `Update` per line.
+ * - `/api/subscribe` sets the feeds of a tab. A feed's key is its name, a space, and its argument.
  * - `/api/create`, `/api/set` and `/api/remove` take a `WriteRequest`.
  */
 import type { Feed } from './feeds/feed.js';
@@ -35,7 +35,7 @@ export type DataOf<Name extends FeedName> = (typeof FEEDS)[Name] extends Feed<in
 export interface Greeting {
   readonly tab: string;
   readonly name: string;
-  /** The flags that lead a command to this ensemble, after a space. */
+  /** The flags that select this ensemble in a command, with a leading space. */
   readonly target: string;
   readonly isManaged: boolean;
   readonly mayWrite: boolean;
@@ -47,7 +47,7 @@ export interface Problem {
   readonly suggestions: readonly string[];
 }
 
-/** After a problem the feed begins again by itself. */
+/** New data or a problem from a feed. After a problem, the feed restarts automatically. */
 export interface Update<Data = unknown> {
   readonly key: string;
   readonly command?: string;
@@ -59,7 +59,7 @@ export interface Update<Data = unknown> {
 export interface WriteRequest {
   readonly path: string;
   readonly text?: string;
-  /** As they were read. */
+  /** The version and the czxid that the znode had when it was read. */
   readonly version?: number;
   readonly czxid?: string;
 }

@@ -1,4 +1,4 @@
-/** Serves the page and its data on 127.0.0.1 (docs/ui.md#safety). */
+/** Serves the web UI and its data on 127.0.0.1 (docs/ui.md#safety). */
 import { randomBytes, randomUUID, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -16,9 +16,9 @@ import { problemOf, Tab, type ServerContext } from './tab.js';
 import { applyWrite, isWriteAction } from './write.js';
 
 interface ServeOptions {
-  /** 0: any that is free. */
+  /** The port to listen on, or 0 for any free port. */
   readonly port: number;
-  /** The folder of the built page. */
+  /** The folder with the built files of the web UI. */
   readonly page: URL;
   readonly signal: AbortSignal;
   readonly onListen: (address: string) => Promise<void>;
@@ -26,7 +26,7 @@ interface ServeOptions {
 
 const REQUEST_LIMIT = { label: 'The request', maxKilobytes: 4096 };
 /**
- * The names in the printed address and at the end of an SSH tunnel, which may have any port. This is narrower than
+ * The hosts of the printed URL and of the local end of an SSH tunnel, which may have any port. This is narrower than
  * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.
  */
 const ALLOWED_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
@@ -57,7 +57,7 @@ const HTTP_STATUS_BY_CODE: Readonly<Record<string, number>> = {
   conflict: 409,
 };
 
-/** Runs until the signal aborts. Rejects with `conflict` if the port is taken. */
+/** Serves the web UI until the signal aborts. Rejects with `conflict` if the port is in use. */
 export async function serve(context: UiContext, { port, page, signal, onListen }: ServeOptions): Promise<void> {
   const monitor = new StatusMonitor();
   const token = randomBytes(24).toString('base64url');

@@ -1,4 +1,4 @@
-/** The feeds of one tab of a browser. They share a session, which takes their watches with it when the tab closes. */
+/** Runs the feeds of one browser tab. They share a session, so closing the tab also removes their watches. */
 import type { ConnectedSession } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
@@ -78,7 +78,7 @@ export class Tab {
     const existing = await earlier?.catch(ignoreError('A new session is opened instead'));
     signal.throwIfAborted();
     if (existing?.session.state === 'connected') return existing;
-    // It holds nothing, and the ensemble may be at other addresses by now.
+    // A disconnected session is replaced, because it holds no state and the ensemble's addresses may have changed.
     if (existing) void closeWhenReconnected(existing.session);
     if (!this.#connecting || this.#connecting === earlier) this.#connecting = this.#context.connect();
     return this.#connecting;

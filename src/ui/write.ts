@@ -1,4 +1,4 @@
-/** The changes that the page can make. */
+/** Performs the changes that users make in the web UI. */
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';

@@ -22,10 +22,10 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
-/** The document of `--result`. */
+/** The JSON document that `--result` writes. */
 interface ExecResult extends ChildResult {
   readonly prefix: string;
-  /** Revision of the configuration that the command had last. */
+  /** The revision of the configuration with which the command was last started. */
   readonly revision: number;
   readonly restarts: number;
 }
@@ -88,7 +88,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     ...settleFlag,
     ...configurationRootFlag,
   };
-  /** Set once the command runs. From then on its end stops everything else. */
+  /** Set once the command is running. From then on, only its exit aborts the remaining work. */
   #running: AbortController | undefined;
 
   async run(): Promise<ExecResult> {

@@ -7,7 +7,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 interface ExportedKey {
   readonly key: string;
-  /** Null if the value is not text or is secret. */
+  /** The value as text, or null if it is binary or secret. */
   readonly value: string | null;
   readonly base64: string | null;
   readonly secret: boolean;

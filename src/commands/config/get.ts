@@ -7,9 +7,9 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 interface GetResult {
   readonly key: string;
-  /** Null if the value is not text. */
+  /** The value as text, or null if it is binary. */
   readonly value: string | null;
-  /** Null if the value is text. */
+  /** The value in base64 if it is binary, otherwise null. */
   readonly base64: string | null;
   readonly version: number;
   readonly mtime: string;

@@ -35,7 +35,7 @@ interface RenderResult extends Partial<DataDocument> {
 
 type RenderFunction = (sources: Sources) => Promise<RenderResult>;
 
-/** These flags would have no effect without --out, so they are refused. */
+/** These flags would have no effect without --out, so they are rejected. */
 const FLAGS_THAT_REQUIRE_OUT = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'dry-run'];
 
 export default class ConfigRender extends SessionCommand<RenderResult> {
@@ -116,7 +116,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     const { platform } = this.context;
     if (flags.check !== undefined) rejectOnWindows(platform, '--check', 'shell');
     if (flags.exec !== undefined) rejectOnWindows(platform, '--exec', 'shell');
-    // Node would end the process instead.
+    // On Windows, Node would kill the process instead of sending the signal.
     if (flags.signal !== undefined) rejectOnWindows(platform, '--signal', 'signals');
     warnIfUnprotected(platform, out, (text) => this.printWarning(text));
   }
@@ -162,7 +162,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     return {} as RenderResult;
   }
 
-  /** Returns false if the reader has gone. */
+  /** Prints one event of `--watch`. Returns false if stdout was closed. */
   #writeEvent(rendered: RenderResult, isFirst: boolean): Promise<boolean> {
     const document = { time: new Date().toISOString(), ...rendered };
     const line = `${rendered.out}: ${rendered.changed === true ? 'written' : 'up to date'}`;

@@ -53,7 +53,7 @@ With --version nothing is written if somebody else has changed the key in the me
     }
     const isFromStream = argument === undefined || argument === '-';
     const value = isFromStream && flags.trim ? withoutLineBreak(input) : input;
-    // Files and "echo" end with one. Passwords rarely do, and a login then fails without a hint.
+    // Files and "echo" add a line break. A password rarely has one, and a login would then fail without a hint.
     if (isFromStream && !flags.trim && isSingleLine(input))
       this.printInfo('The value ends with a line break; --trim removes it');
     return this.inSession(flags, async (session) => {

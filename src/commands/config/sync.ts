@@ -35,14 +35,14 @@ interface SyncDocument {
   readonly paths: readonly string[];
   readonly outcome: DeliveryOutcome['outcome'];
   readonly error: string | null;
-  /** Present if the container could not be returned to its old file. */
+  /** Present if the container's old file could not be restored. */
   readonly failedRollback?: FailedRollback;
 }
 
 interface SyncResult {
   /** Version of the delivered configuration, as `config status` shows it. */
   readonly version: string;
-  /** In a dry run, the outcomes are the expected ones. */
+  /** The outcome for each container. In a dry run, these are the expected outcomes. */
   readonly containers: readonly SyncDocument[];
   readonly dryRun: boolean;
 }
@@ -164,7 +164,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
   }
 
-  /** Returns false if the reader has gone. */
+  /** Prints one event of `--watch`. Returns false if stdout was closed. */
   #writeEvent(outcome: DeliveryOutcome): Promise<boolean> {
     if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };

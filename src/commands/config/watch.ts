@@ -43,7 +43,7 @@ Changes of one "config apply" are reported together. After a lost connection the
     return {};
   }
 
-  /** Returns false if the reader has gone. */
+  /** Prints one event. Returns false if stdout was closed. */
   #writeEvent(event: KeyEvent): Promise<boolean> {
     return this.writePart(event, () => renderKeyEvent(event, this.style.stdout));
   }

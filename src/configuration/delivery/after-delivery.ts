@@ -7,14 +7,12 @@ import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export type AfterDelivery =
   | { readonly kind: 'nothing' }
-  /** Sent to process 1 in the container; a name without `SIG`. */
+  /** The signal is sent to process 1 in the container. Its name has no `SIG` prefix. */
   | { readonly kind: 'signal'; readonly signal: string }
   | { readonly kind: 'command'; readonly line: string }
   | { readonly kind: 'restart' };
 
-/**
- * Identifies the action without revealing a command, which may contain a secret. Null if the program is not notified.
- */
+/** Returns a hash of the action, or null if there is none. It hides the command, which may contain a secret. */
 export const notificationIdOf = (after: AfterDelivery): string | null =>
   after.kind === 'nothing' ? null : versionOf(Buffer.from(JSON.stringify(after)));
 
@@ -24,12 +22,12 @@ export interface NotifyOptions {
   readonly isSecret: boolean;
 }
 
-/** How long a program may take to end before its container is restarted. */
+/** How long a program has to exit before it is killed during a restart. */
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
- * Performs the action once. Returns a warning for the user, if there is one. Rejects with `failure` if a command ends
- * with another code than 0, with `timeout` if it does not end, and with the engine's `not-running` or
+ * Notifies the program in a container, and returns a warning for the user if there is one. Rejects with `failure` if a
+ * command exits with a non-zero code, with `timeout` if it does not finish, and with the engine's `not-running` or
  * `no-such-container`.
  */
 export async function notifyProgram(
@@ -68,9 +66,8 @@ async function runCommand(
 }
 
 /**
- * Sends the signal from inside the container if it has a restart policy and a shell. After the engine itself has sent a
- * container any signal, the policy no longer restarts it after a crash (tried on Docker 20.10), until somebody starts
- * it again.
+ * Sends a signal, from inside the container if it has a restart policy and a shell. A signal sent by the engine
+ * disables the restart policy until the container is started again (observed on Docker 20.10).
  */
 async function sendSignal(
   engine: Engine,

@@ -18,7 +18,7 @@ export interface FileWithBackup {
   readonly backup: ContainerFile | undefined;
   /** Versions delivered since the backup that are not known to be good; empty if the last delivery was completed. */
   readonly unproven: readonly string[];
-  /** The whole content of the backup file, to preserve fields of a newer zkd. */
+  /** The parsed backup file, which is kept to preserve fields written by a newer zkd. */
   readonly stored?: object;
 }
 
@@ -26,7 +26,7 @@ export interface FileWithBackup {
 const FORMAT_VERSION = 1;
 
 interface StoredBackup extends Pick<FileWithBackup, 'unproven'> {
-  /** With its content in base64; null if there was no file. */
+  /** The original file with its content in base64, or null if there was no file. */
   readonly file: (Omit<ContainerFile, 'content'> & { readonly content: string }) | null;
   /** Version of the backup format. */
   readonly version?: number;
@@ -44,7 +44,10 @@ export const isSameFile = (a: ContainerFile | undefined, b: ContainerFile | unde
   a.uid === b.uid &&
   a.gid === b.gid;
 
-/** Rejects with `refused` if a newer zkd wrote the backup, because then it is not known which file to restore. */
+/**
+ * Reads a file in a container together with its backup. Rejects with `refused` if a newer zkd wrote the backup, because
+ * the file to restore is then unknown.
+ */
 export async function readWithBackup(engine: Engine, containerId: string, path: string): Promise<FileWithBackup> {
   const [current, backupEntry] = await Promise.all([
     engine.readEntry(containerId, path),
@@ -57,12 +60,12 @@ export async function readWithBackup(engine: Engine, containerId: string, path: 
     : undefined;
   // After an incomplete rollback the old file may be back, while the program still uses the new one.
   const isKnown = !current || stored.unproven.includes(versionOf(current.content)) || isSameFile(current, before);
-  // Somebody else has replaced the file since the backup.
+  // The backup is obsolete if someone else has replaced the file since.
   if (!isKnown) return { path, current, backup: current, unproven: [] };
   return { path, current, backup: before, unproven: stored.unproven, stored };
 }
 
-/** Returns the backup, which must be written before the new file with this version. */
+/** Returns the backup file for a delivery of `version`. It must be written before the new file. */
 export function createBackupEntry(
   { path, backup: before, unproven, stored: previous }: FileWithBackup,
   version: string,
@@ -82,7 +85,7 @@ export async function removeBackups(engine: Engine, containerId: string, paths: 
   );
 }
 
-/** Removes files with a program in the container, because the engine cannot do it. */
+/** Removes files by running `rm` in the container, because the engine has no API for it. Returns whether it worked. */
 export async function removeFilesInContainer(
   engine: Engine,
   containerId: string,
@@ -97,7 +100,7 @@ export async function removeFilesInContainer(
 }
 
 function parseBackup({ path, content, uid }: ContainerFile): StoredBackup | undefined {
-  // Trusts only a backup owned by root, because its content is restored with root's permissions.
+  // Only a backup owned by root is trusted, because its content is restored with root's permissions.
   if (uid !== 0 || content.length === 0) return undefined;
   const stored = (parseStoredObject(content) ?? {}) as Partial<StoredBackup>;
   const newer = newerFormatError(`File "${path}"`, { version: stored.version, known: FORMAT_VERSION }, { path });

@@ -1,6 +1,6 @@
 /**
- * Rolls a file out to containers: a limited number at a time, and each must become healthy before the next one starts.
- * No further container is started after a failure.
+ * Rolls a file out to containers, a limited number at a time. Each must become healthy before the next one is updated,
+ * and the rollout stops after a failure.
  */
 import type { Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -18,7 +18,7 @@ import { resolveMaxUnavailable, nextTargets, type MaxUnavailable, type RolloutTa
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
   readonly maxUnavailable: MaxUnavailable;
   readonly by: DeclaredOwner | null;
-  /** Present if the targets are instances of a service. */
+  /** Creates the drain that protects a restart. Present if the targets are instances of a service. */
   readonly createDrain?: ((request: RestartDrainRequest) => RestartDrain) | undefined;
 }
 
@@ -30,8 +30,8 @@ export interface DeliveryRequest extends DeliveryRules {
   readonly content: RenderedContent;
   readonly isSecret: boolean;
   /**
-   * The version that each container has taken, by container id, even if it could not be recorded in ZooKeeper. Updated
-   * during the delivery.
+   * The version that each container has received, by container id, even if it could not be recorded in ZooKeeper. The
+   * delivery updates this map.
    */
   readonly appliedVersions?: Map<string, string>;
   readonly signal: AbortSignal;
@@ -63,9 +63,9 @@ interface ContainerRollout extends RolloutTarget {
 }
 
 /**
- * Delivers the file and records what each container has taken. Resolves when no work is running any more, with the
- * outcomes in the order of the targets; these include failures. Safe to repeat after any failure: it continues where it
- * stopped. Rejects if the targets cannot be recorded beforehand, and with the signal's reason.
+ * Delivers the file and records what each container has received. Resolves when all work has finished, with the
+ * outcomes (including failures) in the order of the targets. It is safe to repeat after any failure, and continues
+ * where it stopped. Rejects if the targets cannot be recorded beforehand, or if the signal aborts.
  */
 export async function deliver(
   session: ZooKeeperSession,
@@ -74,7 +74,7 @@ export async function deliver(
 ): Promise<DeliveryOutcome[]> {
   const { maxUnavailable, signal, onContainer } = request;
   const rollouts = await readRollouts(session, request);
-  // The targets are recorded before the delivery, so that everybody can see what is wanted.
+  // The targets are recorded before the delivery, so that `config status` shows the desired state at once.
   const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
   const inService = rollouts.filter(({ isOutOfService }) => !isOutOfService);

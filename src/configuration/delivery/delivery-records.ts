@@ -1,7 +1,7 @@
 /**
- * Records what was delivered where, readable from any machine: one node below `/zkd/config/targets` for each file. It
- * is written before the first delivery and again when the container has taken the file. If the file may contain
- * secrets, the node is closed to others, because a short secret could be guessed from the version, which is a hash.
+ * Records deliveries in ZooKeeper, with one znode below `/zkd/config/targets` for each file. A record is written before
+ * the first delivery, and again when the container has received the file. If the file may contain secrets, only the
+ * record's creator can read it, because a short secret could be guessed from the version, which is a hash.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { EngineIdentity } from '../../engine/index.js';
@@ -20,14 +20,14 @@ export interface TargetFile {
   readonly path: string;
 }
 
-/** The last file that a container has taken. */
+/** The last file that a container has received. */
 export interface AppliedFile {
   readonly version: string;
-  /** ISO 8601, UTC. */
+  /** The time of the delivery (ISO 8601, UTC). */
   readonly at: string;
-  /** A container that has replaced this one under the same name has not taken the file. */
+  /** The container that received the file. A replacement with the same name does not have it. */
   readonly containerId: string;
-  /** How its program was notified, as returned by `markOf`; null if it was not. */
+  /** How the container's program was notified, as returned by `notificationIdOf`, or null if it was not. */
   readonly told: string | null;
   readonly by: DeclaredOwner | null;
 }
@@ -36,9 +36,9 @@ export interface TargetRecord extends TargetFile, SourceRoots {
   readonly source: DeliverySource;
   /** The service, if the file is delivered to all its instances; null if the container was named. */
   readonly service: string | null;
-  /** Whether the file may contain values that not everybody may read. */
+  /** Whether the file may contain values that are not readable by everyone. */
   readonly isSecret: boolean;
-  /** Null before the first delivery. */
+  /** The last delivery, or null before the first one. */
   readonly applied: AppliedFile | null;
 }
 
@@ -50,17 +50,17 @@ const CREATOR_ONLY_ACL: readonly AclEntry[] = [
   { scheme: 'auth', id: '', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
 ];
 
-/** The engine's id comes last, because people look for the container's name. */
+/** Returns the path of a record. The engine's id comes last, because people search for the container's name. */
 export const recordPath = ({ engine, container, path }: TargetFile): string =>
   joinPath(TARGETS_PATH, `${container}:${path}@${engine.id}`.replaceAll('%', '%25').replaceAll('/', '%2F'));
 
-/** Returns `container:path` for a record's node name, which is available even if the record may not be read. */
+/** Returns `container:path` for the name of a record's znode. This works even if the record is not readable. */
 export const targetName = (node: string): string =>
   node.slice(0, node.lastIndexOf('@')).replaceAll('%2F', '/').replaceAll('%25', '%');
 
 /**
- * Returns undefined if there is no record, or if zkd did not write it. Keeps fields that only a newer zkd knows.
- * Rejects with `refused` for a later format version.
+ * Reads a record, including fields that only a newer zkd knows. Returns undefined if it does not exist or was not
+ * written by zkd. Rejects with `refused` if it has a newer format version.
  */
 export async function readRecord(session: ZooKeeperSession, path: string): Promise<TargetRecord | undefined> {
   try {
@@ -71,7 +71,7 @@ export async function readRecord(session: ZooKeeperSession, path: string): Promi
   }
 }
 
-/** Writes the whole record, including unknown fields. `isNew`: also set its ACL. */
+/** Writes a record, including its unknown fields. With `isNew`, it also sets the ACL. */
 export async function writeRecord(
   session: ZooKeeperSession,
   record: TargetRecord,

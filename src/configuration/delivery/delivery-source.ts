@@ -40,7 +40,7 @@ export function sourcesRequestOf(source: DeliverySource, { root, registry }: Sou
   return { templates: [templateOf(source)], root, registry, env: {} };
 }
 
-/** Rejects like `renderTemplate` and `formatKeys`. */
+/** Renders the file of a source. Rejects like `renderTemplate` and `formatKeys`. */
 export async function renderContent(
   source: DeliverySource,
   sources: Sources,
@@ -55,7 +55,10 @@ export async function renderContent(
 
 export const versionOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex').slice(0, 12);
 
-/** For keys, returns a template that needs the same keys, or all keys if the prefix cannot be written in a template. */
+/**
+ * Returns a template that reads the same data as the source. If a prefix cannot be quoted in a template, the result
+ * reads all keys.
+ */
 function templateOf(source: DeliverySource): string {
   if (source.kind === 'template') return source.template;
   return /["\\]/.test(source.prefix) ? '{{ls}}' : `{{ls "${source.prefix}"}}`;

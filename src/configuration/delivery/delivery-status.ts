@@ -1,6 +1,6 @@
 /**
- * Compares the files that containers should have with those they have taken. Works from any machine, and is more
- * reliable if the engine can be asked.
+ * Compares the files that containers should have with those they have received. This works from any machine, and is
+ * more reliable if the containers' engine can be queried.
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -31,11 +31,9 @@ export interface TargetStatus {
   /** Name of the engine's host. */
   readonly host: string;
   readonly service: string | null;
-  /**
-   * The version that it should have now; null if the content cannot be created, for example because a key is missing.
-   */
+  /** The desired version, or null if the file cannot be rendered, for example because a key is missing. */
   readonly wanted: string | null;
-  /** The version that the container has taken last; null if there is none. */
+  /** The version that the container last received, or null if there is none. */
   readonly applied: string | null;
   readonly appliedAt: string | null;
   readonly by: DeclaredOwner | null;
@@ -45,11 +43,11 @@ export interface TargetStatus {
 }
 
 export interface DeliveryStatus {
-  /** Sorted by container, then by path. */
+  /** The targets, sorted by container and then by path. */
   readonly targets: readonly TargetStatus[];
-  /** Targets, as `container:path`, whose records may not be read. */
+  /** The targets, as `container:path`, whose records the session has no permission to read. */
   readonly denied: readonly string[];
-  /** Why further targets are missing: a newer zkd has written their records. */
+  /** A message for each target that is left out because a newer zkd wrote its record. */
   readonly newer: readonly string[];
 }
 
@@ -61,16 +59,16 @@ export interface LocalEngine {
 
 const nameOf = ({ container, path }: NamedTarget): string => `${container}:${path}`;
 
-/** A target, and the records that forgetting it removes. */
+/** A target with the paths of the records that are deleted when it is forgotten. */
 export interface RecordedTarget {
-  /** `container:path` */
+  /** The target as `container:path`. */
   readonly name: string;
   readonly paths: readonly string[];
 }
 
 /**
- * Reads the status of all targets, as it is without the records of `forgotten`. Also checks the files themselves on the
- * given engine.
+ * Reads the status of all targets, ignoring the records in `forgotten`. For containers on the local engine, it also
+ * checks the files themselves.
  */
 export async function readDeliveryStatus(
   session: ZooKeeperSession,
@@ -115,7 +113,7 @@ export async function findNamedTargets(
   return targets.map(({ container, path }) => {
     const name = `${container}:${path}`;
     const paths = known.filter((node) => targetName(node) === name).map((node) => joinPath(TARGETS_PATH, node));
-    // Records of departed instances are not shown, but would keep the file due.
+    // The records of departed instances are hidden, but they would still require the file in new instances.
     const service = [...records, ...unrecorded].find((record) => nameOf(record) === name)?.service;
     const hidden = departed.filter((record) => record.service === service && record.path === path).map(recordPath);
     if (paths.length === 0 && service === undefined)
@@ -139,7 +137,7 @@ export async function findGoneTargets(session: ZooKeeperSession, view: EngineVie
   return gone.map((record) => ({ name: nameOf(record), paths: [recordPath(record)] }));
 }
 
-/** Removes the records of these targets. Their files stay. */
+/** Deletes the records of these targets. The files stay in the containers. */
 export async function forgetTargets(session: ZooKeeperSession, targets: readonly RecordedTarget[]): Promise<void> {
   await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => deleteRecord(session, path)));
 }
@@ -167,7 +165,6 @@ async function readRecords(
       return undefined;
     }
   };
-  // Sorted by node name: by container, then by path.
   const listed = await listRecordNodes(session);
   const skipped = new Set(forgotten.flatMap(({ paths }) => paths));
   const nodes = listed.filter((node) => !skipped.has(joinPath(TARGETS_PATH, node)));
@@ -200,8 +197,8 @@ async function computeDesiredVersion(
 const NOT_VERIFIED = 'it has the new file, but is not confirmed healthy yet';
 
 /**
- * Compares the record with the container and returns the problem, if there is one. Undefined also if the container's
- * engine was not asked.
+ * Compares a record with its container, and returns the problem if there is one. Containers on other engines are not
+ * checked.
  */
 async function findProblemInContainer(
   { engine: { id }, container, path, applied }: TargetRecord,
@@ -220,7 +217,7 @@ async function findProblemInContainer(
   if (!file) return 'the file is gone';
   const version = versionOf(file);
   if (version === applied.version) return undefined;
-  // A delivery is running or was killed, and the wanted version may have changed since.
+  // A delivery is running or was killed. If the desired version has changed since, only the backup shows that.
   if ('version' in desired && version === desired.version) return NOT_VERIFIED;
   try {
     const { unproven } = await readWithBackup(localEngine.engine, found.id, path);

@@ -20,15 +20,15 @@ export interface NamedTarget {
 }
 
 export interface Target extends NamedTarget {
-  /** Null if the container was named. */
+  /** The container's service, or null if the container was selected by name. */
   readonly service: string | null;
   /** Whether the engine reports it as running, and as healthy if it has a health check. */
   readonly isHealthy: boolean;
-  /** An instance that is not in service yet. It takes no turn, and its failure stops no other. */
+  /** Whether it is an instance that is not in service yet. It is updated at once, and its failure stops no other. */
   readonly isOutOfService?: boolean;
 }
 
-/** `web-1:/etc/app.conf`. Throws `usage` for anything else. */
+/** Parses a target such as `web-1:/etc/app.conf`. Throws `usage` for anything else. */
 export function parseTarget(input: string): NamedTarget {
   const colonIndex = input.indexOf(':');
   const container = input.slice(0, colonIndex);
@@ -51,18 +51,18 @@ export function parseFilePath(input: string): string {
   );
 }
 
-/** A container with the service's label, registered or not. `isHeld`: the agent waits for this delivery. */
+/** A container with the service's label, registered or not. With `isHeld`, its registration waits for this delivery. */
 type Candidate = ContainerSummary & { readonly isHeld?: boolean };
 
 export interface FoundTargets {
   readonly targets: readonly Target[];
-  /** Why some targets cannot be delivered to now. */
+  /** An error for each target that cannot receive the file now. */
   readonly missing: readonly ZkdError[];
 }
 
 /**
- * Finds the named containers on an engine: `not-found` for one that does not exist, `conflict` for one that does not
- * run. Pure.
+ * Finds the named containers on an engine. `missing` has a `not-found` error for each one that does not exist, and a
+ * `conflict` error for each one that is not running.
  */
 export function findNamedContainers(named: readonly NamedTarget[], { containers }: EngineView): FoundTargets {
   const targets = new Map<string, Target>();
@@ -88,7 +88,7 @@ const noSuchContainerError = (container: string): ZkdError =>
 const notRunningError = (container: string, state: string): ZkdError =>
   new ZkdError('conflict', `Container "${container}" does not run: its state is "${state}"`, {
     details: { container, state },
-    // The engine refuses to start a paused container.
+    // The engine cannot start a paused container.
     suggestions: [cmd`docker ${state === 'paused' ? 'unpause' : 'start'} ${container}`],
   });
 

@@ -24,7 +24,7 @@ async function readRecordsOf(
   return records.filter((record) => record !== undefined);
 }
 
-/** For a container that has not run yet, so that its program needs no notice. */
+/** Copies delivered files and their records to a container that has not started yet, so it needs no notification. */
 export async function copyDeliveredFiles(
   { engine, session }: { readonly engine: Engine; readonly session: ZooKeeperSession },
   identity: EngineIdentity,
@@ -36,7 +36,7 @@ export async function copyDeliveredFiles(
     if (applied?.containerId !== from.id) continue;
     const [file, existing] = await Promise.all([engine.readEntry(from.id, path), engine.readFile(to.id, path)]);
     if (!file) continue;
-    // It may be in a volume of both.
+    // The file may be in a volume that both containers share.
     if (!existing?.equals(file.content)) await engine.writeFiles(to.id, [file]);
     await writeRecord(
       session,
@@ -46,7 +46,7 @@ export async function copyDeliveredFiles(
   }
 }
 
-/** For a container that gets another name, or with null is removed. */
+/** Moves the records of a container to its new name, or deletes them if `to` is null. */
 export async function moveDeliveryRecords(
   session: ZooKeeperSession,
   identity: EngineIdentity,

@@ -1,7 +1,7 @@
 /**
  * Delivers a file to one container and notifies its program. If that fails, the old file is restored, and the program
  * is notified again if it had been notified of the new one. If zkd is killed meanwhile, the next delivery completes the
- * work. If the container ends or is replaced, this waits for it to run again and repeats the delivery.
+ * work. If the container exits or is replaced, the delivery waits for it to run again and starts over.
  */
 import type { ContainerDetails, Engine, FileEntry } from '../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -25,7 +25,7 @@ import type { RestartDrain } from './restart-drain.js';
 import { rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
 
 export interface ContainerDelivery {
-  /** The container's name, which its replacement has, too. */
+  /** The container's name, which also identifies its replacement. */
   readonly container: string;
   /** Absolute paths in the container. */
   readonly paths: readonly string[];
@@ -33,17 +33,17 @@ export interface ContainerDelivery {
   readonly owner: OwnershipOverrides;
   readonly after: AfterDelivery;
   /**
-   * Applies separately to each wait: until the container runs, until the command ends, and until the container is
+   * The timeout for each of these waits: until the container runs, until the command exits, and until the container is
    * healthy.
    */
   readonly timeoutMs: number;
-  /** An instance of a service: if it ends or is stopped, this does not wait for it to come back. */
+  /** Whether the container is an instance of a service. If it exits, the delivery does not wait for it to return. */
   readonly isServiceInstance?: boolean;
-  /** It is not in service, so this does not wait until it is healthy: the agent does. */
+  /** Whether the instance is not in service yet. The agent then waits until it is healthy, instead of the delivery. */
   readonly isOutOfService?: boolean;
   /** Whether to keep the content out of errors. */
   readonly isSecret: boolean;
-  /** Whether the container with this id has already taken this content, according to the records. */
+  /** Whether the container with this id has already received this content, according to the records. */
   readonly hasApplied: (containerId: string) => boolean;
   /** Returns the drain for the container with this id, if it is an instance of a service. */
   readonly drainOf?: (containerId: string) => RestartDrain | undefined;
@@ -51,8 +51,8 @@ export interface ContainerDelivery {
 }
 
 /**
- * Missing values are taken from the existing file. A new file gets the mode 0644 and belongs to the user that the
- * container runs as, or to root if that user is given by name.
+ * The mode and owner that the user has specified. Missing values are taken from the existing file. A new file gets the
+ * mode 0644 and belongs to the user that the container runs as, or to root if that user is specified by name.
  */
 export type OwnershipOverrides = { readonly [Part in keyof Ownership]?: Ownership[Part] | undefined };
 type Ownership = Pick<FileEntry, 'mode' | 'uid' | 'gid'>;
@@ -69,7 +69,10 @@ const REMOVAL_TIMEOUT_MS = 500;
 const GONE_REASONS: readonly Reason[] = ['not-running', 'no-such-container'];
 const isGone = (error: unknown): boolean => hasReason(error, ...GONE_REASONS);
 
-/** Safe to repeat. Rejects if the delivery fails; the message says what happened to the file. */
+/**
+ * Delivers the files to a container, and is safe to repeat. If the delivery fails, the error's message says what
+ * happened to the file.
+ */
 export async function deliverIntoContainer(engine: Engine, delivery: ContainerDelivery): Promise<ContainerOutcome> {
   const { signal, isServiceInstance } = delivery;
   const timeoutMs = isServiceInstance ? 0 : delivery.timeoutMs;
@@ -79,7 +82,7 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
     try {
       return await deliverToRunningContainer(engine, container, delivery);
     } catch (error) {
-      // The container ended before it was notified, or was removed: another one may get its name.
+      // The container exited before it was notified, or was removed. Another one may take over its name.
       if (isGone(error) || (await isRemoved(engine, container.id))) return undefined;
       throw error;
     }
@@ -149,7 +152,7 @@ async function deliverToRunningContainer(
   const comparison = await compareFiles(engine, container, delivery);
   const drain = delivery.drainOf?.(containerId);
   if (comparison.isDone) {
-    // An interrupted run may have left it drained.
+    // An interrupted run may have left the instance drained.
     await drain?.undrain();
     return { containerId, isChanged: false, warning: undefined };
   }
@@ -183,7 +186,7 @@ async function replaceFiles(
   const waitUntilServing = async (): Promise<void> => {
     if (after.kind !== 'nothing' && (isUnfinished || !delivery.isOutOfService))
       await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, { timeoutMs, signal });
-    // The checks of the balancers may reject the new file, too.
+    // The health checks of the load balancers may reject the new file, too.
     await delivery.drain?.undrain();
   };
   // A restart counts as a notification even if the container does not start again.
@@ -223,13 +226,13 @@ function entryOf(path: string, content: Buffer, defaults: Ownership, overrides: 
   };
 }
 
-/** A user given by name cannot be used, because the engine accepts only numeric ids for files. */
+/** Returns the mode and owner for a new file. A user name falls back to root, as the engine needs numeric ids. */
 function defaultOwnershipOf({ user }: ContainerDetails): Ownership {
   const [, uid = '0', gid = uid] = /^(\d+)(?::(\d+))?$/.exec(user) ?? [];
   return { mode: 0o644, uid: Number(uid), gid: Number(gid) };
 }
 
-/** Writes the files in their order, so backups must come first. */
+/** Writes the files in the given order, so backups must come first. Restores the old files if that fails. */
 async function writeOrRestore(engine: Engine, files: readonly FileEntry[], replaced: FileReplacement): Promise<void> {
   try {
     await engine.writeFiles(replaced.containerId, files);
@@ -237,14 +240,14 @@ async function writeOrRestore(engine: Engine, files: readonly FileEntry[], repla
     if (isGone(error) || hasReason(error, 'unreachable')) throw error;
     const message = messageOf(error);
     const reason = WRITE_FAILURES.find(([text]) => text.test(message))?.[1] ?? message;
-    // The engine removes the old file before it writes the new one, for which there may be no space.
+    // The engine removes the old file before it writes the new one, so a full disk can leave neither.
     const problem = await undoFailedWrite(engine, replaced);
     if (!problem) throw new ZkdError('failure', reason, { cause: error });
     throw new ZkdError('failure', `${reason}; ${problem.summary}`, { cause: error, details: problem.details });
   }
 }
 
-/** Docker's messages and zkd's explanations. */
+/** Patterns for Docker's write errors, each with zkd's explanation. */
 const WRITE_FAILURES: readonly (readonly [RegExp, string])[] = [
   [/read-only/i, 'the file system is read-only there: mount a writable volume'],
   [/device or resource busy/i, 'the file is a mount of its own and cannot be replaced: mount its folder instead'],

@@ -27,8 +27,8 @@ export interface DeliveryContext {
 
 /**
  * Returns the request for `deliver`, and changes nothing. Rejects if a named container does not exist (`not-found`) or
- * does not run (`conflict`), if the service has no instance on this engine (`not-found`), or if the file cannot be
- * created.
+ * is not running (`conflict`), if the service has no instance on this engine (`not-found`), or if the file cannot be
+ * rendered.
  */
 export async function planDelivery(
   session: ZooKeeperSession,

@@ -1,8 +1,7 @@
 /**
- * Keeps delivered files up to date: delivers when a key, a service or the template's result has changed, and to
- * containers that are new, restarted or replaced. If a container is not healthy with a content, that content is not
- * rolled out further until the content changes or the container is replaced. Meanwhile, new containers get the last
- * good content.
+ * Keeps delivered files up to date. It delivers them when a key, a service or the template's result has changed, and to
+ * containers that are new, restarted or replaced. If new content makes a container unhealthy, the rollout pauses until
+ * the content changes or that container is replaced. Meanwhile, new containers get the last good content.
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isUnavailable, messageOf } from '../../errors.js';
@@ -20,7 +19,7 @@ import type { DeliverySpec } from './plan-delivery.js';
 import { TargetTracker } from './target-tracker.js';
 
 export interface ReconcileRequest extends DeliverySpec {
-  /** How long nothing must have changed before the delivery starts. */
+  /** How long the data must stay unchanged before a delivery starts. */
   readonly settleMs: number;
 }
 
@@ -33,8 +32,8 @@ export interface ReconcileContext extends SessionSource {
 }
 
 /**
- * Runs until the signal aborts, and resolves when no delivery is running any more. Rejects if the configuration cannot
- * be followed.
+ * Keeps the files up to date until the signal aborts, and then waits for the running delivery. Rejects if the
+ * configuration cannot be watched.
  */
 export async function reconcileDeliveries(request: ReconcileRequest, context: ReconcileContext): Promise<void> {
   const finished = new AbortController();
@@ -61,7 +60,7 @@ interface Pass {
 }
 
 interface GoodContent extends Pick<Pass, 'content' | 'isSecret'> {
-  /** Ids of later containers that were not healthy with it. */
+  /** The ids of containers that received this content later and became unhealthy. */
   readonly rejectedBy: Set<string | undefined>;
 }
 
@@ -100,7 +99,7 @@ class Reconciler {
     });
   }
 
-  /** These promises settle only on a failure or an abort. */
+  /** Starts following the sources and the targets. The returned promises settle only on a failure or an abort. */
   follow(): Promise<void>[] {
     return [this.#followSources(), ...this.#tracker.follow()];
   }
@@ -157,7 +156,7 @@ class Reconciler {
   }
 
   /**
-   * Delivers the last good content while the newest one is refused, so that replaced containers have a file at all.
+   * Delivers the last good content while the newest is rejected, so that replaced containers still get a file.
    * Returns true if some containers still need it.
    */
   async #deliverLastGood({ targets, content: { version }, isSecret, view }: Pass): Promise<boolean> {
@@ -223,7 +222,7 @@ class Reconciler {
     }
   }
 
-  /** Whether the container that was not healthy with this content still exists. */
+  /** Whether this content made a container unhealthy that still exists. If not, the rejection is cleared. */
   #isStillRejected({ version }: RenderedContent, view: EngineView): boolean {
     const rejection = this.#rejection;
     const isSame =

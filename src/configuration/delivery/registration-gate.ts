@@ -1,4 +1,7 @@
-/** Keeps the agent from registering new containers of a service until they have their file. Ends with its session. */
+/**
+ * Keeps the agent from registering new containers of a service until they have their file. The gate consists of
+ * ephemeral znodes, so it opens when its session ends.
+ */
 import { gateMark, labelledService, passMark, removeMark, setMark, type EngineView } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
@@ -13,7 +16,10 @@ export class RegistrationGate {
     this.#service = service;
   }
 
-  /** Safe to repeat. Containers that run at the first call of a session may be serving, so they pass. */
+  /**
+   * Closes the gate, and is safe to repeat. Containers that are already running at the first call in a session may be
+   * serving requests, so they are admitted.
+   */
   async close(session: ZooKeeperSession, view: EngineView): Promise<void> {
     const instances = view.containers.filter(({ labels }) => labelledService(labels) === this.#service);
     if (this.#closedBySession !== session.id) {

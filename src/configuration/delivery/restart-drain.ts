@@ -1,16 +1,16 @@
-/** What a delivery needs to keep requests away from an instance while it restarts. `deployment` implements it. */
+/** The interface through which a delivery drains an instance while it restarts. `deployment` implements it. */
 import type { Engine } from '../../engine/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 export interface RestartDrain {
-  /** Takes the instance out of service, and waits for its connections. */
+  /** Takes the instance out of service, and waits for its connections to close. */
   drain(): Promise<void>;
   /**
    * Ends this drain, or one that an interrupted run of the same delivery has left, and waits until the instance gets
    * requests. Does nothing if there is neither.
    */
   undrain(): Promise<void>;
-  /** The same without waiting. */
+  /** Ends the drain like `undrain`, but does not wait for requests. */
   release(): Promise<void>;
   /** Warnings for the user. */
   readonly warnings: ReadonlySet<string>;
@@ -23,9 +23,9 @@ export interface RestartDrainRequest {
   /** The root of the registry. */
   readonly root: string;
   readonly containerId: string;
-  /** The delivered files. They tell this delivery's drain from those of other deliveries. */
+  /** The paths of the delivered files, which distinguish this delivery's drain from those of other deliveries. */
   readonly paths: readonly string[];
-  /** For each wait. */
+  /** The timeout for each wait. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }

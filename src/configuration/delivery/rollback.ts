@@ -31,7 +31,7 @@ export interface FailedRollback {
   readonly backups: readonly string[];
 }
 
-/** What a rollback adds to the error of the delivery. */
+/** The text and details that a rollback adds to the error of the delivery. */
 export interface RollbackReport {
   readonly summary: string;
   readonly details: { readonly failedRollback?: FailedRollback };
@@ -42,7 +42,7 @@ const NOTIFY_TIMEOUT_MS = 10_000;
 export const failedRollbackOf = (error: ZkdError | null): FailedRollback | undefined =>
   error?.details['failedRollback'] as FailedRollback | undefined;
 
-/** Restores the old files. `notified`: how the program was notified of the new ones, which is then repeated. */
+/** Restores the old files. If the program was notified of the new ones, that notification (`notified`) is repeated. */
 export async function rollBack(
   engine: Engine,
   replacement: FileReplacement,
@@ -73,7 +73,7 @@ export async function undoFailedWrite(
   return cleanupError === undefined ? undefined : { summary: cleanupError, details: {} };
 }
 
-/** Runs a step, and returns a description of its failure. */
+/** Runs a step. Returns a description of its failure, or undefined if it succeeds. */
 async function describeFailure(problem: string, work: () => Promise<void>): Promise<string | undefined> {
   try {
     await work();
@@ -83,7 +83,7 @@ async function describeFailure(problem: string, work: () => Promise<void>): Prom
   }
 }
 
-/** Skips intact files, because a write to a read-only file system fails without any damage. */
+/** Writes the old files back. It skips intact ones, since a write to a read-only file system fails without damage. */
 function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
   return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {
@@ -93,7 +93,7 @@ function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement
   });
 }
 
-/** Removes the files that had no predecessor. */
+/** Removes the files that did not exist before the delivery. */
 function removeNewFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
   return describeFailure('the new file could not be removed', async () => {
     const added = found.filter(({ backup }) => !backup).map(({ path }) => path);
@@ -104,7 +104,7 @@ function removeNewFiles(engine: Engine, { containerId, found }: FileReplacement)
 }
 
 function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery): Promise<string | undefined> {
-  // A container that its policy is restarting needs nothing, because its program reads the file when it starts.
+  // A container that is being restarted by its policy needs no notification: its program reads the file at startup.
   const notify = async (): Promise<void> => {
     const container = await engine.findContainer(containerId);
     if (!container || container.state === 'restarting') return;
@@ -115,7 +115,7 @@ function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery):
     try {
       await notify();
     } catch (error) {
-      // The new file may have ended the program just now.
+      // The new file may have just caused the program to exit.
       if (!hasReason(error, 'not-running')) throw error;
       await notify();
     }
@@ -162,8 +162,8 @@ async function keepBackup(
     await engine.writeFiles(containerId, [createBackupEntry(file, current ? versionOf(current.content) : version)]);
     return;
   }
-  // The next delivery would take a partly written file for somebody's edit, and ignore the backup. The backup is not
-  // rewritten, because that could lose it on a full disk.
+  // The next delivery would mistake a partly written file for a manual edit, and ignore the backup. The backup is not
+  // rewritten, because it could be lost on a full disk.
   if (await removeFilesInContainer(engine, containerId, [path])) return;
   throw new ZkdError('failure', `"${path}" is incomplete, and has to be removed before the next delivery`);
 }

@@ -5,7 +5,7 @@ import { parseWholeNumber } from '../../runtime/text/quantities.js';
 /** A number or a percentage of containers. */
 export type MaxUnavailable = { readonly count: number } | { readonly percent: number };
 
-/** `2` or `25%`. */
+/** Parses a number such as `2` or a percentage such as `25%`. */
 export function parseMaxUnavailable(input: string): MaxUnavailable {
   const subject = 'Number of containers';
   if (!input.endsWith('%')) return { count: parseWholeNumber(input, subject, 1, 10_000) };
@@ -16,7 +16,7 @@ export function parseMaxUnavailable(input: string): MaxUnavailable {
   }
 }
 
-/** The maximum number of containers at a time. A percentage is rounded down, but to at least one. */
+/** Returns how many containers may be updated at a time. A percentage is rounded down, but to at least one. */
 export const resolveMaxUnavailable = (max: MaxUnavailable, total: number): number =>
   'count' in max ? max.count : Math.max(1, Math.floor((total * max.percent) / 100));
 

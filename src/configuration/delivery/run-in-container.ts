@@ -13,7 +13,7 @@ export interface ExecRequest {
 
 export interface ExecResult {
   readonly exitCode: number;
-  /** The end of its output, with both streams combined. */
+  /** The last part of the command's output, with stdout and stderr combined. */
   readonly output: string;
 }
 
@@ -22,8 +22,8 @@ const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[\]#~=%{}!\n]/;
 const MAX_OUTPUT_LENGTH = 4000;
 
 /**
- * Runs the command until it ends, as the container's own user. Rejects with `timeout` if it does not end in time (it is
- * killed then), with `failure` if it cannot be started, and with the engine's `not-running` or `no-such-container`.
+ * Runs a command as the container's user, and waits for it to exit. Rejects with `timeout` after killing a command that
+ * takes too long, with `failure` if it cannot be started, and with the engine's `not-running` or `no-such-container`.
  */
 export async function runInContainer(engine: Engine, line: string, request: ExecRequest): Promise<ExecResult> {
   const shellResult = await run(engine, ['sh', '-c', line], request);

@@ -1,4 +1,4 @@
-/** A file for a service is due in the instances that live now, whichever have had it before. */
+/** Finds the running instances of a service. They all need its files, no matter which instances had them before. */
 import { networkName, parseContainerName } from '../../cluster/index.js';
 import { isUp, type ContainerSummary, type Labels } from '../../engine/index.js';
 import {
@@ -19,7 +19,10 @@ import type { TargetRecord } from './delivery-records.js';
 export const listRunningInstances = (service: string, { containers }: EngineView): ContainerSummary[] =>
   containers.filter(({ labels, state }) => state === 'running' && labelledService(labels) === service);
 
-/** Running containers that the agent registers when they are ready. Without one, they may be of another registry. */
+/**
+ * Finds the running containers that the agent registers once they are ready. Returns none without an agent, because the
+ * containers may then belong to another registry.
+ */
 export async function findCandidates(
   session: ZooKeeperSession,
   root: string,
@@ -35,7 +38,7 @@ export async function findCandidates(
   );
 }
 
-/** Whether an earlier release, which recorded no ensemble, has run the container on the network of another one. */
+/** Whether an earlier release, which set no ensemble label, started the container on another ensemble's network. */
 function isOnOtherNetwork(labels: Labels, cluster: string | undefined, { containers }: EngineView): boolean {
   if (cluster === undefined || !(RUN_LABEL in labels) || OWNER_LABEL.cluster in labels) return false;
   const ensembles = containers.flatMap(({ name }) => parseContainerName(name)?.cluster ?? []);

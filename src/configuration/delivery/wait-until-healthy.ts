@@ -7,7 +7,7 @@ import { waitUntil } from '../../runtime/async/retry-until.js';
 const POLL_INTERVAL_MS = 100;
 /**
  * How long a container without a health check must keep running. A program that fails because of its configuration
- * usually ends at once.
+ * usually exits at once.
  */
 const MIN_UPTIME_MS = 1000;
 /** The numbers of SIGQUIT, SIGKILL and SIGTERM, as the engine's events report them. */
@@ -23,9 +23,9 @@ export interface NotifiedContainer {
 export type HealthResult = 'healthy' | 'not-yet' | { readonly problem: string };
 
 /**
- * Judges the state of a container that was notified. With a health check, a check must succeed that began after the
- * notification (`notifiedAt`, by the engine's clock) or the restart. Without one, the container must keep running.
- * Pure. `current` is undefined if the container no longer exists.
+ * Evaluates the health of a container that was notified. If it has a health check, a check must succeed that started
+ * after the notification (`notifiedAt`, by the engine's clock) or the restart. Otherwise the container must keep
+ * running. `current` is undefined if the container no longer exists.
  */
 export function evaluateHealth(
   { container: before, wasRestarted }: NotifiedContainer,
@@ -51,8 +51,8 @@ function describeExit({ exitCode, outOfMemory }: ContainerDetails): string {
 }
 
 /**
- * Resolves when the container is healthy. Rejects with `failure` as soon as it has certainly failed, and with
- * `timeout`.
+ * Waits until the container is healthy. Rejects with `failure` as soon as it has definitely failed, and with `timeout`
+ * if it does not become healthy in time.
  */
 export async function waitUntilHealthy(
   engine: Engine,
@@ -61,7 +61,7 @@ export async function waitUntilHealthy(
 ): Promise<void> {
   const { id, health } = notified.container;
   const startedAt = performance.now();
-  // A health check that began before the notification says nothing about the new file.
+  // A health check that started before the notification says nothing about the new file.
   const notifiedAt = health === null ? 0 : await engine.readClock();
   const isHealthy = async (): Promise<boolean> => {
     const result = evaluateHealth(notified, await engine.findContainer(id), {
@@ -77,8 +77,8 @@ export async function waitUntilHealthy(
 }
 
 /**
- * Runs a wait for a container. If it fails because the engine was asked to stop the container, rejects with the reason
- * `not-running`: the file is not to blame.
+ * Runs `wait`. If it fails because someone stopped the container, rejects with the reason `not-running` instead, since
+ * the new file did not cause the failure.
  */
 export async function detectExternalStop(
   engine: Engine,

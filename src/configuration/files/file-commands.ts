@@ -12,7 +12,7 @@ export interface FileCommand {
   readonly signal: AbortSignal;
 }
 
-/** Rejects with `refused` if the command does not end with 0. Its output goes to stderr. */
+/** Runs the `--check` command, with its output on stderr. Rejects with `refused` unless it exits with 0. */
 export async function checkFile(file: string, target: string, request: FileCommand): Promise<void> {
   const exitCode = await runFileCommand(file, request);
   if (exitCode === 0) return;
@@ -25,7 +25,7 @@ export async function checkFile(file: string, target: string, request: FileComma
   );
 }
 
-/** Rejects with `partial` if the command does not end with 0. */
+/** Runs the `--exec` command. Rejects with `partial` unless it exits with 0. */
 export async function runReloadCommand(file: string, request: FileCommand): Promise<void> {
   const exitCode = await runFileCommand(file, request);
   if (exitCode !== 0)

@@ -5,7 +5,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface FileOwner {
   readonly uid: number;
-  /** Null if any group is accepted. */
+  /** The group id, or null if any group is accepted. */
   readonly gid: number | null;
 }
 
@@ -24,7 +24,7 @@ export async function resolveOwner(text: string): Promise<FileOwner> {
 
 const isNumber = (text: string): boolean => /^\d{1,9}$/.test(text);
 
-/** Format of passwd(5) and group(5): name, password, id, and for a user the group's id. */
+/** Finds a name in a passwd(5) or group(5) file. The fields are name, password, id, and for a user the group id. */
 async function readAccountEntry(
   file: string,
   name: string,

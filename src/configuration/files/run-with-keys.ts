@@ -33,7 +33,7 @@ export interface RunWithKeysRequest extends Launch, VariableNaming {
    */
   readonly hasOwnGroup: boolean;
   readonly onChange: OnChange;
-  /** How long the command may take to end before it is killed for a restart. */
+  /** How long the command has to exit before it is killed for a restart. */
   readonly graceMs: number;
 }
 
@@ -43,7 +43,7 @@ export interface RunListener {
   readonly onChange: () => void;
   /** Called if processes of the command run as another user, and can be neither restarted nor signalled. */
   readonly onOtherUser: (processes: readonly OtherUserProcess[]) => void;
-  /** Called if the new keys cannot be variables or the command cannot be restarted. It keeps running unchanged. */
+  /** Called if the new keys cannot be used as variables, or a restart fails. The command keeps running unchanged. */
   readonly onError: (message: string) => void;
 }
 
@@ -53,11 +53,11 @@ export interface RunWithKeysResult extends ChildExit {
 }
 
 /**
- * Runs the command until it ends without being restarted, and returns the result of its last run. Passes signals of
- * this process on to it. The third signal kills the command; after a signal that asks it to end, it is not restarted.
- * Before the first start, rejects with the errors of `configurations` and `variablesOf`; later ones leave the command running
- * as it is. Rejects with `interrupted` or `terminated` if the command must be killed but this process has no permission
- * to do that.
+ * Runs the command until it exits without being restarted, and returns the result of its last run. Signals are
+ * forwarded to the command. The third one kills it, and it is not restarted after a terminating signal.
+ *
+ * Errors of `configurations` and `variablesOf` reject before the first start; later they leave the command running.
+ * Rejects with `interrupted` or `terminated` if the command must be killed but this process has no permission to do so.
  */
 export async function runWithKeys(
   request: RunWithKeysRequest,
@@ -77,7 +77,7 @@ export async function runWithKeys(
   }
 }
 
-/** The wanted variables, and whether the command already has them. */
+/** The desired variables, and whether the command already has them. */
 class DesiredVariables {
   #variables: Variables;
   #configuration: Configuration;
@@ -93,13 +93,13 @@ class DesiredVariables {
     this.#variables = variablesOf(configuration, naming);
   }
 
-  /** Returns the variables for a command that uses them from now on. */
+  /** Returns the current variables, and marks them as passed to the command. */
   take(): { readonly variables: Variables; readonly configuration: Configuration } {
     this.#hasChanged = false;
     return { variables: this.#variables, configuration: this.#configuration };
   }
 
-  /** Resolves when the variables differ from those taken last. */
+  /** Resolves when the variables differ from those that the command has. */
   async waitForChange(): Promise<'changed'> {
     while (!this.#hasChanged) await this.#notifier.next();
     return 'changed';
@@ -150,7 +150,7 @@ class CommandSupervisor {
   /** Rejects if the command must be killed but this process has no permission to do that. */
   readonly abandoned = this.#signals.exhausted.catch((error: unknown) => {
     if (this.#signal('SIGKILL')) return new Promise<never>(() => undefined);
-    // Lets this process exit before the command ends.
+    // This lets zkd exit while the command is still running.
     this.#child?.process.unref();
     throw error;
   });
@@ -173,7 +173,7 @@ class CommandSupervisor {
     this.#signals.release();
   }
 
-  /** Returns how the command has ended, or undefined if it must be restarted. */
+  /** Reacts to changes of the variables. Returns the command's exit status, or undefined if it must be restarted. */
   async #superviseUntilRestart(child: StartedChild, desired: DesiredVariables): Promise<ChildExit | undefined> {
     const { onChange } = this.#request;
     for (;;) {
@@ -196,7 +196,7 @@ class CommandSupervisor {
     }
   }
 
-  /** Whether the command was asked to end, so that it must not be restarted. */
+  /** Whether the command received a terminating signal, so that it must not be restarted. */
   #shouldExit(): boolean {
     return this.#isTerminating;
   }
@@ -216,7 +216,7 @@ class CommandSupervisor {
     return this.#child;
   }
 
-  /** Waits until the stopped command and its process group have ended, because the next run may need the same ports. */
+  /** Waits until the stopped command and its process group have exited, as the next run may need their ports. */
   async #waitForExit({ process: { pid }, end }: StartedChild): Promise<ChildExit> {
     const { hasOwnGroup, graceMs } = this.#request;
     const hasExited = async (): Promise<boolean> => {
@@ -229,7 +229,7 @@ class CommandSupervisor {
     return end;
   }
 
-  /** Returns false if this process may not signal the command. */
+  /** Sends a signal to the command. Returns false if this process has no permission to do so. */
   #signal(name: NodeJS.Signals): boolean {
     const pid = this.#child?.process.pid;
     return pid === undefined || signalCommand({ pid, hasOwnGroup: this.#request.hasOwnGroup }, name);

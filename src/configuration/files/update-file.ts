@@ -14,7 +14,7 @@ export interface OutputFile {
    * it may contain secrets.
    */
   readonly mode?: number | undefined;
-  /** Default: the owner of the existing file, or of this process. */
+  /** The owner. Default: the owner of the existing file, or of this process. */
   readonly owner?: FileOwner | undefined;
   /** Checks the new file before it replaces the old one. If this rejects, the old file stays. */
   readonly check?: ((staged: string) => Promise<void>) | undefined;
@@ -70,7 +70,7 @@ export async function previewFileUpdate(content: Uint8Array, { path, mode, owner
   return true;
 }
 
-/** Whether the last reload hook was not completed. */
+/** Whether the last reload hook did not complete, so that it has to run again. */
 export async function isReloadDue({ path, reload }: OutputFile): Promise<boolean> {
   if (reload === undefined) return false;
   const target = await resolveLinks(path);
@@ -83,7 +83,7 @@ interface ExistingFile extends FileOwner {
 }
 
 /**
- * Path of a hidden file in the same folder. Its suffix keeps programs that load all files of the folder from using it.
+ * Returns the path of a hidden file next to `target`. Its suffix keeps programs that load the folder from using it.
  */
 const siblingOf = (target: string, suffix: string): string =>
   join(dirname(target), `.${basename(target)}.zkd-${suffix}`);

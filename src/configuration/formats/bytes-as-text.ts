@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 
 const SURROGATE_BASE = 0xdc00;
-/** With the flag `u`, a surrogate pair is a single character and does not match. */
+/** Matches the lone surrogates that stand for bytes. Because of the `u` flag, a surrogate pair does not match. */
 const ESCAPED_BYTES = /[\uDC80-\uDCFF]+/gu;
 
 /** Converts bytes to text; {@link bytesOf} is the inverse. */
@@ -17,7 +17,7 @@ export function textOf(bytes: Uint8Array): string {
     .replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(SURROGATE_BASE + byte.charCodeAt(0)));
 }
 
-/** Accepts a template as text or as bytes. */
+/** Returns a template as text, whether it is given as text or as bytes. */
 export const templateText = (template: string | Uint8Array): string =>
   typeof template === 'string' ? template : textOf(template);
 
@@ -36,5 +36,5 @@ export function bytesOf(text: string): Buffer {
   return bytes.subarray(0, length);
 }
 
-/** False if the text contains bytes that were not UTF-8. */
+/** Whether the text is free of escaped bytes, which means that it came from valid UTF-8. */
 export const isPlainText = (text: string): boolean => text.search(ESCAPED_BYTES) === -1;

@@ -1,6 +1,6 @@
 /**
- * Releases have read some files differently. Finds out from the stored keys which reading a file was applied with, so
- * that it keeps its meaning. Pure.
+ * Earlier releases interpreted some files differently. This module uses the stored keys to find out how a file was
+ * interpreted when it was applied, so that it keeps its meaning. Pure.
  */
 import { ZkdError } from '../../errors.js';
 import { foldersOf } from '../store/keys.js';
@@ -11,7 +11,7 @@ import { hasSlashInMapKey, isActivationKey } from './spring-documents.js';
 
 type StoredKeys = Configuration['keys'];
 
-/** The reading that a stored key comes from. `unclear`: it may come from the earlier one. */
+/** The interpretation that produced a stored key. `unclear` means that it may have been the earlier one. */
 type Origin = 'current' | 'earlier' | 'unclear';
 
 /** A stored key for each origin that was found. */
@@ -29,8 +29,8 @@ export function appsOfInterpretations({ current, earlier }: Interpretations): Se
 }
 
 /**
- * Returns the keys of the file, with a warning if the choice matters. Throws `usage` if the stored keys fit several
- * readings, or if only an earlier release accepts the file and the stored keys do not show that it was applied.
+ * Returns the keys of the file, with a warning if the choice matters. Throws `usage` if the stored keys match several
+ * interpretations, or if only an earlier release accepts the file and the stored keys do not show that it was applied.
  */
 export function chooseInterpretation(interpretations: Interpretations, stored: StoredKeys): ConfigurationFile {
   const { source, app, current, earlier } = interpretations;
@@ -70,7 +70,7 @@ function findAppliedInterpretation(
   throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
 }
 
-/** Whether a stored value is that of the file with its references expanded, so that the file was applied as dotenv. */
+/** Whether a stored value equals the file's value with its references expanded, so the file was applied as dotenv. */
 function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean {
   return [...values].some(([key, value]) => {
     const literal = value?.toString() ?? '';
@@ -114,10 +114,10 @@ function haveSameValues(a: ConfigurationFile, b: ConfigurationFile): boolean {
   });
 }
 
-/** Returns a stored key that shows that a file was applied which is rejected today. */
+/** Returns a stored key as evidence that an earlier release applied this file, which the current one rejects. */
 function findAppliedKey({ origins }: ConfigurationFile, stored: StoredKeys): string | undefined {
   const keys = [...origins.keys()];
-  // The other keys may have been stored before these were added to the file.
+  // Only the rejected keys count, because the others may have been stored before these were added to the file.
   const rejected = keys.filter((key) => isActivationKey(key) || hasSlashInMapKey(origins.get(key)?.name ?? ''));
   if (rejected.length > 0) return rejected.find((key) => stored.has(key));
   return keys.every((key) => stored.has(key)) ? keys[0] : undefined;
@@ -125,7 +125,7 @@ function findAppliedKey({ origins }: ConfigurationFile, stored: StoredKeys): str
 
 function findEvidence(current: ConfigurationFile, earlier: ConfigurationFile, stored: StoredKeys): Evidence {
   const evidence: Evidence = {};
-  // The keys of a profile are usually stored for the application as well, by another file. That is no evidence.
+  // Another file usually stores the keys of a profile for the application as well, so they are not evidence.
   const hasProfile = [...earlier.values.keys()].some((key) => isActivationKey(key) && !current.values.has(key));
   const originOfKey = (key: string, value: Buffer): Origin | undefined => {
     const currentValue = current.values.get(key);
@@ -147,17 +147,17 @@ function originOfValue(stored: string, current: string, earlier: string): Origin
   if (current === earlier) return undefined;
   if (stored === current) return 'current';
   if (stored === earlier) return 'earlier';
-  // The value was edited. The stored one still shows whether its syntax was interpreted.
+  // The value was edited in the file, but the stored value still shows whether its syntax was interpreted.
   const syntax = SYNTAX_PATTERNS.find((pattern) => pattern.test(current) !== pattern.test(earlier));
   if (!syntax) return undefined;
   if (syntax.test(stored) === syntax.test(current)) return 'current';
-  // A value without a comment or an escape may just not have had one.
+  // A stored value without a comment or an escape may never have had one.
   return syntax === QUOTED || syntax.test(stored) ? 'earlier' : 'unclear';
 }
 
 /**
- * An empty key with keys below it cannot be stored. With `--app` the third release left it out, which continues
- * where the stored keys show that. Otherwise the change is rejected when it is planned.
+ * Leaves out empty keys that have keys below them, which cannot be stored. The third release did so with `--app`, and
+ * this continues only where the stored keys show it. Other such keys are rejected when the change is planned.
  */
 function omitEmptyFolders(file: ConfigurationFile, stored: StoredKeys): ConfigurationFile {
   const isUnstoredEmpty = (key: string): boolean => file.values.get(key)?.length === 0 && !stored.has(key);

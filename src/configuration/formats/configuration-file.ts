@@ -1,4 +1,4 @@
-/** The keys of a file, in whatever format. */
+/** The parsed content of a configuration file, independent of its format. */
 import { ZkdError } from '../../errors.js';
 import { parseKey } from '../store/keys.js';
 import type { Ambiguity } from './missing-spaces.js';
@@ -28,11 +28,11 @@ export interface ConfigurationFile {
   /** The lengths of the lists in the file, by key. */
   readonly lists: ReadonlyMap<string, number>;
   readonly origins: ReadonlyMap<string, KeyOrigin>;
-  /** Different names that would be stored as one key, as problems with their lines. Such a file is rejected. */
+  /** A message for each pair of names that would be stored as the same key. Such a file is rejected. */
   readonly collisions: readonly string[];
-  /** What is not stored as the format's own parser reads it. Never contains values. */
+  /** Warnings about keys that are stored differently than their format specifies. They never contain values. */
   readonly warnings: readonly string[];
-  /** Where a space may be missing after a colon. */
+  /** The places where a space may be missing after a colon. */
   readonly ambiguities: readonly Ambiguity[];
 }
 
@@ -47,18 +47,18 @@ export interface Assignment {
 export type ReportProblem = (line: number, problem: string) => void;
 
 export const MAX_KEYS = 100_000;
-/** After aliases and variables are expanded, because each can stand for much more text. */
+/** The size limit of all values. It applies after aliases and variables are expanded, which can multiply the size. */
 export const MAX_MEGABYTES = 64;
 
 export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is only half of a character, which UTF-8 cannot store`;
 export const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
 
-/** `path` starts with the application. Throws `usage` if it is no valid key. */
+/** Creates the entry for a `path` that starts with the application. Throws `usage` if it is not a valid key. */
 export function entryOf(path: string, line: number, value: FileValue): FileEntry {
   return { key: parseKey(path), name: path.replace(/[./]/, '/'), line, value };
 }
 
-/** The application of a key, including its profile. */
+/** Returns the application of a key, including its profile. */
 export const appOf = (key: string): string => key.split('/', 1).join('');
 
 export function checkApp(app: string | undefined): void {

@@ -16,28 +16,28 @@ export interface KeyDifference {
   readonly kind: 'missing' | 'extra' | 'changed';
   /** The key in ZooKeeper; null if it is missing. */
   readonly before: ConfigurationKey | null;
-  /** An element of a list that is shorter in the file. Applying the file removes it. */
+  /** Whether the key is past the end of a list in the file. Applying the file removes such a key. */
   readonly isBeyondList: boolean;
   /** The value in the file; null if the file does not have the key or marks it as `!secret`. */
   readonly after: FileValue;
 }
 
 export interface Comparison extends Pick<ConfigurationFile, 'ambiguities'> {
-  /** Sorted by key. */
+  /** The differences, sorted by key. */
   readonly differences: readonly KeyDifference[];
   /** Keys that need no change. */
   readonly unchanged: readonly ConfigurationKey[];
-  /** Ephemeral keys and their parents that are not in the file. Live sessions need them, so they are no differences. */
+  /** Ephemeral keys and their parents that are not in the file. Live sessions need them, so they do not count. */
   readonly ephemeral: readonly string[];
-  /** Keys that have a value in the file but may not be read in ZooKeeper. */
+  /** Keys that have a value in the file, but that the session has no permission to read in ZooKeeper. */
   readonly unreadable: readonly string[];
   /** Unreadable nodes of the file's applications, which may contain more keys. */
   readonly denied: readonly string[];
 }
 
 /**
- * Returns the prefix to read for a comparison with the file; undefined, for all keys, if the file has several
- * applications.
+ * Returns the prefix to read for a comparison with the file. Returns undefined, which means all keys, if the file has
+ * several applications.
  */
 export function prefixOf(apps: ReadonlySet<string>): string | undefined {
   const [only, ...others] = apps;
@@ -45,8 +45,8 @@ export function prefixOf(apps: ReadonlySet<string>): string | undefined {
 }
 
 /**
- * Ignores keys of applications that are not in the file. An existing key counts as unchanged if the file marks it as
- * `!secret`.
+ * Compares the stored keys with a file, ignoring applications that are not in the file. An existing key counts as
+ * unchanged if the file marks it as `!secret`.
  */
 export function compareWithFile(
   { root, keys, denied }: Configuration,
@@ -104,8 +104,8 @@ function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
 /**
  * Returns the changes that apply the file to ZooKeeper. Each requires that the key still has the version that was read.
  * Keys that only ZooKeeper has are deleted only with `prune`, except for elements of lists that are shorter in the
- * file. Throws `usage` if the file marks a key as `!secret` that ZooKeeper does not have, or if a key may be deleted
- * only because a space is missing, and `denied` if one of its keys may not be read.
+ * file. Throws `usage` if the file marks a key as `!secret` that ZooKeeper does not have, or if a missing space might
+ * cause a key to be deleted. Throws `denied` if one of the file's keys is not readable.
  */
 export function changesOf(
   { differences, unreadable, ambiguities }: Comparison,

@@ -14,7 +14,7 @@ const REQUIRED_VARIABLE = 'the value requires a variable that no earlier line gi
 export const VALUES_TOO_LARGE = `the values have more than ${MAX_MEGABYTES} MB, with their variables written out`;
 export const MAX_LENGTH = MAX_MEGABYTES * MIB;
 
-/** Throws `usage` for an invalid reference, and for one to an unknown variable that has no default. */
+/** Expands the references in a value. Throws `usage` for an invalid one, or an unknown variable without a default. */
 export function expandReferences(text: string, variables: Variables, depth = 0): string {
   if (depth > MAX_DEPTH) throw new ZkdError('usage', INVALID_REFERENCE);
   const reference = /\$(?:\$|\{|[a-z_]\w*)/gi;
@@ -45,7 +45,7 @@ function findClosingBrace(text: string, start: number): number {
   throw new ZkdError('usage', INVALID_REFERENCE);
 }
 
-/** Returns the value of what stands between the braces. */
+/** Evaluates a variable name, or the expression between the braces of a reference. */
 function evaluate(expression: string, variables: Variables, depth: number): string {
   const [, name, colon, operator, argument = ''] = /^([a-z_]\w*)(?:(:?)([-+?])(.*))?$/is.exec(expression) ?? [];
   if (name === undefined) throw new ZkdError('usage', INVALID_REFERENCE);

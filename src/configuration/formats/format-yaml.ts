@@ -16,9 +16,9 @@ interface Branch {
 export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promise<string> {
   const { Document, Scalar } = await import('yaml');
   const quoted = (text: string): unknown => Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
-  /** Without quotes, `a:{b` looks as if a space were missing. */
+  // Without quotes, `a:{b` looks as if a space were missing.
   const nameOf = (name: string): unknown => (COLON_IN_NAME.test(name) ? quoted(name) : name);
-  /** Other readers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes. */
+  // Other parsers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes.
   const scalarOf = (value: FileValue): unknown => {
     if (value === null) return Object.assign(new Scalar(''), { tag: SECRET_TAG, type: Scalar.QUOTE_DOUBLE });
     const plain = toYamlValue(value);
@@ -28,10 +28,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
       type: NEEDS_QUOTES.test(plain) ? Scalar.QUOTE_DOUBLE : Scalar.BLOCK_LITERAL,
     });
   };
-  /**
-   * A mapping cannot have both a value and keys below it. Then the keys are written next to the value: `db` and
-   * `db.url`.
-   */
+  // A key cannot be both a value and a mapping, so its children are then written next to it: `db` and `db.url`.
   const entries = ({ children }: Branch, prefix = ''): [unknown, unknown][] =>
     Array.from(children).flatMap(([name, branch]) => {
       const fullName = `${prefix}${name}`;
@@ -62,7 +59,7 @@ function buildTree(values: ReadonlyMap<string, FileValue>): Branch {
  */
 const NEEDS_QUOTES = /^\s|[ \t]\n|[ \t]$|\n\n$|\r/;
 
-/** Writes numbers and booleans without quotes only if every YAML reader returns the same text for them. */
+/** Converts a value for YAML. It becomes a number or boolean only if every parser returns the same text for it. */
 function toYamlValue(value: Buffer): unknown {
   // Some characters cannot be written in YAML so that all readers accept them. Values with these are written as bytes.
   if (!isUtf8(value)) return value;

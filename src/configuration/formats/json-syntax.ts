@@ -1,7 +1,7 @@
-/** Checks the syntax of JSON. Its keys are read as YAML, which keeps the text of numbers and knows lines. Pure. */
+/** Checks the syntax of JSON. The keys are parsed as YAML, which preserves number formats and line numbers. Pure. */
 import { splitLines } from '../../runtime/text/decode-text.js';
 
-/** Strings come first, so that nothing inside them is taken for a comment. Unclosed ones match too, to stay linear. */
+/** Strings come first, so that nothing in them counts as a comment. Unclosed tokens match too, for linear run time. */
 const STRING_OR_COMMENT = /"[^"\n]*"?|\/\/.*|\/\*[^]*?(?:\*\/|$)/g;
 
 const isString = (token: string): boolean => token.startsWith('"');
@@ -24,7 +24,7 @@ export function findJsonComment(text: string): string | undefined {
   return `line ${splitLines(text.slice(0, position)).length}: JSON has no comments: remove this one`;
 }
 
-/** Returns the position of a comment in almost-JSON, where unquoted values such as `http://a` or `/*` are valid. */
+/** Returns the position of a comment in JSON-like YAML, where unquoted values such as `http://a` or `/*` are valid. */
 function findCommentInFlowYaml(text: string): number | undefined {
   const tokens = text.matchAll(/"[^"\n]*"?|'[^'\n]*'|(?<=\s)#.*|(?<=\s)\/[/*] /g);
   for (const { 0: token, index } of tokens) if (token.startsWith('/')) return index;
@@ -52,7 +52,7 @@ function canStartJson(text: string): boolean {
   return Number(/at position (\d+)/.exec(message)?.[1]) >= text.length;
 }
 
-/** The message can quote a value, and must not be shown. */
+/** Returns the message of `JSON.parse` for invalid text. It can quote a value, so it must not be shown. */
 function syntaxErrorOf(text: string): string | undefined {
   try {
     JSON.parse(text);

@@ -7,7 +7,7 @@ export class KeyCollector {
   readonly #collisions: string[] = [];
   readonly #warnings = new Set<string>();
 
-  /** A later value replaces an earlier one with the same name. */
+  /** Adds an entry. A later value replaces an earlier one with the same name. */
   add({ key, name, line, value }: FileEntry): void {
     const earlier = this.#origins.get(key);
     if (earlier && earlier.name !== name) {

@@ -17,9 +17,9 @@ export interface KeysRequest {
 
 /**
  * Formats the keys with their names below the prefix. `dotenv` can be read by a shell, `json` contains only strings,
- * `properties` follows Java's format. Rejects with `not-found` if there are no keys, with `denied` if one may not be
- * read, with `conflict` if two keys get the same name, and with `usage` for a value that the format cannot represent;
- * the error names the key.
+ * `properties` follows Java's format. Rejects with `not-found` if there are no keys, with `denied` if one is not
+ * readable, with `conflict` if two keys get the same name, and with `usage` for a value that the format cannot
+ * represent. The error names the key.
  */
 export async function formatKeys(configuration: Configuration, { prefix, format }: KeysRequest): Promise<Buffer> {
   const { denied } = configuration;
@@ -48,7 +48,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
   );
 }
 
-/** If the prefix itself is a key, its name is its last part. */
+/** Returns the name of a key relative to the prefix. If the prefix itself is a key, its name is its last part. */
 const nameBelow = (prefix: string, key: string): string =>
   key === prefix ? (partsOf(key).at(-1) ?? '') : key.slice(prefix.length + 1);
 
@@ -73,8 +73,8 @@ function quoteForShell(text: string): string {
 }
 
 /**
- * An object cannot have both a value and keys below it. Then the keys are written next to the value: `db` and `db.url`.
- * The value comes first, because the keys are sorted.
+ * Converts keys to nested objects. A key cannot be both a value and an object, so its children are then written next to
+ * it: `db` and `db.url`. The value is always seen first, because the keys are sorted.
  */
 function nestKeys(texts: ReadonlyMap<string, string>): object {
   type Folder = { [name: string]: string | Folder };

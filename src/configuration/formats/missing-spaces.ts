@@ -1,6 +1,6 @@
 /**
- * Finds text in valid YAML that may have been meant as a key. `port:80` lacks a space, `kafka1:9092` does not, and only
- * the stored keys can tell the difference. Pure.
+ * Finds text in valid YAML that may have been intended as a key. `port:80` is missing a space and `kafka1:9092` is not,
+ * but only the stored keys can show the difference. Pure.
  */
 import { KEY_WITHOUT_SPACE } from '../../runtime/text/yaml-problems.js';
 import { foldersOf, partsOf } from '../store/keys.js';
@@ -9,26 +9,26 @@ import { foldersOf, partsOf } from '../store/keys.js';
 export interface AmbiguousText {
   readonly line: number;
   readonly text: string;
-  /** What stands before the colons. */
+  /** The names before the colons, which would be keys if a space followed. */
   readonly names: readonly string[];
 }
 
 export interface Ambiguity {
   readonly line: number;
-  /** The key that the file has. */
+  /** The key that the file has as it is written. */
   readonly key: string;
-  /** The keys or folders that it would have with a space. */
+  /** The keys or folders that the file would have with a space after the colon. */
   readonly intendedKeys: readonly string[];
 }
 
-/** `a:{b: 1}` is the key `a:{b`. */
+/** Matches a name with a missing space after its colon: YAML reads `a:{b: 1}` as the key `a:{b`. */
 export const COLON_IN_NAME = /:["'[{]/;
 
 /** Returns the name before the colon if the line looks like a key without its space. */
 export const nameWithoutSpace = (line: string): string | undefined =>
   KEY_WITHOUT_SPACE.test(line) ? /([^\s:]+):/.exec(line)?.[1] : undefined;
 
-/** Finds the keys that have these texts. With aliases there can be several for each. */
+/** Finds the keys whose name or value is one of these texts. With aliases, one text can occur in several keys. */
 export function findAmbiguities(
   values: ReadonlyMap<string, Buffer | null>,
   texts: readonly AmbiguousText[],
@@ -47,7 +47,7 @@ export function findAmbiguities(
   });
 }
 
-/** Whether a stored key may be missing in the file only because a space is. */
+/** Whether the file might have contained this stored key if the space were not missing. */
 export function mayBeIntended({ intendedKeys }: Ambiguity, stored: string): boolean {
   const dotted = (key: string): string => `${key.replaceAll(/[/[]/g, '.')}.`;
   return intendedKeys.some((key) => dotted(stored).startsWith(dotted(key)));

@@ -22,7 +22,7 @@ interface AssignmentOptions {
   readonly app: string | undefined;
 }
 
-/** Throws `usage` and lists the problems by line. Errors never contain values. */
+/** Parses the lines of a file. Throws `usage` with the problems by line. Errors never contain values. */
 export function parseAssignments(
   lines: readonly string[],
   source: string,

@@ -1,6 +1,6 @@
 /**
- * Reads a `.env` file by the rules of docker compose. Where a release has read a line differently, the line keeps that
- * meaning and gets a warning. Pure.
+ * Reads a `.env` file by the rules of docker compose. If an earlier release of zkd read a line differently, the line
+ * keeps that meaning and gets a warning. Pure.
  */
 import { messageOf } from '../../errors.js';
 import type { Assignment, ReportProblem } from './configuration-file.js';
@@ -8,7 +8,7 @@ import { expandReferences, MAX_LENGTH, VALUES_TOO_LARGE } from './dotenv-referen
 
 const ASSIGNMENT = /^\s*(?:export\s+)?([\p{L}\p{N}_.[\]-]+)\s*[=:](.*)$/su;
 const BLANK_OR_COMMENT = /^\s*(#|$)/;
-/** `\$` becomes `$$`, which the expansion of references turns into a dollar sign. */
+/** The escapes in double quotes. `\$` becomes `$$`, which the expansion of references turns into a dollar sign. */
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
   r: '\r',
@@ -18,7 +18,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '`': '`',
   '\\': '\\',
 };
-/** Compose reads the others as control characters, and keeps the backslash before a backtick. */
+/** Escapes that compose reads differently: as control characters, or with the backslash kept before a backtick. */
 const DIFFERENT_ESCAPE = /^[abfv0`]/;
 
 const COMMENT_DIFFERS = 'the comment is left out, but compose reads it as a part of the value: put the value in quotes';
@@ -80,7 +80,7 @@ function readValue(rest: string, context: ValueContext): string {
   return expandReferences(value, variables);
 }
 
-/** Returns the text between the quote at the start and its closing one, with its escapes. */
+/** Returns the text between the opening and the closing quote, without resolving its escapes. */
 function readQuoted(text: string, { nextLine, warn }: ValueContext): string {
   const quote = text.charAt(0);
   const parts: string[] = [];
@@ -88,7 +88,7 @@ function readQuoted(text: string, { nextLine, warn }: ValueContext): string {
   for (let part: string | undefined = text.slice(1); part !== undefined; part = nextLine()) {
     let end = part.replace(/\\./gs, '..').indexOf(quote);
     const first = part.indexOf(quote);
-    // As in 'C:\data\'.
+    // A single-quoted value can end with a backslash, as in 'C:\data\'.
     if (quote === "'" && !hasQuote && first !== end && BLANK_OR_COMMENT.test(part.slice(first + 1))) {
       warn(QUOTE_DIFFERS);
       end = first;

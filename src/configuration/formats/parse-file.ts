@@ -18,7 +18,7 @@ export interface FileOptions {
 export interface Interpretation {
   readonly format: FileFormat;
   readonly file: ConfigurationFile;
-  /** For a `.env` file that is read as YAML, which expands no references: its reading as dotenv. */
+  /** For a `.env` file that is read as YAML, which expands no references, this is its interpretation as dotenv. */
   readonly asDotenv?: Interpretation | Rejection;
 }
 
@@ -27,7 +27,7 @@ interface Rejection {
   readonly error: ZkdError;
 }
 
-/** What a file can mean. The stored keys decide; see `chooseReading`. */
+/** The possible meanings of a file. `chooseInterpretation` selects one based on the stored keys. */
 export interface Interpretations {
   readonly source: string;
   readonly app: string | undefined;
@@ -38,7 +38,7 @@ export interface Interpretations {
 
 interface Input {
   readonly bytes: Buffer;
-  /** With line feeds only. Bytes that are not Unicode are read as Latin-1. */
+  /** The decoded text, with line endings normalized to line feeds. Bytes that are not Unicode are read as Latin-1. */
   readonly text: string;
   readonly isUnicode: boolean;
   readonly source: string;
@@ -52,7 +52,10 @@ const STARTS_WITH_NESTED_YAML = /^[\w.,-]+: *\n +[^\s:=]+:\s/;
 /** Indentation, or a value that is a list, a mapping, a block, an anchor, an alias or has a tag. */
 const YAML_SYNTAX = /^ +[^\s#]|^[^\s#]+: +[[{|>&*!]/m;
 
-/** Rejects with `usage` if no release accepts the file, and lists the problems by line. Errors never contain values. */
+/**
+ * Parses a file in every format that a release of zkd would use for it. Rejects with `usage` and the problems by line
+ * if no release accepts the file. Errors never contain values.
+ */
 export async function parseFile(bytes: Buffer, source: string, { app, format }: FileOptions): Promise<Interpretations> {
   checkApp(app);
   const decoded = decodeText(bytes);
@@ -111,7 +114,7 @@ async function interpretJsonFile(input: Input): Promise<Interpretation | Rejecti
   return line === undefined ? yaml : withYamlWarning(yaml, `line ${line} is not valid JSON`);
 }
 
-/** Adds a warning that the file is not read in the format of its name. */
+/** Adds a warning that the file is read as YAML although its name suggests another format. */
 function withYamlWarning(
   interpretation: Interpretation | Rejection,
   reason: string,

@@ -68,7 +68,7 @@ export async function parseYaml(
     ? joinDocuments(documents, app, source)
     : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
   const ambiguities = findAmbiguities(keys.values, context.ambiguousTexts);
-  // An application has keys, and no such text as its value.
+  // At the top level the space is certainly missing, because an application has keys rather than a value.
   const atTopLevel = ambiguities.find(({ key }) => key === appOf(key));
   if (atTopLevel) throw invalidFileError(source, [`line ${atTopLevel.line}: ${NO_SPACE_AFTER_COLON}`]);
   return { ...keys, warnings: [...context.warnings, ...keys.warnings], ambiguities };
@@ -97,11 +97,11 @@ const NO_MAPPING = 'the file must be a mapping of applications, each with its ke
 
 interface ParseContext extends FlattenContext {
   readonly text: string;
-  /** Grows with each document. */
+  /** The ambiguous texts of all documents read so far. */
   readonly ambiguousTexts: AmbiguousText[];
 }
 
-/** Undefined for an empty one. For Spring, a missing value is an empty one. */
+/** Checks and flattens one document. Returns undefined if it is empty. */
 function readDocument(document: Yaml.Document.Parsed, context: ParseContext): FlatDocument | undefined {
   const { yaml, text, lines, source, isSpring } = context;
   const problems: string[] = [];
@@ -191,16 +191,16 @@ const isAtLineStart = (text: string, position: number): boolean =>
 /** A key with a full-width colon, or with a non-breaking space after its colon. */
 const UNUSUAL_COLON = /^\s*[\w./[\]-]+(:\u00a0|\s*：)/;
 
-/** The lines that begin with a part of this value, where a key could stand as well. */
+/** Returns the lines that start with a part of this value, which is where a key could have been intended. */
 function linesStartedBy(text: string, [start, end]: readonly [number, number, number]): { at: number; line: string }[] {
   const all = Array.from(text.slice(start, end).matchAll(/.+/g), ({ 0: line, index }) => ({ at: start + index, line }));
   return isAtLineStart(text, start) ? all : all.slice(1);
 }
 
-/** `-Xmx1g`, `-Dkey=value` and `--option`: such lines are meant as one text. */
+/** Matches options such as `-Xmx1g`, `-Dkey=value` and `--option`. Such lines are text rather than list items. */
 const OPTION = /^\s*-([DX]\w|-)/;
 
-/** Whether YAML takes a list for text because no spaces follow its dashes. A single line may be a negative number. */
+/** Whether YAML reads a list as text because no spaces follow its dashes. A single line may be a negative number. */
 function isListWithoutSpaces(text: string, [start, end]: readonly [number, number, number]): boolean {
   const lines = text.slice(start, end).split('\n');
   return (
@@ -218,7 +218,7 @@ function contentOf(read: () => unknown, source: string): unknown {
   try {
     return read();
   } catch (error) {
-    // An alias that contains itself.
+    // This happens if an alias contains itself.
     throw invalidFileError(source, [withoutQuotedText(messageOf(error))]);
   }
 }

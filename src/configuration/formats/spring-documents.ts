@@ -1,4 +1,7 @@
-/** Joins the documents of a file as Spring does: later ones win, and a profile's belongs to `APP,PROFILE`. Pure. */
+/**
+ * Merges the documents of a file as Spring does. Later documents win, and the keys of a profile's document belong to
+ * `APP,PROFILE`. Pure.
+ */
 import { messageOf } from '../../errors.js';
 import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
@@ -7,7 +10,7 @@ import { KeyCollector } from './key-collector.js';
 
 export interface FileDocument extends Pick<FileKeys, 'lists'> {
   readonly entries: readonly FileEntry[];
-  /** Where it begins. */
+  /** The line on which the document starts. */
   readonly line: number;
 }
 
@@ -19,7 +22,7 @@ export const isActivationKey = (key: string): boolean => PROFILE_KEY.test(key) |
 
 export const hasSlashInMapKey = (name: string): boolean => /\[[^\]]*\/[^\]]*\]/.test(name);
 
-/** Why this name cannot be stored as Spring means it, if that is so. */
+/** Returns why a name cannot be stored with the meaning that it has in Spring, or undefined if it can. */
 export function problemOfName(name: string): string | undefined {
   if (hasSlashInMapKey(name)) return 'a slash in a map key cannot be stored: Spring Cloud would read a dot';
   try {

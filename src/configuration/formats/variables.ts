@@ -9,7 +9,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 export type Variables = ReadonlyMap<string, Buffer>;
 
 export interface VariableNaming {
-  /** Omitted from the names. */
+  /** The key prefix, which is left out of the variable names. */
   readonly prefix: string;
   readonly upcase: boolean;
 }
@@ -18,14 +18,14 @@ export interface VariableNaming {
 const MAX_VARIABLE_BYTES = 128 * 1024;
 /**
  * Linux allows 2 MiB for all arguments and variables of a command with the default stack limit. This leaves space for
- * the other ones.
+ * the arguments and the inherited variables.
  */
 const MAX_TOTAL_BYTES = 1536 * 1024;
 
 /**
  * Converts the keys below a prefix: `app/db.url` becomes `db_url` for the prefix `app`. Throws `not-found` if there are
- * no keys, `denied` if one may not be read, `conflict` if two keys get the same name, and `usage` for a value that a
- * variable cannot contain; the error names the key.
+ * no keys, `denied` if one is not readable, `conflict` if two keys get the same name, and `usage` for a value that a
+ * variable cannot contain. The error names the key.
  */
 export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }: VariableNaming): Variables {
   if (denied[0] !== undefined)
@@ -63,8 +63,8 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
 const encodedLength = (value: Buffer): number => (isUtf8(value) ? value.length : value.length * OCTAL_ESCAPE.length);
 
 /**
- * Replaces characters that a shell does not allow in names by `_`. If the prefix itself is a key, its name is its last
- * part.
+ * Returns the variable name for a key, with `_` for characters that a shell does not allow. If the prefix itself is a
+ * key, its name is its last part.
  */
 function nameOf(key: string, prefix: string, upcase: boolean): string {
   const below = key === prefix ? (partsOf(key).at(-1) ?? '') : key.slice(prefix.length + 1);
@@ -92,7 +92,7 @@ export function areSameVariables(a: Variables, b: Variables): boolean {
   return a.size === b.size && [...a].every(([name, value]) => b.get(name)?.equals(value) === true);
 }
 
-/** The octal form of a byte. */
+/** The `printf` escape for a byte, where `ooo` stands for its octal digits. */
 const OCTAL_ESCAPE = '\\0ooo';
 
 export interface Launch {
@@ -129,7 +129,7 @@ export function withVariables(variables: Variables, { command, env }: Launch): L
     const decode = `${name}=$(printf '%b.' "${encoded}") && ${name}=\${${name}%.}`;
     return `${decode} && export ${name} && unset ${chunkNames.join(' ')}`;
   });
-  // In other locales, a shell may combine bytes to characters. The command gets its own `LC_ALL` back.
+  // The shell runs with `LC_ALL=C`, so that it does not combine bytes into characters. The command gets its own value.
   const restoreLocale = textEnv['LC_ALL'] === undefined ? 'unset LC_ALL' : 'LC_ALL=$ZKD_LC_ALL; unset ZKD_LC_ALL';
   const restorePwd = textEnv['PWD'] === undefined ? '; unset PWD' : '';
   return {

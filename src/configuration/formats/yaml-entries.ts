@@ -16,8 +16,9 @@ export interface FlattenContext {
   readonly source: string;
   readonly app: string | undefined;
   readonly isSpring: boolean;
-  /** These two grow with each document. */
+  /** The warnings of all documents read so far. */
   readonly warnings: string[];
+  /** The number of keys and the size of the values in all documents read so far. */
   readonly used: { count: number; size: number };
 }
 
@@ -25,7 +26,7 @@ export interface FlatDocument extends FileDocument {
   readonly apps: ReadonlySet<string>;
 }
 
-/** A value with its place in the file. What comes from an alias has no node, and the line of the enclosing key. */
+/** A value with its location in the file. A value from an alias has no node, and the line of the enclosing key. */
 interface LocatedValue {
   readonly value: unknown;
   readonly node: unknown;
@@ -39,7 +40,7 @@ interface Leaf {
   readonly value: FileValue | number;
 }
 
-/** Throws `usage` for invalid keys, for keys that occur twice except in Spring's files, and for too many. */
+/** Flattens a document. Throws `usage` for invalid keys, too many keys, or duplicates unless it is a Spring file. */
 export function flattenDocument(root: LocatedValue, context: FlattenContext): FlatDocument {
   const { source, app, isSpring, used, warnings } = context;
   const entries: FileEntry[] = [];
@@ -90,7 +91,7 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
   return { line: root.line, apps, entries, lists };
 }
 
-/** `ancestors` contains the enclosing values, to detect an alias that refers to one of them. */
+/** Yields all leaves below a value. `ancestors` has the enclosing values, to detect an alias that refers to one. */
 function* leavesOf(
   located: LocatedValue,
   path: string,

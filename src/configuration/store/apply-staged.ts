@@ -20,7 +20,7 @@ import { CHANGERS_PATH, readState, statePath, type VersionedState } from './stat
 import { countFitting, findCapacity } from './transaction-size.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-/** Maximum number of bytes per transaction, because other clients wait while it is executed. */
+/** The maximum size of a transaction. It is kept small, because other clients wait while it is executed. */
 const MAX_TRANSACTION_BYTES = 256 * 1024;
 
 /** How long to wait for the process that decided a change to write it. */
@@ -28,9 +28,9 @@ const WRITER_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Waits until the pending change of `state` is written, and finally writes it itself. The process that decided the
- * change goes first, so that several processes do not disturb each other. Resolves when the state should be read again.
- * Rejects with `denied` if this session may not finish the change and the process that decided it is gone.
+ * Waits for another process to write the pending change of `state`, and writes it after a timeout. The process that
+ * decided the change goes first, so that several processes do not compete. Resolves when the state should be read
+ * again. Rejects with `denied` if this session cannot finish the change and the process that decided it is gone.
  */
 export async function waitUntilWritten(session: ZooKeeperSession, root: string, state: VersionedState): Promise<void> {
   const deadline = performance.now() + WRITER_TIMEOUT_MS;
@@ -48,8 +48,8 @@ export async function waitUntilWritten(session: ZooKeeperSession, root: string, 
 }
 
 /**
- * Writes the pending change of `state`, and resolves when this or another process has finished it. `plannedSteps` has the
- * steps if this process has just decided the change; they are tried first.
+ * Writes the pending change of `state`, and resolves when this or another process has finished it. If this process has
+ * just decided the change, it passes its `plannedSteps`, which are tried first.
  */
 export async function applyStaged(
   session: ZooKeeperSession,

@@ -1,7 +1,7 @@
 /**
- * Changes keys in three steps: read, plan, commit. If possible, everything is written in one transaction. It also sets
- * the state of the root, by which readers and other processes notice the change. A larger change is decided first
- * (`decide.ts`) and written afterwards (`apply-staged.ts`).
+ * Changes keys in three steps: read, plan, commit. If possible, everything is written in one transaction, which also
+ * updates the root's state, so that readers and other processes notice the change. A larger change is first staged and
+ * committed as a whole ("decided", see `decide.ts`), and then written to its znodes (`apply-staged.ts`).
  */
 import { randomBytes } from 'node:crypto';
 import { mayBeDone, ZkdError } from '../../errors.js';
@@ -26,9 +26,9 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface ChangeRequest {
   readonly root: string;
-  /** At most one change per key. */
+  /** The changes, with at most one for each key. */
   readonly changes: readonly KeyChange[];
-  /** Who makes the change; shown to others. */
+  /** The author of the change, which is shown to other users. */
   readonly by: string;
 }
 
@@ -43,9 +43,9 @@ export interface ChangeResult {
  * Applies all the changes or none, as seen by readers that use `readConfiguration`. First finishes a change that a
  * killed process had decided. Safe to repeat.
  *
- * Rejects with `conflict` if a key does not have the expected version, and with `denied` if a node may not be read or
- * written. After a lost connection, the error's details contain `outcome`: `unknown` (either all changes are applied or
- * none), or `decided` (the changes are applied, and the next change writes the missing nodes).
+ * Rejects with `conflict` if a key does not have the expected version, and with `denied` without permission to read or
+ * write a node. After a lost connection, `details.outcome` is `unknown` (either all changes are applied or none) or
+ * `decided` (the changes are applied, and the next change writes the missing nodes).
  */
 export async function changeKeys(session: ZooKeeperSession, request: ChangeRequest): Promise<ChangeResult> {
   await checkSizes(session, request.changes);
@@ -64,7 +64,7 @@ export async function changeKeys(session: ZooKeeperSession, request: ChangeReque
   });
 }
 
-/** Returns undefined if the change must be planned again. */
+/** Makes one attempt to apply the changes. Returns undefined if they must be planned again. */
 async function tryToChange(
   session: ZooKeeperSession,
   { root, changes, by }: ChangeRequest,

@@ -1,6 +1,6 @@
 /**
- * Transactions that also set the state of a root. Each succeeds only if nobody else has set the state since it was
- * read.
+ * Commits transactions that also update the state of a root. Each succeeds only if no other process has updated the
+ * state since it was read.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
@@ -21,7 +21,7 @@ import {
 } from './state.js';
 import { withFolders } from './tree.js';
 
-/** Returns the step that sets the next state if nobody has changed it since. */
+/** Returns the step that writes the next state. It fails if the state has changed since it was read. */
 export function stateStep(root: string, { version }: VersionedState, next: RootState): TransactionStep {
   const path = statePath(root);
   const data = formatState(next);
@@ -40,7 +40,7 @@ export interface Commit {
   readonly change: Change;
   /** All keys that the plan depends on, including those that need no change but have an expected version. */
   readonly keys: readonly string[];
-  /** Each step requires the node's version at the time of planning. */
+  /** The steps of the plan. Each requires the version that its node had at the time of planning. */
   readonly steps: readonly TransactionStep[];
 }
 
@@ -49,13 +49,13 @@ export const MAX_ATTEMPTS = 100;
 /** Maximum number of attempts that end with a lost connection. */
 export const MAX_CONNECTION_LOSSES = 10;
 
-/** With these pauses, a hundred concurrent changes finish within seconds. */
+/** Sleeps before the next attempt. With these random delays, a hundred concurrent changes finish within seconds. */
 export const backOff = (attempt: number): Promise<void> => sleep(Math.random() * backoffMs(attempt, 4, 500));
 
 /**
- * Commits a change in one transaction and returns its revision. Tries again if others have only changed other keys.
- * Rejects with an error for {@link isWriteConflict} if the change must be planned again, and with `outcome: "unknown"` if
- * the response was lost and the outcome can no longer be determined.
+ * Commits a change in one transaction and returns its revision. Retries if other processes changed only other keys.
+ * Rejects with a write conflict ({@link isWriteConflict}) if the change must be planned again, and with
+ * `outcome: "unknown"` if the response was lost and the outcome can no longer be determined.
  */
 export async function commit(session: ZooKeeperSession, { root, state, change, keys, steps }: Commit): Promise<number> {
   let known = state;
@@ -97,7 +97,7 @@ function isUntouched(before: RootState, latest: RootState, keys: readonly string
   return !changed.some((key) => ours.has(key)) && !keys.some((key) => theirs.has(key));
 }
 
-/** The error for a change that must be planned again. */
+/** Returns the error for a change that must be planned again. */
 export const writeConflictError = (root: string, cause: unknown): ZkdError =>
   new ZkdError('conflict', `Somebody else has changed "${root}"`, {
     cause,

@@ -1,6 +1,6 @@
 /**
- * Decides a change that is too large for one transaction. Its values are staged outside the tree, and it takes effect
- * when the state of the root refers to it.
+ * Commits ("decides") a change that is too large for one transaction. Its values are staged outside the tree, and the
+ * change takes effect as soon as the root's state refers to it.
  */
 import { hasReason, mayBeDone, type ZkdError } from '../../errors.js';
 import {
@@ -22,15 +22,14 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface Decision extends Omit<Commit, 'steps'> {
   readonly changes: readonly KeyChange[];
   readonly prepared: PreparedPlan;
-  /** Bytes that fit into a transaction. */
+  /** The number of bytes that fit into a transaction. */
   readonly capacity: number;
 }
 
 /**
- * Stages and decides a change that has passed {@link checkFits}, and returns its revision. If it rejects, it does so
- * like `commit`. Also rejects with `denied` if a node may not be written, because a decided change must always be
- * possible to write. A key that a client other than zkd creates at the moment of the decision goes unnoticed and is
- * overwritten.
+ * Stages and decides a change that has passed {@link checkFits}, and returns its revision. Rejects like `commit`, and
+ * with `denied` without permission to write a node, because a decided change must always be writable. If a client other
+ * than zkd creates one of the keys during the decision, this goes unnoticed and the key is overwritten.
  */
 export async function decideStaged(
   session: ZooKeeperSession,
@@ -68,14 +67,14 @@ async function stageChange(
   }
 }
 
-/** Nothing is decided yet, so the change starts again after a lost response. */
+/** Returns a handler that turns a lost response into a conflict. Nothing is decided yet, so the change starts over. */
 const replanIfLost = (root: string) => (error: unknown) => {
   throw mayBeDone(error) ? writeConflictError(root, error) : error;
 };
 
 /**
- * Staged values are protected like the final ones: each has the ACL of its node, or of the folder in which the node
- * will be created.
+ * Packs the changed values for staging. They are protected like the final values: each has the ACL of its node, or of
+ * the folder in which the node will be created.
  */
 async function buildStagedParts(
   session: ZooKeeperSession,
@@ -94,8 +93,8 @@ async function buildStagedParts(
 }
 
 /**
- * Rejects a change that could not be written after the decision. Each step must fit into a transaction, and for the
- * rehearsal all steps without their data must fit into one.
+ * Rejects a change that would be too large to write after the decision. Each step must fit into a transaction, and all
+ * steps without their data must fit into the trial transaction.
  */
 export async function checkFits(
   session: ZooKeeperSession,

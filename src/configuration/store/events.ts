@@ -7,12 +7,12 @@ export interface KeyEvent {
   readonly key: string;
   /** When the znode was written; for a deleted key, when its absence was noticed. */
   readonly time: string;
-  /** Null, like `dataLength`, if the key was deleted. */
+  /** The key's version. It is null, like `dataLength`, if the key was deleted. */
   readonly version: number | null;
   readonly dataLength: number | null;
 }
 
-/** Sorted by key. Writing the same value again is not an event. */
+/** Returns the events between two configurations, sorted by key. Writing the same value again is not an event. */
 export function eventsBetween(before: Configuration, after: Configuration, now: Date): KeyEvent[] {
   const events: KeyEvent[] = [];
   for (const [key, { value, mtime, version }] of after.keys) {

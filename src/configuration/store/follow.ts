@@ -11,25 +11,24 @@ import { statePath } from './state.js';
 import { Notifier } from '../../runtime/async/notifier.js';
 
 export interface FollowRequest extends KeyRange {
-  /** How long nothing must have changed before the configuration is read; 100 by default. */
+  /** How long the keys must stay unchanged before the configuration is read. The default is 100 ms. */
   readonly settleMs?: number | undefined;
 }
 
 const DEFAULT_SETTLE_MS = 100;
 const MAX_SETTLE_MS = 10_000;
 
-/** The maximum time to wait if changes never stop. */
+/** Returns the maximum time to wait if changes never stop. */
 export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
 
 /**
  * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. Before
- * that, it waits until nothing has changed for `settleMs`, nor during the read, but at most for {@link
- * maxSettleMs}. Every configuration is complete, as `readConfiguration` returns it. Sends no requests while nothing
- * changes.
+ * that, it waits until nothing has changed for `settleMs` or during the read, but no longer than {@link maxSettleMs}.
+ * Every configuration is consistent, as with `readConfiguration`. It sends no requests while nothing changes.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
  * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
- * `denied` if the root may not be read.
+ * `denied` if the root is not readable.
  */
 export async function* followConfiguration(
   context: SessionSource,
@@ -38,8 +37,7 @@ export async function* followConfiguration(
   const finished = new AbortController();
   const signal = AbortSignal.any([context.signal, finished.signal]);
   const watcher = new ConfigurationWatcher({ ...context, signal }, range);
-  // Aborts a signal instead of racing this promise with each wait: every race would add a handler to this long-lived
-  // promise, which is a memory leak.
+  // A failure aborts the signal. Racing this long-lived promise with each wait would leak a handler every time.
   watcher.watch().catch((error: unknown) => finished.abort(error));
   let last: Configuration | undefined;
   try {
@@ -60,7 +58,7 @@ class ConfigurationWatcher {
   readonly #context: SessionSource;
   readonly #range: KeyRange;
   readonly #reader: ConfigurationReader;
-  /** The session opened last. */
+  /** The most recently opened session. */
   #session: ZooKeeperSession | undefined;
   #watching: readonly Promise<void>[] = [];
   /** Number of watches that have not been set for the first time yet. */
@@ -77,7 +75,7 @@ class ConfigurationWatcher {
     this.#reader = new ConfigurationReader(range, context.signal);
   }
 
-  /** Watches until it fails or the signal aborts. */
+  /** Watches the root and its state until a watch fails or the signal aborts. */
   async watch(): Promise<void> {
     const { root, prefix } = this.#range;
     const { signal, onConnection } = this.#context;
@@ -128,7 +126,7 @@ class ConfigurationWatcher {
     }
   }
 
-  /** Reads the configuration, and waits for a session that responds. */
+  /** Reads the configuration, retrying while ZooKeeper is unavailable. */
   read(): Promise<Configuration> {
     const isOutage = (error: unknown): boolean => isUnavailable(error) || hasReason(error, 'closed');
     return retryDuringOutage({ signal: this.#context.signal, isOutage }, () => {
@@ -141,8 +139,8 @@ class ConfigurationWatcher {
   }
 
   /**
-   * Rejects if ZooKeeper cannot be reached before all watches are set. Later it retries, even if the engine that
-   * provides the servers' addresses is unavailable.
+   * Opens a session. Until all watches are set, it rejects if ZooKeeper cannot be reached. Later it retries, even if
+   * the engine that provides the servers' addresses is unavailable.
    */
   async #open(): Promise<ZooKeeperSession> {
     const { open, signal } = this.#context;
@@ -160,7 +158,7 @@ class ConfigurationWatcher {
   }
 }
 
-/** Whether both have the same keys, values and unreadable nodes. */
+/** Whether two configurations have the same keys, values and unreadable nodes. */
 function isSame(a: Configuration, b: Configuration): boolean {
   if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
   for (const [key, { value }] of a.keys) {

@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { partsOf } from './keys.js';
 import { readConfiguration, type ConfigurationKey } from './read.js';
 
-/** Rejects with `not-found` if the key does not exist, and with `denied` if it may not be read. */
+/** Reads a key. Rejects with `not-found` if it does not exist, and with `denied` if it is not readable. */
 export async function getKey(
   session: ZooKeeperSession,
   { root, key, signal }: { readonly root: string; readonly key: string; readonly signal?: AbortSignal },

@@ -32,18 +32,18 @@ const keyOf = ([app = '', ...rest]: readonly string[]): string =>
   rest.length === 0 ? app : `${app}/${rest.join('.')}`;
 
 /**
- * Returns the name of a node below the root, which can be a key or a folder. Undefined for a name that no key can have,
- * such as one that begins with a dot.
+ * Returns the key or folder name of a node below the root. Returns undefined for a name that no key can have, such as
+ * one that starts with a dot.
  */
 export function keyOfPath(root: string, path: string): string | undefined {
   const parts = path.slice(root === '/' ? 1 : root.length + 1).split(/[./]/);
   return parts.includes('') ? undefined : keyOf(parts);
 }
 
-/** The parts of a key, which are the names of its nodes if each part has a node of its own. */
+/** Splits a key into its parts. These are the names of its nodes if each part has a node of its own. */
 export const partsOf = (key: string): string[] => key.split(/[./]/);
 
-/** The folders that contain the key, the nearest first: `app/db` and `app` for `app/db.url`. */
+/** Returns the folders that contain the key, the nearest first: `app/db` and `app` for `app/db.url`. */
 export function foldersOf(key: string): string[] {
   const parts = partsOf(key);
   return parts.slice(1).map((_, index) => keyOf(parts.slice(0, parts.length - 1 - index)));

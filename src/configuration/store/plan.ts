@@ -6,7 +6,7 @@ import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
 
 export interface KeyChange {
   readonly key: string;
-  /** Null deletes the key. */
+  /** The new value, or null to delete the key. */
   readonly value: Uint8Array | null;
   /** The version that the key must have; null if the key must not exist; undefined for any state. */
   readonly expected?: number | null | undefined;
@@ -21,21 +21,21 @@ export interface ChangedKey {
 
 export interface Plan {
   readonly changed: readonly ChangedKey[];
-  /** Parents are created before their children, and deleted after them. */
+  /** The transaction steps. Parents are created before their children, and deleted after them. */
   readonly steps: readonly TransactionStep[];
-  /** Checks that keys with an expected version, which need no change, still have that version. */
+  /** The steps that check the expected versions of keys that need no change. */
   readonly checks: readonly TransactionStep[];
 }
 
 export interface PlanOptions {
-  /** For a decided change, which can no longer be rejected: returns whether it has already been written. */
+  /** Returns whether a key is already written. It is set only for a decided change, which can no longer be rejected. */
   readonly isWritten?: (change: KeyChange) => boolean;
 }
 
 /** The ACLs of folders, by path. */
 export type Acls = ReadonlyMap<string, readonly AclEntry[]>;
 
-/** The folders whose ACLs matter for the plan: those above keys that are created or deleted. */
+/** Returns the folders whose ACLs matter for the plan: those above keys that are created or deleted. */
 export function findAffectedFolders(tree: KeyTree, changes: readonly KeyChange[]): string[] {
   const paths = new Set<string>();
   for (const { key, value } of changes) {

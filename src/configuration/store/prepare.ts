@@ -49,7 +49,7 @@ export async function readPlan(
   throw writeConflictError(root, undefined);
 }
 
-/** Reads the nodes of these keys and the folders above them. Rejects with `denied` if one of them may not be read. */
+/** Reads the nodes of these keys and the folders above them. Rejects with `denied` if one of them is not readable. */
 export async function readAffectedNodes(
   session: ZooKeeperSession,
   root: string,
@@ -63,8 +63,8 @@ export async function readAffectedNodes(
 }
 
 /**
- * Rejects with `denied` if an ACL is not shown completely, because a new node with such an ACL would be closed to
- * everybody.
+ * Reads the ACLs of these nodes. Rejects with `denied` if the server masks a part of one, because nobody could access a
+ * new node with such an ACL.
  */
 export async function readAcls(
   session: ZooKeeperSession,
@@ -86,7 +86,7 @@ function deniedError(path: string, problem: string): ZkdError {
   });
 }
 
-/** Creates a node and its parents if they are missing: empty, and open to everybody. */
+/** Creates a node and its parents if they are missing. They are empty and have an open ACL. */
 export async function ensureNode(session: ZooKeeperSession, path: string): Promise<void> {
   await createNode(session, { path, data: Buffer.alloc(0), parents: true }).catch(
     ignoreError('The znode already exists', { only: (error) => hasReason(error, 'node-exists') }),

@@ -21,7 +21,7 @@ export async function previewKeys(
     const { prepared } = await validatePlan(session, root, changes);
     return { changed: prepared.plan.changed, revision: state.revision };
   }
-  // The znodes are behind an unfinished change, which a real run would write first. So compare with what readers see.
+  // The znodes lag behind an unfinished change, which a real run would write first. So compare with what readers see.
   await readAffectedNodes(session, root, changes);
   const { keys, revision } = await readConfiguration(session, { root });
   return { changed: changes.flatMap((change) => predictChange(change, keys.get(change.key))), revision };

@@ -12,9 +12,9 @@ export interface ConfigurationKey {
   readonly path: string;
   readonly value: Buffer;
   readonly version: number;
-  /** ISO 8601, UTC. */
+  /** The time of the last modification (ISO 8601, UTC). */
   readonly mtime: string;
-  /** See {@link KeyTree.identify}. Absent while the value is only staged. */
+  /** Identifies the key's nodes, see {@link KeyTree.identify}. It is absent while the value is only staged. */
   readonly identity?: string;
   /** Whether the key is an ephemeral znode, such as that of a lock holder. */
   readonly isEphemeral?: boolean;
@@ -22,11 +22,11 @@ export interface ConfigurationKey {
 
 export interface Configuration {
   readonly root: string;
-  /** Increases with each change by zkd. Changes by other clients do not count. */
+  /** A number that increases with each change by zkd. Changes by other clients do not count. */
   readonly revision: number;
-  /** By key, sorted by character code. */
+  /** The keys by name, sorted by character code. */
   readonly keys: ReadonlyMap<string, ConfigurationKey>;
-  /** Nodes that may not be read; the nodes below them are not read either. */
+  /** The nodes that the session has no permission to read. The nodes below them are not read either. */
   readonly denied: readonly string[];
 }
 
@@ -70,7 +70,7 @@ export class ConfigurationReader {
    * since the last call.
    */
   async read(session: ZooKeeperSession, touched: Iterable<string> = []): Promise<Configuration> {
-    // Nothing reports that a denied node has become readable or is gone, so everything is read again.
+    // No watch reports that a denied node has become readable or was deleted, so everything is read again.
     const hasDenied = this.#snapshot !== undefined && this.#snapshot.tree.denied.length > 0;
     let snapshot = hasDenied ? undefined : this.#snapshot;
     let staleNames = [...touched];

@@ -1,7 +1,7 @@
 /**
  * Determines which keys are secret: those whose znode, or one above it up to the root of the configuration, is not
- * readable by everybody. ZooKeeper does not inherit ACLs, so a node below a closed one may be open by mistake; its key
- * still counts as secret.
+ * readable by everyone. ZooKeeper does not inherit ACLs, so a node below a restricted one may be open by mistake. Its
+ * key still counts as secret.
  */
 import { hasReason } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
@@ -36,7 +36,7 @@ export async function findSecrets(
   return new Set(keys.filter((key) => [root, ...nodesOf(key)].some((path) => restricted.has(path))));
 }
 
-/** Finds the nodes with these names, including those that may not be read. */
+/** Finds the nodes with these names, including those that are not readable. */
 async function findPaths(
   session: ZooKeeperSession,
   root: string,
@@ -50,7 +50,7 @@ async function findPaths(
   ];
 }
 
-/** The path and all its parents below the root. */
+/** Returns the path and all its parents below the root. */
 function pathsUpTo(root: string, path: string): string[] {
   const paths: string[] = [];
   for (let above: string | null = path; above !== null && above.length > root.length; above = parentPath(above))

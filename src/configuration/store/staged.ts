@@ -14,7 +14,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface StagedChange {
   readonly key: string;
   readonly value: Uint8Array | null;
-  /** Whether the key had a node when the change was decided. If it has none now, somebody has deleted it since. */
+  /** Whether the key had a node when the change was decided. If it has none now, it was deleted since. */
   readonly existed: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface StagedPart {
 
 /** How much of a transaction a part may fill. A larger value gets a part of its own. */
 const MAX_PART_FRACTION = 0.75;
-/** Overhead of a key in the first line. */
+/** The bytes that each key needs in the JSON header, besides its name. */
 const KEY_OVERHEAD_BYTES = 24;
 
 /** Packs changes into as few nodes as they fit in. Pure. */
@@ -74,7 +74,7 @@ export function unpackChanges(data: Buffer): StagedChange[] {
 }
 
 /**
- * Reads the staged values of a change, except those that may not be read. Returns none if the change no longer exists.
+ * Reads the staged values of a change, except unreadable ones. Returns none if the change no longer exists.
  */
 export async function readStaged(
   session: ZooKeeperSession,
@@ -97,8 +97,8 @@ export async function readStaged(
 }
 
 /**
- * Whether a decided change needs no further writing, because its node was modified after the decision: by a process
- * that writes the change, or later by another client. A deletion is done when no older value of the key is left. Pure.
+ * Whether a decided change of a key is done, because its node was modified after the decision: by a process that writes
+ * the change, or later by another client. A deletion is done when no older value of the key is left. Pure.
  */
 export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, { zxid }: VersionedState): boolean {
   const isLater = ({ stat }: TreeNode): boolean => BigInt(stat.mzxid) > zxid;

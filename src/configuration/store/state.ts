@@ -16,17 +16,17 @@ export const CHANGERS_PATH = joinPath(METADATA_PATH, 'changers');
 
 export interface RecentChange {
   readonly id: string;
-  /** Null if there are too many to list. */
+  /** The changed keys, or null if there are too many to list. */
   readonly keys: readonly string[] | null;
 }
 
 export interface RootState {
-  /** Increases with each change by zkd; 0 before the first. */
+  /** A number that increases with each change by zkd. It is 0 before the first change. */
   readonly revision: number;
   /** Who made the last change, and when (ISO 8601, UTC); null before the first. */
   readonly by: string | null;
   readonly at: string | null;
-  /** Name below `staged` of a change that is decided but not written to its nodes yet. */
+  /** The name below `staged` of a change that is decided, but not yet written to its nodes. */
   readonly pending: string | null;
   /** The last changes, the newest first. */
   readonly recent: readonly RecentChange[];
@@ -36,17 +36,18 @@ export interface RootState {
 
 /** The state and the version of its node. */
 export interface VersionedState extends RootState {
-  /** Null if the node does not exist yet. */
+  /** The version of the state's node, or null if it does not exist yet. */
   readonly version: number | null;
-  /** The zxid of the last change as a number: later changes have greater ones. 0 before the first. */
+  /** The zxid of the last change, or 0 before the first. Later changes have greater zxids. */
   readonly zxid: bigint;
 }
 
 /** Version of the state format. */
 const FORMAT_VERSION = 1;
 const INITIAL_STATE: RootState = { revision: 0, by: null, at: null, pending: null, recent: [] };
-/** Maximum number of changes in the state, and of characters for the keys of each. */
+/** The maximum number of changes that the state lists. */
 export const MAX_RECENT_CHANGES = 32;
+/** The maximum number of characters for the keys of one change in that list. */
 const MAX_KEY_LIST_LENGTH = 200;
 
 export const statePath = (root: string): string => joinPath(ROOTS_PATH, encodeName(root));
@@ -68,8 +69,8 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
 }
 
 /**
- * Throws `refused` if a newer zkd wrote the state, and `failure` if zkd did not write it, because then it is unknown
- * whether a change is pending. Pure.
+ * Parses a state. Throws `refused` if a newer zkd wrote it, and `failure` if zkd did not write it, because then it is
+ * unknown whether a change is pending. Pure.
  */
 export function parseState(path: string, data: Uint8Array): RootState {
   const { version, revision, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
@@ -79,7 +80,7 @@ export function parseState(path: string, data: Uint8Array): RootState {
     return { revision, by, at, pending, recent, unknown } as RootState;
   throw new ZkdError('failure', `Znode "${path}" has data that zkd did not write`, {
     details: { path },
-    // Does not suggest deleting the node, because it may refer to a change that is decided but not written yet.
+    // Do not suggest deleting the node, because it may refer to a change that is decided but not written yet.
     suggestions: [cmd`zkd znode get ${path}`],
   });
 }
@@ -110,7 +111,7 @@ export function nextState(state: RootState, { id, keys, by, isStaged }: Change):
 }
 
 /**
- * Returns the keys that were changed between two states; undefined if the later one does not contain all of them. Pure.
+ * Returns the keys that were changed between two states, or undefined if the later state does not list them all. Pure.
  */
 export function keysChangedBetween(before: RootState, after: RootState): readonly string[] | undefined {
   if (before.pending !== null || after.pending !== null) return undefined;

@@ -1,15 +1,18 @@
-/** How many steps fit into a transaction on the servers of a session. */
+/** Determines how many steps fit into one transaction on the servers of a session. */
 import { ZkdError } from '../../errors.js';
 import { MAX_TRANSACTION_BYTES, stepSize, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 
-/** Upper limit for the size of a state. */
+/** The space that each transaction reserves for the root's state. */
 const MAX_STATE_BYTES = 12 * 1024;
-/** So much is sent without a trial. If the servers take less, the session says so. */
+/** Transactions up to this size are sent without testing the limit. If it is lower, the session reports an error. */
 const MIN_CAPACITY_BYTES = 4 * 1024;
 /** Servers keep their last 500 transactions in memory, so a small change should not contain many checks. */
 const MAX_CHECKS_BYTES = 64 * 1024;
 
-/** Returns the bytes for steps beside a state: enough for all of these, if the servers take that many by default. */
+/**
+ * Returns how many bytes of steps fit into a transaction besides the state. This is the size of all these steps, unless
+ * that exceeds the default or the actual limit of the servers.
+ */
 export async function findCapacity(session: ZooKeeperSession, steps: readonly TransactionStep[]): Promise<number> {
   const totalBytes = steps.reduce((sum, step) => sum + stepSize(step, session.chroot ?? ''), 0);
   let capacity = Math.min(totalBytes, MAX_TRANSACTION_BYTES - MAX_STATE_BYTES);

@@ -17,7 +17,7 @@ const ROOT_NAME = '';
 /** The nodes that were read from a tree, including folders, by name. */
 export class KeyTree {
   readonly root: string;
-  /** Nodes that may not be read; the nodes below them are missing, too. */
+  /** The nodes that the session has no permission to read. The nodes below them are missing, too. */
   readonly denied: readonly string[];
   readonly #nodes: ReadonlyMap<string, readonly TreeNode[]>;
 
@@ -50,7 +50,7 @@ export class KeyTree {
     return this.nodesNamed(key).find(isKeyNode);
   }
 
-  /** Returns a text that changes when a node of this key is created or deleted. A version starts again at 0 then. */
+  /** Returns an id that changes when a node of this key is created or deleted, which resets the key's version to 0. */
   identify(key: string): string {
     return this.nodesNamed(key)
       .filter(isKeyNode)
@@ -72,8 +72,8 @@ export class KeyTree {
   }
 
   /**
-   * For a key that does not exist: returns the nearest folder above it (undefined if even the root is missing), and the
-   * path at which to create the key.
+   * Returns the path at which to create a key that does not exist, and the nearest folder above it. The folder is
+   * undefined if even the root is missing.
    */
   locate(key: string): { readonly folder: TreeNode | undefined; readonly path: string } {
     const parts = partsOf(key);
@@ -94,7 +94,7 @@ export class KeyTree {
   }
 }
 
-/** Nodes with a level for each part take precedence over nodes with dots in their names. */
+/** Sorts nodes of the same key. A path with a level for each part takes precedence over one with dots in its names. */
 const byPrecedence = (a: TreeNode, b: TreeNode): number =>
   b.path.split('/').length - a.path.split('/').length || compare(a.path, b.path);
 
@@ -106,7 +106,7 @@ export function isKeyNode({ data, stat }: Pick<TreeNode, 'data' | 'stat'>): bool
   return data.length > 0 || (stat.numChildren === 0 && (stat.cversion === 0 || stat.version > 0));
 }
 
-/** The keys and all folders above them. */
+/** Returns the keys and all folders above them. */
 export const withFolders = (keys: readonly string[]): Set<string> =>
   new Set(keys.flatMap((key) => [key, ...foldersOf(key)]));
 
@@ -118,8 +118,8 @@ export interface ReadTreeRequest {
 }
 
 /**
- * Reads nodes with their data; returns an empty tree if the root does not exist. Rejects with `denied` if the root may
- * not be read.
+ * Reads nodes with their data. Returns an empty tree if the root does not exist, and rejects with `denied` if the root
+ * is not readable.
  */
 export async function readTree(
   session: ZooKeeperSession,

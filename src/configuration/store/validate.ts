@@ -1,4 +1,4 @@
-/** Finds the reasons to reject a change before anything is written. */
+/** Validates a change before anything is written. */
 import { MAX_TRANSACTION_BYTES, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { checkFits } from './decide.js';
 import type { KeyChange } from './plan.js';
@@ -7,7 +7,7 @@ import { countFitting, findCapacity, tooLargeError } from './transaction-size.js
 
 export interface ValidPlan {
   readonly prepared: PreparedPlan;
-  /** Bytes that fit into a transaction. */
+  /** The number of bytes that fit into a transaction. */
   readonly capacity: number;
   /** Whether the steps need more than one transaction. */
   readonly isStaged: boolean;

@@ -4,9 +4,7 @@ import { eventsBetween, type KeyEvent } from './events.js';
 import { followConfiguration } from './follow.js';
 import type { Configuration } from './read.js';
 
-/**
- * Short, because events should be reported quickly. Keys that zkd changes together are reported together in any case.
- */
+/** This delay is short, so that events are reported quickly. Keys that zkd changes together always arrive together. */
 const SETTLE_MS = 50;
 
 export interface KeyWatchContext {
@@ -15,7 +13,7 @@ export interface KeyWatchContext {
   /** Called once with the number of existing keys. */
   readonly onStart: (count: number) => void;
   readonly onConnection: (isConnected: boolean) => void;
-  /** Called once for each node that may not be read. */
+  /** Called once for each node that is not readable. */
   readonly onDenied: (path: string) => void;
 }
 

@@ -5,8 +5,8 @@ import { runWithinLimits, type TemplateLimits } from './template-limits.js';
 
 /**
  * Renders a template and preserves every byte of the template and the values. Rejects with `not-found` if a key, a
- * service or a variable is missing, with `denied` if a key may not be read, and with `usage` for an invalid template;
- * the message contains the line. An abort ends the rendering at once.
+ * service or a variable is missing, with `denied` if a key is not readable, and with `usage` for an invalid template.
+ * The message contains the line. An abort stops the rendering at once.
  */
 export async function renderTemplate(
   template: string | Uint8Array,

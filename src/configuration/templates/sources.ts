@@ -11,7 +11,7 @@ import { findTemplateNeeds, type TemplateNeeds } from './template-needs.js';
 import { Notifier } from '../../runtime/async/notifier.js';
 
 export interface SourcesRequest {
-  /** Only data that these templates use is read, as far as they show it. */
+  /** The templates. Only the data that they use is read, as far as their text shows it. */
   readonly templates: readonly (string | Uint8Array)[];
   /** Root of the configuration. */
   readonly root: string;
@@ -20,7 +20,7 @@ export interface SourcesRequest {
   readonly env: Sources['env'];
 }
 
-/** Rejects with `usage` for an invalid template. */
+/** Reads the data that the templates need. Rejects with `usage` for an invalid template. */
 export async function readSources(
   session: ZooKeeperSession,
   request: SourcesRequest,
@@ -37,19 +37,19 @@ export async function readSources(
 }
 
 export interface FollowOptions {
-  /** How long nothing must have changed before the data is returned. */
+  /** How long the data must stay unchanged before it is returned. */
   readonly settleMs: number;
   /**
-   * Called when the consumer asks for the next data. If it returns true, the same data is returned again after a pause,
+   * Called when the consumer requests the next data. If it returns true, the same data is returned again after a delay,
    * which doubles each time.
    */
   readonly isUnfinished?: (() => Promise<boolean>) | undefined;
 }
 
 /**
- * Yields the data at the start and again after each change, when nothing has changed for `settleMs`, or after {@link
- * maxSettleMs}. Survives lost connections and sessions like {@link followConfiguration}; meanwhile, the data read
- * last stays valid.
+ * Yields the data at the start, and again once it has changed and then stayed unchanged for `settleMs` (waiting no
+ * longer than {@link maxSettleMs}). Like {@link followConfiguration}, it survives lost connections and sessions, during
+ * which the last data stays valid.
  */
 export async function* followSources(
   context: SessionSource,
@@ -119,7 +119,7 @@ class SourcesWatcher {
     }
   }
 
-  /** Returns the last data again after this time, unless a change comes first. */
+  /** Schedules the last data to be returned again after this time, unless a change comes first. */
   repeat(afterMs: number): void {
     if (this.#failure === undefined) this.#retryTimer = setTimeout(() => this.#publish(), afterMs);
   }
@@ -152,7 +152,7 @@ class SourcesWatcher {
     }).catch((error: unknown) => this.#fail(error));
   }
 
-  /** Waits until the services have settled. `followConfiguration` does the same for keys. */
+  /** Delays the next update until the services have settled. `followConfiguration` does the same for keys. */
   #settle(): void {
     const { settleMs } = this.#request;
     const now = performance.now();
@@ -184,8 +184,7 @@ function servicesOf(registrations: readonly Registration[]): Sources['services']
     if (!usable || address === null) continue;
     const instances = services.get(service) ?? [];
     services.set(service, instances);
-    // Removes line breaks, because anybody may write these values, and they could change the meaning of a rendered
-    // file.
+    // Line breaks are escaped, because anyone can write these values and could change the meaning of a rendered file.
     const entries = Object.entries(metadata).map(([key, value]) => [escapeLine(key), escapeLine(value)] as const);
     instances.push({ id, address, port, tags: tags.map(escapeLine), metadata: Object.fromEntries(entries) });
   }

@@ -14,7 +14,7 @@ export interface Sources {
   readonly configuration: Configuration;
   /** Usable instances by service, sorted by id. */
   readonly services: ReadonlyMap<string, readonly ServiceInstance[]>;
-  /** The root of the registry, and its services and instances that may not be read. */
+  /** The root of the registry, and the paths of its services and instances that are not readable. */
   readonly registry: { readonly root: string; readonly denied: readonly string[] };
   readonly env: Readonly<Record<string, string | undefined>>;
 }

@@ -32,7 +32,7 @@ interface HandlebarsCallOptions {
   readonly loc?: { readonly start: { readonly line: number } };
 }
 
-/** Marks a value in the result that is not text. It begins with a lone surrogate that no other text here contains. */
+/** Marks a value in the result that is not text. It starts with a lone surrogate that no other text here contains. */
 const NON_TEXT_MARKER = '\ud800(no text)';
 const NON_TEXT_PROTOTYPE: object = Object.create(null, {
   [Symbol.toPrimitive]: { value: () => NON_TEXT_MARKER },
@@ -92,8 +92,8 @@ const isNumberLiteral = (node: unknown): node is NumberLiteral =>
   isObject(node) && 'type' in node && node.type === 'NumberLiteral';
 
 /**
- * Replaces arguments that the library would write differently from the template by their text: it makes 3.1 of 3.10,
- * and 640 of 0640. Other numbers stay numbers, for `if` and `json`. Modifies the syntax tree in place.
+ * Replaces number arguments by their text if Handlebars would change them: it turns 3.10 into 3.1, and 0640 into 640.
+ * Other numbers stay numbers, for `if` and `json`. Modifies the syntax tree in place.
  */
 function withNumbersAsText<T>(tree: T, template: string): T {
   const lines = splitLines(template);
@@ -176,7 +176,7 @@ const LOOKUP_PROBLEMS: Partial<Record<ZkdError['code'], string>> = {
   denied: 'has no permission to read',
 };
 
-/** Removes the name from errors. */
+/** Runs the helper `name`, and replaces its errors by ones that do not reveal the name that it looked up. */
 function hideNameInErrors(name: string, work: () => unknown): unknown {
   try {
     return work();
@@ -190,7 +190,7 @@ function hideNameInErrors(name: string, work: () => unknown): unknown {
 const formatValueCount = (min: number, max: number): string =>
   min === max ? formatCount(min, 'value') : `${min} to ${max} values`;
 
-/** Rejects other values, which the library would treat as an empty list. */
+/** Wraps `each` or `with` so that it rejects values other than objects, which Handlebars would treat as empty. */
 function requireObjectArgument(helper: Handlebars.HelperDelegate | undefined): Handlebars.HelperDelegate {
   return function (this: unknown, ...args: unknown[]): unknown {
     const { name, loc } = args.at(-1) as HandlebarsCallOptions;
@@ -207,7 +207,7 @@ function atLine({ code, message, details, suggestions }: ZkdError, line: number 
   return new ZkdError(code, `Line ${line} of the template: ${message}`, { details: { ...details, line }, suggestions });
 }
 
-/** Replaces the library's own errors, which may contain values. Only the line and a name are kept. */
+/** Runs `work` and translates the errors of Handlebars, which may contain values. Only the line and a name are kept. */
 function withTranslatedErrors<T>(work: () => T): T {
   try {
     return work();

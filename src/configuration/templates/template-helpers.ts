@@ -71,7 +71,7 @@ function requireText(value: unknown, description: string): string {
 
 const requireKey = (value: unknown): string => parseKey(requireText(value, 'a key'));
 
-/** Without quotes, a word such as `5s` is the name of a field. */
+/** Returns the `default=` option. It throws for an unquoted word such as `5s`, which Handlebars reads as a field. */
 function defaultOf(named: HelperCall['named']): unknown {
   if ('default' in named && named['default'] === undefined)
     throw new ZkdError('usage', 'default= names a field that does not exist: put text in quotes');
@@ -82,7 +82,7 @@ function throwNotFound(message: string, details: Readonly<Record<string, unknown
   throw new ZkdError('not-found', message, { details, suggestions: suggestion === undefined ? [] : [suggestion] });
 }
 
-/** Throws `denied` if it is unknown whether the key exists, because its node may not be read. */
+/** Throws `denied` if it is unknown whether the key exists, because its node is not readable. */
 function checkKeyIsReadable({ configuration: { root, denied } }: Sources, key: string, isPrefix = false): void {
   const path = denied.find((deniedPath) => {
     const folder = keyOfPath(root, deniedPath);
@@ -91,7 +91,7 @@ function checkKeyIsReadable({ configuration: { root, denied } }: Sources, key: s
   if (path !== undefined) throw new ZkdError('denied', `No permission to read "${path}"`, { details: { key, path } });
 }
 
-/** Throws `denied` if an instance may not be read, because it would be missing in the result. */
+/** Throws `denied` if an instance is not readable, because it would be missing from the result. */
 function checkServiceIsReadable({ registry: { root, denied } }: Sources, service: string): void {
   const path = denied.find(
     (deniedPath) => deniedPath === root || `${deniedPath}/`.startsWith(`${servicePath(root, service)}/`),
@@ -119,7 +119,7 @@ function keysBelow(
   return found.map(([key, entry]) => [key.slice(prefix.length + 1), entry]);
 }
 
-/** Treats an empty list like a missing key, because the result is rarely what the author wants. */
+/** Throws `not-found` if a list has fewer items than `min=`, which defaults to 1: an empty list is rarely intended. */
 function checkCount(
   count: number,
   { min = 1 }: HelperCall['named'],
@@ -155,7 +155,7 @@ function treeOf(keys: readonly (readonly [name: string, found: ConfigurationKey]
 }
 
 /**
- * Combines `hosts[0]` and `hosts[1]` to the list `hosts`, which is the inverse of what `config apply` does with lists.
+ * Combines `hosts[0]` and `hosts[1]` into the list `hosts`, which reverses what `config apply` does with lists.
  */
 function withLists(
   entries: readonly (readonly [name: string, value: unknown])[],

@@ -26,12 +26,12 @@ export type WorkerResponse =
   | { readonly failure: Pick<ZkdError, 'code' | 'message' | 'details' | 'suggestions'> };
 
 const WORKER_PATH = fileURLToPath(new URL('../../template-worker.js', import.meta.url));
-/** Time limit in this thread, which handles no signals meanwhile. */
+/** The time limit in the main thread, which cannot handle signals while a template runs. */
 const MAIN_THREAD_TIMEOUT_MS = 500;
 const WORKER_TIMEOUT_MS = 10_000;
 const WORKER_MEMORY_MB = 512;
 
-/** Rejects with `usage` if the template exceeds the limit for time or memory. */
+/** Runs a template task. Rejects with `usage` if the template exceeds the limit for time or memory. */
 export async function runWithinLimits<Task extends TemplateTask>(
   task: Task,
   limits: TemplateLimits = {},
@@ -49,7 +49,7 @@ export async function runWithinLimits<Task extends TemplateTask>(
 
 const WORK = Symbol.for('zkd.template');
 
-/** Only a `vm` script can be interrupted, and with it the functions that it has called. */
+/** Runs `work` with a time limit. It is called from a `vm` script, because only that can be interrupted. */
 function runInMainThread<T>(work: () => T): T {
   const globals = globalThis as { [WORK]?: (() => T) | undefined };
   globals[WORK] = work;
@@ -76,7 +76,7 @@ async function runInWorker(
     const [response] = (await once(worker, 'message', { signal: stopWaiting })) as [WorkerResponse];
     if ('result' in response) return response.result;
     const { code, message, details, suggestions } = response.failure;
-    // An object loses its class on the way between threads.
+    // Objects lose their class when they are sent between threads.
     const restored = suggestions.map((suggestion) =>
       typeof suggestion === 'string' ? suggestion : new Advice(suggestion.parts),
     );

@@ -4,7 +4,7 @@ import { parseKey, partsOf } from '../store/keys.js';
 import { runWithinLimits, type TemplateLimits } from './template-limits.js';
 
 export interface TemplateNeeds {
-  /** Null if no keys are needed; undefined if any key may be needed; otherwise that key and those below it. */
+  /** The prefix of all needed keys. It is null if no keys are needed, and undefined if any key may be needed. */
   readonly prefix: string | null | undefined;
   readonly hasServices: boolean;
 }
@@ -34,7 +34,7 @@ function commonFolder(keys: readonly (string | undefined)[]): string | null | un
   return common.length === 0 ? undefined : parseKey(common.join('/'));
 }
 
-/** An invalid key is reported with its line when the template is rendered. */
+/** Returns the parts of a key, or none if it is invalid. Rendering reports an invalid key later, with its line. */
 function partsOfValidKey(text: string | undefined): string[] {
   try {
     return text === undefined ? [] : partsOf(parseKey(text));

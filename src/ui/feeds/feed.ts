@@ -1,4 +1,4 @@
-/** A feed yields one part of a view: at once, and again when it may have changed. */
+/** A feed yields the data for one part of a view: once at the start, and again whenever it may have changed. */
 import { ZkdError } from '../../errors.js';
 import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
@@ -11,22 +11,22 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface FeedContext extends UiContext {
   readonly monitor: StatusMonitor;
   readonly signal: AbortSignal;
-  /** With the session of the tab. Its warnings are shown with the next data. */
+  /** Returns a lookup context that uses the tab's session. Its warnings are shown with the feed's next data. */
   readonly openLookup: () => Promise<LookupContext>;
-  /** The ids of the sessions that this process has opened. */
+  /** Returns the ids of the sessions that this process has opened. */
   readonly listOwnSessions: () => Promise<string[]>;
 }
 
 export interface Feed<Data> {
-  /** The command that gives the same answer. */
+  /** Returns the zkd command that prints the same data. */
   readonly command: (argument: string, context: UiContext) => Advice;
   readonly follow: (argument: string, context: FeedContext) => AsyncIterable<Data>;
 }
 
 const POLL_INTERVAL_MS = 25;
-/** After a read, a feed rests this many times as long, so that a large or busy tree does not load the servers. */
+/** A feed pauses this many times as long as its read took, so that a large or busy tree cannot overload the servers. */
 const PAUSE_FACTOR = 4;
-/** The same if nothing is known to have changed. */
+/** The factor that applies instead if no change was reported. */
 const IDLE_PAUSE_FACTOR = 20;
 /** The longest pause after a read, in addition to the time that the read took. */
 const MAX_PAUSE_MS = 5000;
@@ -38,7 +38,7 @@ interface PollOptions {
   readonly revision?: () => number;
 }
 
-/** Reads again after `intervalMs`, or sooner if `revision` changes. */
+/** Yields the result of `read` at once, and again after `intervalMs` or as soon as `revision` changes. */
 export async function* poll<Data>(
   read: () => Promise<Data>,
   { signal, intervalMs, revision = () => 0 }: PollOptions,
@@ -56,7 +56,7 @@ export async function* poll<Data>(
   }
 }
 
-/** Counts what happens to watches. `revision` throws after a lost connection, so that the data shows as old. */
+/** Counts watch events. `revision` throws after a lost connection, so that the data is marked as stale. */
 export class ChangeCounter {
   /** Whether the last watch is still set. */
   isWatching = false;
@@ -85,7 +85,10 @@ export class ChangeCounter {
   }
 }
 
-/** Reads again when something changes below `root`. Such a watch ends only with its session, so it has its own. */
+/**
+ * Polls `read`, and reads again when something changes below `root`. It opens its own session, because a recursive
+ * watch ends only with its session.
+ */
 export async function* pollOnTreeChange<Data>(
   root: string,
   read: () => Promise<Data>,
@@ -102,7 +105,7 @@ export async function* pollOnTreeChange<Data>(
   }
 }
 
-/** Without its connection a session cannot be closed. It would expire, and the doctor would count that. */
+/** Closes a session once it is connected. Otherwise it would expire instead, which `zkd doctor` would report. */
 export async function closeWhenReconnected(session: ZooKeeperSession): Promise<void> {
   await waitUntil(() => session.state !== 'disconnected', {
     timeoutMs: session.timeoutMs,

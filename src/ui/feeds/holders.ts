@@ -1,4 +1,4 @@
-/** Locks, elections and sessions. */
+/** The feeds for locks, elections and sessions. */
 import { loadInspection } from '../../recipes/index.js';
 import { reportSessions } from '../../sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';

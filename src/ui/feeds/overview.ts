@@ -1,4 +1,4 @@
-/** The status, its figures over time, the doctor's findings and the last election. */
+/** The feeds for the status, the metrics over time, the doctor's findings and the last election. */
 import { traceEnsemble, type TraceEvent, withRenderedSuggestions } from '../../cluster/index.js';
 import { diagnose, examine } from '../../doctor/index.js';
 import { poll, type FeedContext } from './feed.js';
@@ -25,7 +25,7 @@ export const samples = {
   },
 };
 
-/** The status comes first: these take longer, and would hold it up. */
+/** Polls `read`, and reads again when the status changes. It waits for the first status, which `read` would delay. */
 async function* pollOnStatusChange<Data>(
   read: () => Promise<Data>,
   intervalMs: number,
@@ -76,10 +76,10 @@ export const election = {
 
 const MARGIN_BEFORE_MS = 1000;
 const MARGIN_AFTER_MS = 1000;
-/** Longer than servers need to notice silence. */
+/** An election within this time after a fault is attributed to it. Servers detect a failed peer sooner than that. */
 const MAX_FAULT_DELAY_MS = 30_000;
 
-/** From the fault, or from the winner's first vote, until just after its epoch has begun. */
+/** Returns the last election's events, from the fault or the winner's first vote until just after the new epoch. */
 function findLastElection(events: readonly TraceEvent[]): TraceEvent[] {
   const epoch = events.findLast(({ kind }) => kind === 'epoch');
   if (!epoch) return [];

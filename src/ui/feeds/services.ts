@@ -1,4 +1,4 @@
-/** Instances, their balancers, and delivered configuration. */
+/** The feeds for service instances, their load balancers, and delivered configuration. */
 import { listBalancers } from '../../balancer/index.js';
 import { noteOf } from '../../cli/render/registration.js';
 import { readDeliveryStatus } from '../../configuration/index.js';

@@ -1,4 +1,4 @@
-/** The tree, one znode, its history, and searches. */
+/** The feeds for the tree, a single znode, its history, and searches. */
 import { History, openData, withProgress, type HistoryEntry } from '../../backup/index.js';
 import { ensembleOrigin } from '../../cli/flags/data-origin.js';
 import { historyDocument } from '../../cli/render/history.js';
@@ -36,7 +36,7 @@ export const children = {
   },
 };
 
-/** For the rows on the screen, one path in each line. */
+/** The child count and kind of each visible row of the tree. The argument has one path per line. */
 export const rows = {
   command: () => cmd`zkd znode tree /`,
   async *follow(paths: string, { openLookup, signal }: FeedContext) {
@@ -117,7 +117,7 @@ export const node = {
       if (!(await session.exists(path))) return null;
       return describeNode(path, await session.get(path), lookup, context);
     };
-    // A new ACL or child fires no watch.
+    // This also polls, because a new ACL or child does not trigger the watch.
     yield* poll(read, { signal: context.signal, intervalMs: 2000, revision: changes.revision });
   },
 };

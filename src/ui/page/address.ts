@@ -1,4 +1,4 @@
-/** The address of a view is in the fragment, such as `#/znodes?path=/app`. */
+/** Routes by URL fragment, which names the view and its query, such as `#/znodes?path=/app`. */
 import { useLayoutEffect, useState } from 'preact/hooks';
 
 export type Query = Readonly<Record<string, string | undefined>>;
@@ -10,7 +10,7 @@ export function linkTo(view: string, query: Readonly<Record<string, string>> = {
 
 export const goTo: (...target: Parameters<typeof linkTo>) => void = (...target) => location.assign(linkTo(...target));
 
-/** Moves it out of the address, which people copy and show. */
+/** Returns the access token. It moves the token from the URL to local storage, because people copy and share URLs. */
 export function readToken(): string {
   const [, token] = /^#token=([\w-]+)/.exec(location.hash) ?? [];
   if (token) {

@@ -1,4 +1,4 @@
-/** What the views share. */
+/** Components that several views share. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { describeOwner } from '../../cli/render/owner.js';
@@ -57,7 +57,7 @@ interface CardProps<Data> {
   readonly children: (data: Data) => ComponentChildren;
 }
 
-/** One feed with its command, while it loads, fails or has old data. */
+/** Shows the data of a feed with its equivalent command, and whether the feed is loading, has failed or is stale. */
 export function Card<Data>({ title, feed: { data, problem, warnings = [], command }, children }: CardProps<Data>) {
   return (
     <section class="card">
@@ -76,7 +76,7 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
   );
 }
 
-/** The first items of a long list, and a button for more. */
+/** Returns the first items of a long list, and a button that shows more. */
 export function useTruncatedList<Item>(
   items: readonly Item[],
   initialLimit: number,
@@ -124,7 +124,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
   );
 }
 
-/** Says that a view shows only a part. */
+/** Shows the active filter of a view, with a link that clears it. */
 export const Filter = ({ view, text }: { readonly view: string; readonly text: string | undefined }) =>
   text === undefined ? null : (
     <p>

@@ -1,4 +1,4 @@
-/** The page's end of the protocol: one stream, with the feeds that are on the screen. */
+/** The browser's side of the protocol. One stream carries the updates of all feeds that are on the screen. */
 import { useLayoutEffect, useReducer } from 'preact/hooks';
 import type { DataOf, FeedName, Greeting, Problem, Update } from '../protocol.js';
 import { readToken } from './address.js';
@@ -26,8 +26,8 @@ function notifyListeners(key: string): void {
 }
 
 /**
- * Chrome drops a request that connects just when a container starts or ends, so a failed one is sent again. No write
- * happens twice by that: each needs the version that was read, or a name that is free.
+ * Sends a request, and retries if it fails: Chrome drops requests that connect just as a container starts or stops. A
+ * retry cannot repeat a write, because each write requires the version that was read, or an unused name.
  */
 export async function post(
   action: string,
@@ -50,7 +50,7 @@ export async function post(
   }
 }
 
-/** One request at a time, with the keys that are wanted by then. */
+/** Tells the server which feeds are in use. Requests are queued, and each sends the keys that are current by then. */
 function subscribe(): void {
   subscribing = subscribing.then(async () => {
     const tab = connection.greeting?.tab;
@@ -89,7 +89,7 @@ async function listen(signal: AbortSignal): Promise<Problem> {
   return SERVER_UNREACHABLE;
 }
 
-/** A hidden tab lets its stream go: a browser has only six connections to one server. */
+/** Keeps the stream open while the tab is visible. A hidden tab closes it, as browsers allow only six per server. */
 export async function stayConnected(): Promise<never> {
   for (;;) {
     if (document.hidden)
@@ -105,7 +105,7 @@ export async function stayConnected(): Promise<never> {
   }
 }
 
-/** Returns a number that grows with each update. */
+/** Subscribes a component to these keys, and returns a number that increases with each update. */
 function useKeys(keys: readonly string[]): number {
   const [revision, addToRevision] = useReducer((current: number, increment: number) => current + increment, 0);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** The frame of the page: the ensemble's name and state, and the way to each view. */
+/** The frame of the web UI, with the ensemble's name, its health, and the navigation. */
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';

@@ -1,9 +1,9 @@
-/** One figure of all members over time, with a mark at each new epoch. */
+/** A chart of one metric for all members over time, with a mark at each new epoch. */
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { Sample } from '../../monitor.js';
 
-/** These can be read in both themes. */
+/** The members' colours, which are legible in both the light and the dark theme. */
 const COLOURS = ['#3b82f6', '#e0860a', '#14a38b', '#b45fd6', '#e0567c', '#7d9b1e', '#8a7f72'];
 const AXIS_COLOUR = '#7b8594';
 const GRID_COLOUR = '#7b859426';

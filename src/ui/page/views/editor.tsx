@@ -1,4 +1,4 @@
-/** Creates, edits or removes a znode, against the version that was read. */
+/** The form that creates, edits or removes a znode. An edit or a removal requires the version that was read. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { joinPath, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf, Problem, WriteRequest } from '../../protocol.js';

@@ -1,4 +1,4 @@
-/** An election as one lane for each member, with its phases. */
+/** The timeline of an election, with one lane of phases for each member. */
 import type { TraceEvent } from '../../../cluster/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { formatTime, Table } from '../components.js';

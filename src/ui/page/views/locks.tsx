@@ -1,4 +1,4 @@
-/** Holders and their queues, and who waits for whom. */
+/** The view of locks and elections: their holders, their queues, and the wait graph. */
 import type { Contender, ElectionState } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';

@@ -1,4 +1,4 @@
-/** Members, their figures over time, the last election, and the doctor's findings. */
+/** The overview: the members, their metrics over time, the last election, and the doctor's findings. */
 import type { Member } from '../../../cluster/index.js';
 import type { CheckResult } from '../../../doctor/index.js';
 import { useFeed, useConnection } from '../live.js';

@@ -1,4 +1,4 @@
-/** Instances, balancers and delivered configuration. */
+/** The view of service instances, load balancers and delivered configuration. */
 import { linkTo, type Query } from '../address.js';
 import type { DataOf } from '../../protocol.js';
 import { useFeed } from '../live.js';

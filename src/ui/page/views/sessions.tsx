@@ -1,4 +1,4 @@
-/** Each session with its container and all that it holds. The page's own are left out. */
+/** The view of sessions, each with its container and its ephemeral znodes. The web UI's own sessions are left out. */
 import type { Contender } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import type { DataOf } from '../../protocol.js';
@@ -17,7 +17,7 @@ import {
   type Tone,
 } from '../components.js';
 
-/** By the path of a contender's znode. */
+/** The role of each contender in its lock or election, by the path of its znode. */
 type Roles = ReadonlyMap<string, { readonly label: string; readonly tone: Tone; readonly path: string }>;
 
 function useRoles(): Roles {

@@ -1,4 +1,4 @@
-/** The tree. It follows the znodes that are open, and draws only the rows on the screen. */
+/** The znode tree. It watches the expanded znodes, and renders only the rows near the visible area. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
@@ -6,9 +6,9 @@ import type { DataOf } from '../../protocol.js';
 import { goTo } from '../address.js';
 import { useFeed, useFeeds, type FeedState } from '../live.js';
 
-/** As in the style sheet. */
+/** The height of a row, which must match views.css. */
 const ROW_HEIGHT_PX = 26;
-/** Rows are drawn and described in blocks, so that not each step of scrolling asks the server. */
+/** Rows are rendered and loaded in blocks of this size, so that not every scroll step queries the server. */
 const BLOCK_ROWS = 20;
 
 function ancestorsOf(path: string): string[] {

@@ -1,4 +1,4 @@
-/** Sessions in a row, with an arrow from each waiter to its holder. Deadlocks come first. */
+/** The wait graph: a row of sessions, with an arrow from each waiter to its holder. Deadlocked sessions come first. */
 import { describeOwner } from '../../../cli/render/owner.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';

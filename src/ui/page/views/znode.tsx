@@ -1,4 +1,4 @@
-/** One znode: data, stat, ACL, owner and history. */
+/** The details of one znode: its data, stat, ACL, owner and history. */
 import { useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { parentPath } from '../../../zookeeper/paths.js';

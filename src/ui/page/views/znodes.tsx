@@ -1,4 +1,4 @@
-/** The tree, and beside it one znode or what a search has found. */
+/** The view of znodes: the tree, and next to it the selected znode or the search results. */
 import { goTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
 import { Card, Empty, PathLink, Table } from '../components.js';
