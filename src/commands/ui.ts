@@ -44,7 +44,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     await this.connection(flags);
     const uiContext = {
       name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
-      own: name === undefined ? undefined : { name, engine: await this.engine(flags) },
+      managedCluster: name === undefined ? undefined : { name, engine: await this.engine(flags) },
       mayWrite: flags.write && !this.isDryRun,
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,

@@ -8,7 +8,7 @@ export interface UiContext {
   /** The ensemble's name, or its connection string. */
   readonly name: string;
   /** The ensemble's name and engine, if zkd manages it. */
-  readonly own: { readonly name: string; readonly engine: Engine } | undefined;
+  readonly managedCluster: { readonly name: string; readonly engine: Engine } | undefined;
   readonly mayWrite: boolean;
   readonly showsSecrets: boolean;
   /** The parent znode of the services. */

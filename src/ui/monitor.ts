@@ -30,11 +30,11 @@ export class StatusMonitor {
   #received = new Map<number, number | undefined>();
   #epoch: number | null = null;
 
-  async run({ own, probe, connection }: UiContext, signal: AbortSignal): Promise<void> {
+  async run({ managedCluster, probe, connection }: UiContext, signal: AbortSignal): Promise<void> {
     let view: StatusCheck['view'] = { members: [] };
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
-      const checked = own
-        ? await checkStatus(own.engine, own.name, probe, after)
+      const checked = managedCluster
+        ? await checkStatus(managedCluster.engine, managedCluster.name, probe, after)
         : await checkExternalServers(await connection(), { probe, after, signal });
       view = checked.view;
       return checked;

@@ -162,9 +162,9 @@ async function openTab(response: ServerResponse, { context, tabs }: Site): Promi
   await send(JSON.stringify(greetingOf(id, context)));
 }
 
-function greetingOf(tab: string, { name, own, mayWrite, renderSuggestions }: UiContext): Greeting {
+function greetingOf(tab: string, { name, managedCluster, mayWrite, renderSuggestions }: UiContext): Greeting {
   // Any command shows which flags select the ensemble.
   const sampleCommand = renderSuggestions([cmd`zkd doctor`]).join();
   const target = sampleCommand.replace('zkd doctor', '');
-  return { tab, name, target, isManaged: own !== undefined, mayWrite };
+  return { tab, name, target, isManaged: managedCluster !== undefined, mayWrite };
 }

@@ -88,13 +88,12 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     const { env } = this.context;
     const signal = this.interruption();
     const request = { templates: [template], root, registry, env };
-    const placement = out === undefined ? undefined : await filePlacementOf(out, flags, { env, signal });
+    const outFile = out === undefined ? undefined : await filePlacementOf(out, flags, { env, signal });
     const write: RenderFunction = async (sources) => {
       const { revision } = sources.configuration;
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
       const { isDryRun: dryRun } = this;
-      if (placement)
-        return { out: placement.path, changed: await this.#updateOutFile(content, placement), revision, dryRun };
+      if (outFile) return { out: outFile.path, changed: await this.#updateOutFile(content, outFile), revision, dryRun };
       if (!this.jsonEnabled()) await this.writeFile(content);
       return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
@@ -104,7 +103,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     }
     const onConnection = (isConnected: boolean): void =>
       this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the file stays as it is');
-    const isUnfinished = placement && (() => isReloadDue(placement));
+    const isUnfinished = outFile && (() => isReloadDue(outFile));
     const updates = followSources(
       { open: this.sessionOpener(flags), signal, onConnection },
       { ...request, settleMs, isUnfinished },
@@ -121,15 +120,15 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     warnIfUnprotected(platform, out, (text) => this.printWarning(text));
   }
 
-  #updateOutFile(content: Uint8Array, placement: OutputFile): Promise<boolean> {
+  #updateOutFile(content: Uint8Array, outFile: OutputFile): Promise<boolean> {
     const preview = async (): Promise<boolean> => {
-      const isChanged = await previewFileUpdate(content, placement);
-      if (isChanged && placement.check) this.print('Would check the new file with --check');
-      const needsReload = isChanged ? placement.reload !== undefined : await isReloadDue(placement);
+      const isChanged = await previewFileUpdate(content, outFile);
+      if (isChanged && outFile.check) this.print('Would check the new file with --check');
+      const needsReload = isChanged ? outFile.reload !== undefined : await isReloadDue(outFile);
       if (needsReload) this.print('Would notify the program with --exec or --signal');
       return isChanged;
     };
-    return this.execute({ preview, apply: () => updateFile(content, placement) });
+    return this.execute({ preview, apply: () => updateFile(content, outFile) });
   }
 
   #reportResult(rendered: RenderResult): RenderResult {

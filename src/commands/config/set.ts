@@ -90,8 +90,8 @@ function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): 
 }
 
 function exposedSecretError(key: string, repeatedFlags: readonly string[]): ZkdError {
-  const why = 'other users can read the arguments of a command, and your shell may store them: choose a new value';
-  return new ZkdError('refused', `"${key}" is secret, but its value was given as an argument; ${why}`, {
+  const risk = 'other users can read the arguments of a command, and your shell may store them: choose a new value';
+  return new ZkdError('refused', `"${key}" is secret, but its value was given as an argument; ${risk}`, {
     suggestions: [
       advice`${cmd`zkd config set ${key} - ${repeatedFlags}`} <FILE`,
       cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,

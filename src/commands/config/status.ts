@@ -73,7 +73,7 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
       return { ...status, forgotten: names };
     });
     for (const target of denied) this.printWarning(`no permission to read the record of "${target}": it is not shown`);
-    for (const why of newer) this.printWarning(why);
+    for (const message of newer) this.printWarning(message);
     if (denied.length + newer.length > 0) this.setExitCode('partial');
     if (targets.some(({ inStep }) => !inStep)) this.setExitCode('negative');
     const result = { targets, forgotten, dryRun: this.isDryRun };

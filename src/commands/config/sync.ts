@@ -91,7 +91,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
   };
 
   #delivering: Promise<unknown> | undefined;
-  #hasNamedTarget = false;
+  #hasPrintedTarget = false;
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
@@ -169,8 +169,8 @@ With --dry-run zkd reports once which containers would get the file. It does not
     if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };
     const delivery = renderDelivery(outcome, this.style.stdout);
-    const line = this.#hasNamedTarget ? delivery : this.withTarget(delivery);
-    this.#hasNamedTarget = true;
+    const line = this.#hasPrintedTarget ? delivery : this.withTarget(delivery);
+    this.#hasPrintedTarget = true;
     return this.writePart(document, () => line);
   }
 
@@ -199,11 +199,15 @@ function documentOf({ container, paths, outcome, error }: DeliveryOutcome): Sync
 function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
   const doneCount = outcomes.filter(({ outcome }) => outcome === 'delivered' || outcome === 'unchanged').length;
   const failed = outcomes.filter(({ outcome }) => outcome === 'failed');
-  const why = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
+  const causes = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
   const details = { version, containers: outcomes.map(documentOf) };
-  if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${why}`, { details });
-  return new ZkdError('partial', `Stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${why}`, {
-    details,
-    suggestions: ['Run the same command again: it continues from there'],
-  });
+  if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${causes}`, { details });
+  return new ZkdError(
+    'partial',
+    `Stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${causes}`,
+    {
+      details,
+      suggestions: ['Run the same command again: it continues from there'],
+    },
+  );
 }

@@ -90,8 +90,8 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const outcome = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (outcome) return outcome;
   const found = await engine.findContainer(delivery.container);
-  const what = found ? `its state is "${found.state}"` : 'it is gone';
-  throw new ZkdError('failure', `${what}, and did not run again within ${formatDurationMs(timeoutMs)}`, {
+  const problem = found ? `its state is "${found.state}"` : 'it is gone';
+  throw new ZkdError('failure', `${problem}, and did not run again within ${formatDurationMs(timeoutMs)}`, {
     details: { reason: 'gone' },
   });
 }
@@ -179,10 +179,12 @@ async function replaceFiles(
 ): Promise<string | undefined> {
   const { paths, content, after, timeoutMs, isSecret, signal } = delivery;
   const { id: containerId } = container;
-  const replaced: FileReplacement = { containerId, found, version: versionOf(content) };
+  const replacement: FileReplacement = { containerId, found, version: versionOf(content) };
   const backups =
-    areFilesCurrent || after.kind === 'nothing' ? [] : found.map((file) => createBackupEntry(file, replaced.version));
-  if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replaced);
+    areFilesCurrent || after.kind === 'nothing'
+      ? []
+      : found.map((file) => createBackupEntry(file, replacement.version));
+  if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replacement);
   const waitUntilServing = async (): Promise<void> => {
     if (after.kind !== 'nothing' && (isUnfinished || !delivery.isOutOfService))
       await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, { timeoutMs, signal });
@@ -191,9 +193,9 @@ async function replaceFiles(
   };
   // A restart counts as a notification even if the container does not start again.
   let isNotified = after.kind === 'restart';
-  let caution: string | undefined;
+  let warning: string | undefined;
   try {
-    caution = await notifyProgram(engine, container, after, { timeoutMs, isSecret });
+    warning = await notifyProgram(engine, container, after, { timeoutMs, isSecret });
     isNotified = true;
     if (delivery.isServiceInstance) await detectExternalStop(engine, { containerId, signal }, waitUntilServing);
     else await waitUntilServing();
@@ -201,11 +203,11 @@ async function replaceFiles(
     if (!shouldRollBack(error, signal)) throw error;
     const hadSameFiles = found.every(({ backup }, index) => isSameFile(backup, desired[index]));
     if (hadSameFiles) throw new ZkdError('failure', `${messageOf(error)}; it already had this file`, { cause: error });
-    const { summary, details } = await rollBack(engine, replaced, isNotified ? after : undefined);
+    const { summary, details } = await rollBack(engine, replacement, isNotified ? after : undefined);
     throw new ZkdError('failure', `${messageOf(error)}; ${summary}`, { cause: error, details });
   }
   if (isUnfinished || backups.length > 0) await removeBackups(engine, containerId, paths);
-  return caution;
+  return warning;
 }
 
 /** Whether an error may be caused by the new file. An outage, a container that is gone, or an abort is not. */
@@ -233,15 +235,19 @@ function defaultOwnershipOf({ user }: ContainerDetails): Ownership {
 }
 
 /** Writes the files in the given order, so backups must come first. Restores the old files if that fails. */
-async function writeOrRestore(engine: Engine, files: readonly FileEntry[], replaced: FileReplacement): Promise<void> {
+async function writeOrRestore(
+  engine: Engine,
+  files: readonly FileEntry[],
+  replacement: FileReplacement,
+): Promise<void> {
   try {
-    await engine.writeFiles(replaced.containerId, files);
+    await engine.writeFiles(replacement.containerId, files);
   } catch (error) {
     if (isGone(error) || hasReason(error, 'unreachable')) throw error;
     const message = messageOf(error);
     const reason = WRITE_FAILURES.find(([text]) => text.test(message))?.[1] ?? message;
     // The engine removes the old file before it writes the new one, so a full disk can leave neither.
-    const problem = await undoFailedWrite(engine, replaced);
+    const problem = await undoFailedWrite(engine, replacement);
     if (!problem) throw new ZkdError('failure', reason, { cause: error });
     throw new ZkdError('failure', `${reason}; ${problem.summary}`, { cause: error, details: problem.details });
   }

@@ -96,7 +96,7 @@ function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
   const paths = new Set<string>();
   for (const { path, isEphemeral } of keys) {
     if (!isEphemeral) continue;
-    for (let above: string | null = path; above !== null; above = parentPath(above)) paths.add(above);
+    for (let ancestor: string | null = path; ancestor !== null; ancestor = parentPath(ancestor)) paths.add(ancestor);
   }
   return paths;
 }

@@ -58,8 +58,8 @@ export async function parseYaml(
   const yaml = await import('yaml');
   const lines = new yaml.LineCounter();
   const options = createParserOptions(lines);
-  const used = { count: 0, size: 0 };
-  const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], used };
+  const totals = { count: 0, size: 0 };
+  const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], totals };
   const parsed = isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)];
   const documents = Array.from(parsed).flatMap((document) => readDocument(document, context) ?? []);
   const [first] = documents;

@@ -19,7 +19,7 @@ export interface FlattenContext {
   /** The warnings of all documents read so far. */
   readonly warnings: string[];
   /** The number of keys and the size of the values in all documents read so far. */
-  readonly used: { count: number; size: number };
+  readonly totals: { count: number; size: number };
 }
 
 export interface FlatDocument extends FileDocument {
@@ -42,7 +42,7 @@ interface Leaf {
 
 /** Flattens a document. Throws `usage` for invalid keys, too many keys, or duplicates unless it is a Spring file. */
 export function flattenDocument(root: LocatedValue, context: FlattenContext): FlatDocument {
-  const { source, app, isSpring, used, warnings } = context;
+  const { source, app, isSpring, totals, warnings } = context;
   const entries: FileEntry[] = [];
   const apps = new Set<string>();
   const lists = new Map<string, number>();
@@ -70,13 +70,13 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
       problems.push(`line ${line}: ${messageOf(error)}`);
     }
   };
-  const exceedsLimits = (): boolean => used.count > MAX_KEYS || used.size > MAX_MEGABYTES * MIB;
+  const exceedsLimits = (): boolean => totals.count > MAX_KEYS || totals.size > MAX_MEGABYTES * MIB;
   const applications: [string, LocatedValue][] = app === undefined ? membersOf(root, context) : [[app, root]];
   for (const [name, application] of applications) {
     recordProblem(application.line, () => {
       for (const leaf of leavesOf(application, name, context)) {
-        used.count += 1;
-        used.size += typeof leaf.value === 'number' ? 0 : (leaf.value?.length ?? 0);
+        totals.count += 1;
+        totals.size += typeof leaf.value === 'number' ? 0 : (leaf.value?.length ?? 0);
         if (exceedsLimits()) return;
         recordProblem(leaf.line, () => add(leaf));
       }

@@ -43,10 +43,10 @@ export async function* followConfiguration(
   try {
     for (;;) {
       await unlessAborted(watcher.waitForChange(), signal);
-      const now = await unlessAborted(last ? watcher.readWhenSettled(settleMs) : watcher.read(), signal);
-      if (last && isSame(last, now)) continue;
-      last = now;
-      yield now;
+      const current = await unlessAborted(last ? watcher.readWhenSettled(settleMs) : watcher.read(), signal);
+      if (last && isSame(last, current)) continue;
+      last = current;
+      yield current;
     }
   } finally {
     finished.abort();
@@ -121,8 +121,8 @@ class ConfigurationWatcher {
     for (;;) {
       const remainingMs = (): number => Math.min(this.#changedAtMs + settleMs, deadline) - performance.now();
       while (remainingMs() > 0) await sleep(Math.ceil(remainingMs()), undefined, { signal: this.#context.signal });
-      const now = await this.read();
-      if (!this.#hasChanged || performance.now() >= deadline) return now;
+      const current = await this.read();
+      if (!this.#hasChanged || performance.now() >= deadline) return current;
     }
   }
 
@@ -162,8 +162,8 @@ class ConfigurationWatcher {
 function isSame(a: Configuration, b: Configuration): boolean {
   if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
   for (const [key, { value }] of a.keys) {
-    const now = b.keys.get(key);
-    if (!now || !value.equals(now.value)) return false;
+    const current = b.keys.get(key);
+    if (!current || !value.equals(current.value)) return false;
   }
   return true;
 }

@@ -42,7 +42,7 @@ export function findAffectedFolders(tree: KeyTree, changes: readonly KeyChange[]
     const exists = tree.nodesNamed(key).length > 0;
     if (value !== null && !exists) paths.add(tree.locate(key).folder?.path ?? tree.root);
     if (value === null && exists)
-      for (const above of foldersOf(key)) for (const { path } of tree.nodesNamed(above)) paths.add(path);
+      for (const folderName of foldersOf(key)) for (const { path } of tree.nodesNamed(folderName)) paths.add(path);
   }
   return [...paths];
 }
@@ -127,8 +127,8 @@ class PlanBuilder {
     // Delete all nodes of this name, because otherwise the next one would become the key.
     for (const node of this.#tree.nodesNamed(key))
       if (isKeyNode(node)) this.#deletionCandidates.set(node.path, { node, isKey: true });
-    for (const above of foldersOf(key)) {
-      for (const node of this.#tree.nodesNamed(above)) {
+    for (const folderName of foldersOf(key)) {
+      for (const node of this.#tree.nodesNamed(folderName)) {
         if (!isKeyNode(node) && !this.#deletionCandidates.has(node.path))
           this.#deletionCandidates.set(node.path, { node, isKey: false });
       }
@@ -153,7 +153,7 @@ class PlanBuilder {
       missing.unshift(parent);
       parent = parentPath(parent);
     }
-    for (const above of missing) this.#create(above, new Uint8Array(), acl);
+    for (const missingPath of missing) this.#create(missingPath, new Uint8Array(), acl);
     if (value.length === 0) this.#emptyKeys.push({ key, path, numChildren: 0 });
     if (!this.#createdPaths.has(path)) this.#create(path, value, acl);
     else this.#writes.push({ kind: 'set', path, data: value });

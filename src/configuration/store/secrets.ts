@@ -53,8 +53,12 @@ async function findPaths(
 /** Returns the path and all its parents below the root. */
 function pathsUpTo(root: string, path: string): string[] {
   const paths: string[] = [];
-  for (let above: string | null = path; above !== null && above.length > root.length; above = parentPath(above))
-    paths.push(above);
+  for (
+    let ancestor: string | null = path;
+    ancestor !== null && ancestor.length > root.length;
+    ancestor = parentPath(ancestor)
+  )
+    paths.push(ancestor);
   return paths;
 }
 

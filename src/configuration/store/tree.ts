@@ -77,9 +77,9 @@ export class KeyTree {
    */
   locate(key: string): { readonly folder: TreeNode | undefined; readonly path: string } {
     const parts = partsOf(key);
-    for (const above of foldersOf(key)) {
-      const [folder] = this.nodesNamed(above);
-      if (folder) return { folder, path: joinPath(folder.path, parts.slice(partsOf(above).length).join('/')) };
+    for (const folderName of foldersOf(key)) {
+      const [folder] = this.nodesNamed(folderName);
+      if (folder) return { folder, path: joinPath(folder.path, parts.slice(partsOf(folderName).length).join('/')) };
     }
     return { folder: this.nodesNamed(ROOT_NAME)[0], path: joinPath(this.root, parts.join('/')) };
   }

@@ -196,9 +196,9 @@ function requireObjectArgument(helper: Handlebars.HelperDelegate | undefined): H
     const { name, loc } = args.at(-1) as HandlebarsCallOptions;
     if (args.length === 2 && isObject(args[0]))
       return helper?.apply(this, args as Parameters<Handlebars.HelperDelegate>);
-    const what =
+    const expected =
       name === 'each' ? 'a list, such as {{#each (ls "app")}}' : 'a value with fields, such as {{#with (tree "app")}}';
-    throw atLine(new ZkdError('usage', `${name} needs ${what}`), loc?.start.line);
+    throw atLine(new ZkdError('usage', `${name} needs ${expected}`), loc?.start.line);
   };
 }
 

@@ -68,7 +68,7 @@ export class ChangeCounter {
     return this.#count;
   };
 
-  note(): void {
+  increment(): void {
     this.#count += 1;
   }
 
@@ -80,7 +80,7 @@ export class ChangeCounter {
       .then((signal) => {
         this.isWatching = false;
         this.#isLost = signal === 'disconnected';
-        this.note();
+        this.increment();
       });
   }
 }
@@ -97,7 +97,7 @@ export async function* pollOnTreeChange<Data>(
   const changes = new ChangeCounter();
   const { session } = await connect();
   try {
-    const watch = await session.watchTree(root, () => changes.note());
+    const watch = await session.watchTree(root, () => changes.increment());
     if (watch) changes.follow(watch.connection);
     yield* poll(read, { signal, intervalMs: watch ? 5000 : 1000, revision: changes.revision });
   } finally {

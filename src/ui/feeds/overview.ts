@@ -38,11 +38,11 @@ async function* pollOnStatusChange<Data>(
 export const doctor = {
   command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
-    const { inspectorOptions, own, probe, signal, connection, renderSuggestions } = context;
+    const { inspectorOptions, managedCluster, probe, signal, connection, renderSuggestions } = context;
     const read = async () => {
       const facts = await examine({
         ...inspectorOptions,
-        own,
+        own: managedCluster,
         probe,
         signal,
         connection: await connection(),
@@ -57,9 +57,9 @@ export const doctor = {
 export const election = {
   command: () => cmd`zkd cluster trace`,
   follow(_: string, context: FeedContext) {
-    const { own, signal, inspectorOptions } = context;
+    const { managedCluster, signal, inspectorOptions } = context;
     const read = async (): Promise<readonly TraceEvent[]> => {
-      if (!own) return [];
+      if (!managedCluster) return [];
       let lastElection: readonly TraceEvent[] = [];
       const output = {
         async show(events: readonly TraceEvent[]) {
@@ -67,7 +67,11 @@ export const election = {
         },
         warn: inspectorOptions.warn,
       };
-      await traceEnsemble({ name: own.name, since: undefined, follow: false }, { engine: own.engine, signal }, output);
+      await traceEnsemble(
+        { name: managedCluster.name, since: undefined, follow: false },
+        { engine: managedCluster.engine, signal },
+        output,
+      );
       return lastElection;
     };
     return pollOnStatusChange(read, Infinity, context);

@@ -124,12 +124,12 @@ export const node = {
 
 export const history = {
   command: (path: string) => cmd`zkd znode history ${path}`,
-  async *follow(path: string, { own, probe, signal, engine, openLookup }: FeedContext) {
+  async *follow(path: string, { managedCluster, probe, signal, engine, openLookup }: FeedContext) {
     const lookup = await openLookup();
     const { warn } = lookup;
     const observer = { start() {}, end() {}, update() {}, warn };
     yield await withCleanUp(async (defer) => {
-      const { source } = await openData(ensembleOrigin(own?.name), ['datalog'], {
+      const { source } = await openData(ensembleOrigin(managedCluster?.name), ['datalog'], {
         probe,
         signal,
         observer,

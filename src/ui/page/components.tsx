@@ -71,7 +71,7 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
         <p class="notice warn">{text}</p>
       ))}
       {data === undefined && !problem && <Empty>Loading…</Empty>}
-      {data !== undefined && <div class={problem ? 'body old' : 'body'}>{children(data)}</div>}
+      {data !== undefined && <div class={problem ? 'body stale' : 'body'}>{children(data)}</div>}
     </section>
   );
 }
@@ -142,7 +142,7 @@ export const SessionLink = ({ id }: { readonly id: string | null }) =>
   id === null ? (
     <span class="faint">no session</span>
   ) : (
-    <a class="mono whole" href={linkTo('sessions', { id })}>
+    <a class="mono nowrap" href={linkTo('sessions', { id })}>
       {id}
     </a>
   );

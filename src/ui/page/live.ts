@@ -16,8 +16,8 @@ const MAX_ATTEMPTS = 5;
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
 const connection: { greeting?: Greeting; problem?: Problem | undefined } = {};
-let subscribed = '';
-let subscribing = Promise.resolve();
+let lastSubscription = '';
+let subscriptionQueue = Promise.resolve();
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -52,12 +52,12 @@ export async function post(
 
 /** Tells the server which feeds are in use. Requests are queued, and each sends the keys that are current by then. */
 function subscribe(): void {
-  subscribing = subscribing.then(async () => {
+  subscriptionQueue = subscriptionQueue.then(async () => {
     const tab = connection.greeting?.tab;
     const keys = [...new Set([...listeners.values()].flat())].sort();
     const subscription = JSON.stringify({ tab, keys });
-    if (!tab || subscription === subscribed) return;
-    subscribed = subscription;
+    if (!tab || subscription === lastSubscription) return;
+    lastSubscription = subscription;
     for (const key of updates.keys()) if (!keys.includes(key)) updates.delete(key);
     await post('subscribe', { tab, keys });
   });

@@ -68,7 +68,7 @@ function Page() {
         )}
         <ThemeButton />
       </header>
-      <main class={problem || isEnsembleDown ? 'away' : ''}>
+      <main class={problem || isEnsembleDown ? 'disconnected' : ''}>
         {problem && <Alert {...problem} message={`${greeting ? 'This is old data. ' : ''}${problem.message}`} />}
         {isEnsembleDown && (
           <Alert

@@ -13,7 +13,7 @@ function toneOf({ error }: Member, isLeader: boolean): Tone {
 
 function MemberTile({ member, isLeader }: { readonly member: Member; readonly isLeader: boolean }) {
   const { id, mode, state, address, version, zxid, lag, connections, error } = member;
-  const facts = { zxid, Lag: lag, Connections: connections, Version: version };
+  const fields = { zxid, Lag: lag, Connections: connections, Version: version };
   return (
     <article class="member" aria-label={`Member ${id}`}>
       <header>
@@ -23,8 +23,8 @@ function MemberTile({ member, isLeader }: { readonly member: Member; readonly is
         <code class="faint">{address}</code>
       </header>
       {mode && (
-        <dl class="figures">
-          {Object.entries(facts).map(([name, value]) => (
+        <dl class="metrics">
+          {Object.entries(fields).map(([name, value]) => (
             <div>
               <dt>{name}</dt>
               <dd>{value ?? '–'}</dd>
@@ -40,7 +40,7 @@ function MemberTile({ member, isLeader }: { readonly member: Member; readonly is
 const TONES = { fail: 'bad', warn: 'warn', unknown: 'plain', pass: 'good' } as const;
 
 function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] }) {
-  const list = (status: CheckResult['status']) =>
+  const renderFindings = (status: CheckResult['status']) =>
     checks
       .filter((check) => check.status === status)
       .map(({ id, message, cures }) => (
@@ -57,14 +57,14 @@ function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] 
       ));
   return (
     <>
-      {list('fail')}
-      {list('warn')}
+      {renderFindings('fail')}
+      {renderFindings('warn')}
       <details>
         <summary>
-          {list('pass').length} checks passed, {list('unknown').length} could not be made
+          {renderFindings('pass').length} checks passed, {renderFindings('unknown').length} could not be made
         </summary>
-        {list('unknown')}
-        {list('pass')}
+        {renderFindings('unknown')}
+        {renderFindings('pass')}
       </details>
     </>
   );

@@ -66,7 +66,7 @@ function DataPanel({ node, onChange }: DataPanelProps) {
 }
 
 function Metadata({ path, node: { stat, acl, owner } }: { readonly path: string; readonly node: ZnodeData }) {
-  const facts = {
+  const fields = {
     Kind: `${stat.kind}${stat.ttlMs === null ? '' : `, ${stat.ttlMs} ms`}`,
     ...(owner && {
       Owner: (
@@ -97,7 +97,7 @@ function Metadata({ path, node: { stat, acl, owner } }: { readonly path: string;
   };
   return (
     <dl class="facts">
-      {Object.entries(facts).map(([name, value]) => (
+      {Object.entries(fields).map(([name, value]) => (
         <>
           <dt>{name}</dt>
           <dd>{value}</dd>
