@@ -71,7 +71,7 @@ export async function serve(context: UiContext, { port, page, signal, onListen }
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
     throw new ZkdError('conflict', `Port ${port} cannot be used: ${messageOf(cause)}`, {
       cause,
-      suggestions: ['--port 0'],
+      suggestions: ['Pass --port 0 to use any free port'],
     });
   });
   try {
@@ -105,19 +105,22 @@ export async function handleRequest(request: IncomingMessage, response: ServerRe
 function checkHostAndOrigin({ host = '', origin }: IncomingHttpHeaders): void {
   const isSameOrigin = origin === undefined || origin === `http://${host}`;
   if (!ALLOWED_HOST.test(host) || !isSameOrigin)
-    throw new ZkdError('refused', 'This request is for another site, or from one');
+    throw new ZkdError('refused', 'The request was rejected, because its Host or Origin header names another site');
 }
 
 function checkToken({ authorization = '' }: IncomingHttpHeaders, token: string): void {
   const actual = Buffer.from(authorization);
   const expected = Buffer.from(`Bearer ${token}`);
   if (actual.length !== expected.length || !timingSafeEqual(actual, expected))
-    throw new ZkdError('denied', 'Open the whole address that "zkd ui" has printed. Each start has a new token');
+    throw new ZkdError(
+      'denied',
+      'The token is missing or invalid: open the full URL that "zkd ui" printed, which changes at each start',
+    );
 }
 
 function checkContentLength(headers: IncomingHttpHeaders): void {
   if (Number(headers['content-length']) > REQUEST_LIMIT.maxKilobytes * 1024)
-    throw new ZkdError('usage', `A request can have ${REQUEST_LIMIT.maxKilobytes / 1024} MB at most`, {
+    throw new ZkdError('usage', `The request is larger than the limit of ${REQUEST_LIMIT.maxKilobytes / 1024} MB`, {
       details: { reason: 'too-large' },
     });
 }
@@ -142,7 +145,7 @@ async function routeRequest(request: IncomingMessage, response: ServerResponse, 
   response.writeHead(200, HEADERS).end('{}');
 }
 
-const notFoundError = (): ZkdError => new ZkdError('not-found', 'There is nothing at this address');
+const notFoundError = (): ZkdError => new ZkdError('not-found', 'The requested resource was not found');
 
 function subscribe(tabs: Site['tabs'], { tab: id, keys }: Readonly<Record<string, unknown>>): void {
   const tab = tabs.get(String(id));

@@ -15,9 +15,9 @@ export async function applyWrite(
   { path, text = '', version, czxid }: Readonly<Record<string, unknown>>,
   context: UiContext,
 ): Promise<void> {
-  if (!context.mayWrite) throw new ZkdError('denied', 'This page is read-only: start "zkd ui" with --write');
+  if (!context.mayWrite) throw new ZkdError('denied', 'The web UI is read-only: start "zkd ui" with --write');
   if (typeof path !== 'string' || typeof text !== 'string')
-    throw new ZkdError('usage', 'A write needs a path and a text');
+    throw new ZkdError('usage', 'A write request requires a path and a text');
   const { session } = await context.connect();
   try {
     if (action === 'create') {
@@ -25,7 +25,7 @@ export async function applyWrite(
       return;
     }
     if (!isExactVersion(version) || typeof czxid !== 'string')
-      throw new ZkdError('usage', 'A change needs the version that was read');
+      throw new ZkdError('usage', 'A change requires the version of the znode that was read');
     await checkSameNode(session, checkPath(path), czxid);
     if (action === 'set') await setText(session, path, text, version);
     else await removeNode(session, path, version);
@@ -43,7 +43,7 @@ async function createWithParentAcl(session: ZooKeeperSession, path: string, text
   const parent = parentPath(checkPath(path)) ?? '/';
   const { acl } = await session.getAcl(parent);
   if (!isUnmaskedAcl(acl))
-    throw new ZkdError('denied', 'No permission to read the whole ACL of the parent, which the new znode gets');
+    throw new ZkdError('denied', "No permission to read the parent's full ACL, which the new znode would inherit");
   await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
 }
 

@@ -146,7 +146,7 @@ it('shows markup as text, hides secrets, follows changes, and leaves no watch', 
   };
   const before = await watches();
   const page = await open(READING, 'znodes?path=/secret/open-by-mistake');
-  await see(page, 'The data is secret');
+  await see(page, 'The data is hidden');
   await page.getByLabel('Search in').selectOption('data');
   await page.getByRole('searchbox').fill('alert');
   await page.keyboard.press('Enter');
@@ -180,7 +180,7 @@ it('creates, edits and removes with --write, and shows both texts in a conflict'
   await session.set('/edited', Buffer.from('theirs'));
   await press(page, 'Save');
   expect([
-    await page.getByLabel('Stored now').inputValue(),
+    await page.getByLabel('Current data').inputValue(),
     await page.getByLabel('Your text').inputValue(),
     await read('/edited'),
   ]).toEqual(['theirs', 'mine', 'theirs']);
@@ -188,13 +188,13 @@ it('creates, edits and removes with --write, and shows both texts in a conflict'
   await see(page, 'data 2,');
   expect(await read('/edited')).toBe('mine');
   await press(page, 'Remove');
-  await press(page, 'Remove for good');
+  await press(page, 'Remove permanently');
   await expect.poll(() => session.exists('/edited')).toBeNull();
 });
 
 it('marks a deadlock as it comes, and leads to its sessions', async () => {
   const [page, other] = await Promise.all([open(READING, 'locks'), connect()]);
-  await see(page, 'No lock was found');
+  await see(page, 'No locks were found');
   for (const [who, lock] of [
     [session, 'a'],
     [other, 'b'],
@@ -228,8 +228,8 @@ it('shows a killed leader and the election, marks old data without a quorum, and
   await page.goto(page.url().replace('overview', 'znodes?path=/lasting'));
   await see(page, 'before');
   await kill();
-  await see(page, /old data[^]*before/);
+  await see(page, /stale[^]*before/);
   await succeed(['cluster', 'heal', cluster.name]);
   await (await connect()).set('/lasting', Buffer.from('afterwards'));
-  await see(page, /^(?![^]*old data)[^]*afterwards/);
+  await see(page, /^(?![^]*stale)[^]*afterwards/);
 });

@@ -21,7 +21,7 @@ it('goes from container to container as they are well: without a shell, by their
   // This file is what makes it unwell.
   expect(await deliver({ after: { kind: 'signal', signal: 'USR2' } }, ...to('/tmp/unwell'))).toEqual([
     expect.stringMatching(
-      /^failed: its health check fails; the rollback failed: the new file could not be removed: .*; the backup stays in /,
+      /^failed: its health check failed; the rollback failed: the new file could not be removed: .*; the backup is kept in /,
     ) as string,
     'waiting',
   ]);

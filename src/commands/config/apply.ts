@@ -55,7 +55,7 @@ Keys that are not in the file stay. With --prune they are removed from the appli
         );
       const applied = differences.filter((difference) => prune || !isExtra(difference));
       const keptCount = differences.length - applied.length;
-      if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; --prune removes such keys`);
+      if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; use --prune to remove them`);
       // Nobody reads this many values, and finding the secret ones takes as long as writing them all.
       const isBrief = changes.length > MAX_PRINTED_VALUES;
       // Make this call even without changes: an interrupted call may have committed changes that are not written to all

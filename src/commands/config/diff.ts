@@ -47,7 +47,7 @@ A key is secret if it is below a znode that not everybody may read. Secret value
       const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
       this.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
-        this.printInfo('Only keys that are not in the file differ; --ignore-extra ignores such keys');
+        this.printInfo('The only differences are keys that are not in the file; use --ignore-extra to ignore them');
       return differences;
     });
     if (different.length > 0) this.setExitCode('negative');

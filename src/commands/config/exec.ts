@@ -97,8 +97,8 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const prefix = parseKey(args.prefix);
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
-      throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: ['The same command with -- COMMAND'],
+      throw new ZkdError('usage', 'No command was specified: put it after "--"', {
+        suggestions: ['Add -- COMMAND at the end'],
       });
     }
     await this.childReport.open(flags.result);
@@ -107,7 +107,9 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const finished = new AbortController();
     const signal = AbortSignal.any([this.interruption(), finished.signal]);
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the command stays as it is');
+      this.printInfo(
+        isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the command keeps running',
+      );
     const configurations =
       onChange === 'ignore'
         ? this.#readOnce(flags, prefix)
@@ -143,10 +145,10 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
       },
       onOtherUser: (processes) =>
         this.printWarning(
-          `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
+          `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, so it cannot stop or restart the command: run zkd as ${processes[0]?.user}`,
         ),
       onChange: () => this.printInfo(`The keys have changed: ${action}`),
-      onError: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
+      onError: (message) => this.printWarning(`The command keeps running unchanged: ${message}`),
     };
   }
 

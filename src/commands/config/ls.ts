@@ -30,7 +30,7 @@ export default class ConfigLs extends ConfigurationCommand<LsResult> {
     const result = { keys: rows.map(({ key, version, value }) => ({ key, version, dataLength: value.length })) };
     await this.printList(rows, result, keyList, flags.output);
     this.explainIfEmpty(rows, {
-      explanation: 'No key was found. They may be below another prefix or --root',
+      explanation: 'No keys were found. They may be below another prefix or --root',
       next: cmd`zkd config set APP/KEY VALUE`,
     });
     return result;

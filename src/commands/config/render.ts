@@ -80,9 +80,9 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
   async run(): Promise<RenderResult> {
     const { args, flags } = await this.parse(ConfigRender);
     const { out, watch, root, registry, settle: settleMs } = flags;
-    if (watch && out === undefined) throw new ZkdError('usage', '--watch needs a file: give it with --out');
+    if (watch && out === undefined) throw new ZkdError('usage', '--watch requires --out');
     const unusableFlag = out === undefined ? FLAGS_THAT_REQUIRE_OUT.find((name) => this.isExplicit(name)) : undefined;
-    if (unusableFlag !== undefined) throw new ZkdError('usage', `--${unusableFlag} needs a file: give it with --out`);
+    if (unusableFlag !== undefined) throw new ZkdError('usage', `--${unusableFlag} requires --out`);
     if (out !== undefined) this.#checkPlatform(out, flags);
     const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_SIZE_LIMIT));
     const { env } = this.context;
@@ -102,7 +102,9 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
       return this.#reportResult(result);
     }
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the file stays as it is');
+      this.printInfo(
+        isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the file is left unchanged',
+      );
     const isUnfinished = outFile && (() => isReloadDue(outFile));
     const updates = followSources(
       { open: this.sessionOpener(flags), signal, onConnection },
@@ -134,7 +136,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
   #reportResult(rendered: RenderResult): RenderResult {
     const { out, changed, dryRun } = rendered;
     if (changed === true) this.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
-    if (changed === false) this.printInfo(this.withTarget(`${out}: nothing changed, nothing written`));
+    if (changed === false) this.printInfo(this.withTarget(`${out}: already up to date`));
     return rendered;
   }
 

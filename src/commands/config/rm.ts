@@ -49,7 +49,10 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     const { root, version, recursive } = flags;
     const { key } = args;
     if (recursive && version !== undefined)
-      throw new ZkdError('usage', 'A version belongs to a single key: give --recursive or --version, not both');
+      throw new ZkdError(
+        'usage',
+        '--version cannot be used with --recursive, because a version belongs to a single key',
+      );
     if (!recursive) return this.inSession(flags, (session) => this.#removeKey(session, root, key, version));
     if (!flags.yes && !this.isDryRun && !this.terminal.interactive) {
       throw new ZkdError('usage', `To remove all keys below "${key}" without a terminal, confirm it with --yes`, {
@@ -99,11 +102,11 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     // Without permission to read the keys, it is unknown whether there are any.
     if (keys.size === 0 && denied.length > 0) {
       throw new ZkdError('denied', `No permission to read the keys below "${prefix}"`, {
-        suggestions: ['--auth-file FILE, or ZKD_AUTH'],
+        suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
       });
     }
     if (keys.size === 0)
-      throw new ZkdError('not-found', `There is no key below "${prefix}"`, { suggestions: [cmd`zkd config ls`] });
+      throw new ZkdError('not-found', `There are no keys below "${prefix}"`, { suggestions: [cmd`zkd config ls`] });
     return [...keys.values()];
   }
 }

@@ -44,7 +44,7 @@ With --version nothing is written if somebody else has changed the key in the me
       this.context.stdin,
     );
     if (input === undefined) {
-      throw new ZkdError('usage', 'No value given: give VALUE, - for stdin, or --file', {
+      throw new ZkdError('usage', 'No value was specified: pass VALUE, - for stdin, or --file', {
         suggestions: [
           cmd`zkd config set ${key} VALUE ${repeatedFlags}`,
           cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,
@@ -55,7 +55,7 @@ With --version nothing is written if somebody else has changed the key in the me
     const value = isFromStream && flags.trim ? withoutLineBreak(input) : input;
     // Files and "echo" add a line break. A password rarely has one, and a login would then fail without a hint.
     if (isFromStream && !flags.trim && isSingleLine(input))
-      this.printInfo('The value ends with a line break; --trim removes it');
+      this.printInfo('The value ends with a line break; use --trim to remove it');
     return this.inSession(flags, async (session) => {
       if (!isFromStream) {
         const secrets = await findSecrets(session, { root, keys: [key] });
@@ -90,8 +90,8 @@ function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): 
 }
 
 function exposedSecretError(key: string, repeatedFlags: readonly string[]): ZkdError {
-  const risk = 'other users can read the arguments of a command, and your shell may store them: choose a new value';
-  return new ZkdError('refused', `"${key}" is secret, but its value was given as an argument; ${risk}`, {
+  const risk = 'Other users can read the arguments of a command, and your shell may store them: choose a new value';
+  return new ZkdError('refused', `"${key}" is secret, but its value was passed as an argument. ${risk}`, {
     suggestions: [
       advice`${cmd`zkd config set ${key} - ${repeatedFlags}`} <FILE`,
       cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,

@@ -66,13 +66,14 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
       if (flags.prune && view) targetsToForget.push(...(await findGoneTargets(session, view)));
       await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, targetsToForget) });
       const names = [...new Set(targetsToForget.map(({ name }) => name))];
-      const verb = this.isDryRun ? 'Would forget' : 'Forgotten';
+      const verb = this.isDryRun ? 'Would forget' : 'Forgot';
       if (names.length > 0) this.printInfo(this.withTarget(`${verb}: ${names.join(', ')}`));
       const localEngine = view && { engine: await this.engine(flags), view };
       const status = await readDeliveryStatus(session, localEngine, signal, this.isDryRun ? targetsToForget : []);
       return { ...status, forgotten: names };
     });
-    for (const target of denied) this.printWarning(`no permission to read the record of "${target}": it is not shown`);
+    for (const target of denied)
+      this.printWarning(`No permission to read the record of "${target}", so it is not shown`);
     for (const message of newer) this.printWarning(message);
     if (denied.length + newer.length > 0) this.setExitCode('partial');
     if (targets.some(({ inStep }) => !inStep)) this.setExitCode('negative');
@@ -82,7 +83,7 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
     const style = this.style.stdout;
     await this.printList(targets, result, targetList(style, new Date()), flags.output);
     this.explainIfEmpty(targets, {
-      explanation: 'No delivery into a container is recorded',
+      explanation: 'No deliveries to containers are recorded',
       next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,
     });
     return result;

@@ -142,7 +142,9 @@ With --dry-run zkd reports once which containers would get the file. It does not
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
         onError: (error) => this.printWarning(messageOf(error)),
         onConnection: (isConnected) =>
-          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the containers stay as they are'),
+          this.printInfo(
+            isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the containers keep their files',
+          ),
       }),
     );
   }
@@ -152,9 +154,9 @@ With --dry-run zkd reports once which containers would get the file. It does not
     { template, format = 'dotenv' }: { template?: string | undefined; format?: Format },
   ): Promise<DeliverySource> {
     if (template !== undefined && prefix !== undefined)
-      throw new ZkdError('usage', 'Too many things to deliver: give PREFIX or --template, not both');
+      throw new ZkdError('usage', 'PREFIX cannot be used with --template');
     if (prefix !== undefined) return { kind: 'keys', prefix, format };
-    if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: give PREFIX or --template FILE');
+    if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
     return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
   }
 
@@ -204,10 +206,10 @@ function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome
   if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${causes}`, { details });
   return new ZkdError(
     'partial',
-    `Stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${causes}`,
+    `The delivery stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${causes}`,
     {
       details,
-      suggestions: ['Run the same command again: it continues from there'],
+      suggestions: ['Run the same command again to continue the delivery'],
     },
   );
 }

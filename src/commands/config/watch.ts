@@ -5,6 +5,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Streamed } from '../../cli/base/output-command.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export default class ConfigWatch extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied', 'refused'];
@@ -31,9 +32,9 @@ Changes of one "config apply" are reported together. After a lost connection the
         open: this.sessionOpener(flags),
         signal,
         onConnection: (isConnected) =>
-          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; waiting for it to return'),
-        onDenied: (denied) => this.printWarning(`no permission to read "${denied}": it is not watched`),
-        onStart: (count) => this.printInfo(`Watching: ${count} keys`),
+          this.printInfo(isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; reconnecting'),
+        onDenied: (denied) => this.printWarning(`No permission to read "${denied}", so it is not watched`),
+        onStart: (count) => this.printInfo(`Watching ${formatCount(count, 'key')}`),
       },
       { root: flags.root, prefix: args.prefix },
     );

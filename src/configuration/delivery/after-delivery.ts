@@ -60,7 +60,7 @@ async function runCommand(
   if (exitCode === 0) return;
   const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
   const suffix = lastLine === '' ? '' : `: ${lastLine}`;
-  throw new ZkdError('failure', `"${line}" ended with exit code ${exitCode}${suffix}`, {
+  throw new ZkdError('failure', `"${line}" exited with code ${exitCode}${suffix}`, {
     details: { exitCode, output: isSecret ? null : output },
   });
 }
@@ -80,7 +80,7 @@ async function sendSignal(
     return undefined;
   await engine.killContainer(container.id, name);
   if (!hasPolicy) return undefined;
-  return `the engine sent ${name}, because the container has no shell: its restart policy has no effect until it is started again`;
+  return `the container has no shell, so the engine sent ${name}; this disables its restart policy until it is started again`;
 }
 
 async function trySignalFromInside(

@@ -110,10 +110,10 @@ async function createRecord(
 const missingCredentialsError = (cause: unknown): ZkdError =>
   new ZkdError(
     'denied',
-    'To deliver secret keys you need credentials: zkd uses them to protect its record of the delivery',
+    'Delivering secret keys requires credentials, which zkd uses to protect its record of the delivery',
     {
       cause,
-      suggestions: ['ZKD_AUTH=digest:user:password, or --auth-file'],
+      suggestions: ['Set ZKD_AUTH=digest:user:password, or pass --auth-file'],
     },
   );
 

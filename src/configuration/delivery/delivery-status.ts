@@ -117,7 +117,7 @@ export async function findNamedTargets(
     const service = [...records, ...unrecorded].find((record) => nameOf(record) === name)?.service;
     const hidden = departed.filter((record) => record.service === service && record.path === path).map(recordPath);
     if (paths.length === 0 && service === undefined)
-      throw new ZkdError('not-found', `There is no target "${name}"`, {
+      throw new ZkdError('not-found', `No delivery to "${name}" is recorded`, {
         details: { container, path },
         suggestions: [cmd`zkd config status`],
       });
@@ -194,7 +194,7 @@ async function computeDesiredVersion(
   }
 }
 
-const NOT_VERIFIED = 'it has the new file, but is not confirmed healthy yet';
+const NOT_VERIFIED = 'the container has the new file, but is not yet confirmed to be healthy';
 
 /**
  * Compares a record with its container, and returns the problem if there is one. Containers on other engines are not
@@ -207,14 +207,14 @@ async function findProblemInContainer(
 ): Promise<string | undefined> {
   if (!localEngine || localEngine.view.engine.id !== id) return undefined;
   const found = localEngine.view.containers.find(({ name }) => name === container);
-  if (!found) return 'the container is gone';
+  if (!found) return 'the container no longer exists';
   if (!applied) return undefined;
-  if (found.id !== applied.containerId) return 'the container was replaced since';
+  if (found.id !== applied.containerId) return 'the container was replaced after the delivery';
   const file = await localEngine.engine
     .readFile(found.id, path)
     .catch(ignoreError('The status can be taken from the record alone', { fallback: null }));
   if (file === null) return undefined;
-  if (!file) return 'the file is gone';
+  if (!file) return 'the file no longer exists';
   const version = versionOf(file);
   if (version === applied.version) return undefined;
   // A delivery is running or was killed. If the desired version has changed since, only the backup shows that.
@@ -226,7 +226,7 @@ async function findProblemInContainer(
     if (hasReason(error, 'newer-format')) return messageOf(error);
     logIgnoredError('The file differs from its record even if the backup cannot be read', error);
   }
-  return 'the file was changed by somebody else';
+  return 'the file was modified outside zkd';
 }
 
 function statusOf(record: TargetRecord, desired: DesiredVersion, containerProblem: string | undefined): TargetStatus {

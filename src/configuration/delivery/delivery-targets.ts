@@ -1,7 +1,7 @@
 /** Finds the files to deliver: in named containers, or in every instance of a service. */
 import { posix } from 'node:path';
 import type { ContainerSummary } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import type { EngineView, Registration } from '../../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { compare } from '../../runtime/compare.js';
@@ -34,10 +34,7 @@ export function parseTarget(input: string): NamedTarget {
   const container = input.slice(0, colonIndex);
   const path = input.slice(colonIndex + 1);
   if (colonIndex < 1 || !/^[\w.-]+$/.test(container))
-    throw new ZkdError(
-      'usage',
-      `Target ${JSON.stringify(input)} is not valid: use CONTAINER:PATH, as web-1:/etc/app.conf`,
-    );
+    throw invalidValue('Target', input, 'CONTAINER:PATH, such as web-1:/etc/app.conf');
   return { container, path: parseFilePath(path) };
 }
 
@@ -45,10 +42,7 @@ export function parseTarget(input: string): NamedTarget {
 export function parseFilePath(input: string): string {
   const path = posix.normalize(input);
   if (path.startsWith('/') && !path.endsWith('/') && !/\p{Cc}/u.test(path)) return path;
-  throw new ZkdError(
-    'usage',
-    `Path ${JSON.stringify(input)} is not valid: use the absolute path of a file in the container, as /etc/app.conf`,
-  );
+  throw invalidValue('Path', input, 'the absolute path of a file in the container, such as /etc/app.conf');
 }
 
 /** A container with the service's label, registered or not. With `isHeld`, its registration waits for this delivery. */
@@ -80,13 +74,13 @@ export function findNamedContainers(named: readonly NamedTarget[], { containers 
 }
 
 const noSuchContainerError = (container: string): ZkdError =>
-  new ZkdError('not-found', `There is no container "${container}"`, {
+  new ZkdError('not-found', `Container "${container}" does not exist`, {
     details: { container },
     suggestions: [cmd`docker ps`],
   });
 
 const notRunningError = (container: string, state: string): ZkdError =>
-  new ZkdError('conflict', `Container "${container}" does not run: its state is "${state}"`, {
+  new ZkdError('conflict', `Container "${container}" is not running: its state is "${state}"`, {
     details: { container, state },
     // The engine cannot start a paused container.
     suggestions: [cmd`docker ${state === 'paused' ? 'unpause' : 'start'} ${container}`],

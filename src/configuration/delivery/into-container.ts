@@ -1,5 +1,5 @@
 /**
- * Delivers a file to one container and notifies its program. If that fails, the old file is restored, and the program
+ * Delivers a file to one container and notifies its program. If that fails, the old file was restored, and the program
  * is notified again if it had been notified of the new one. If zkd is killed meanwhile, the next delivery completes the
  * work. If the container exits or is replaced, the delivery waits for it to run again and starts over.
  */
@@ -90,8 +90,8 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const outcome = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (outcome) return outcome;
   const found = await engine.findContainer(delivery.container);
-  const problem = found ? `its state is "${found.state}"` : 'it is gone';
-  throw new ZkdError('failure', `${problem}, and did not run again within ${formatDurationMs(timeoutMs)}`, {
+  const problem = found ? `its state is "${found.state}"` : 'it no longer exists';
+  throw new ZkdError('failure', `${problem}, and it did not start again within ${formatDurationMs(timeoutMs)}`, {
     details: { reason: 'gone' },
   });
 }
@@ -255,8 +255,8 @@ async function writeOrRestore(
 
 /** Patterns for Docker's write errors, each with zkd's explanation. */
 const WRITE_FAILURES: readonly (readonly [RegExp, string])[] = [
-  [/read-only/i, 'the file system is read-only there: mount a writable volume'],
-  [/device or resource busy/i, 'the file is a mount of its own and cannot be replaced: mount its folder instead'],
-  [/cannot overwrite directory/i, 'there is a folder of that name'],
-  [/could not find the file|no such file/i, 'the folder of the file does not exist'],
+  [/read-only/i, 'the file system at that path is read-only: mount a writable volume'],
+  [/device or resource busy/i, 'the file is a mount point and cannot be replaced: mount its folder instead'],
+  [/cannot overwrite directory/i, 'a folder with that name exists'],
+  [/could not find the file|no such file/i, 'the parent folder does not exist'],
 ];

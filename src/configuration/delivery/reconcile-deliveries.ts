@@ -170,7 +170,7 @@ class Reconciler {
       content: lastGood.content,
       isSecret: isSecret || lastGood.isSecret,
       view,
-      warning: 'it has the previous file, because the newest one was rejected',
+      warning: 'it received the previous file, because the rollout of the newest one failed',
     });
     const failed = outcomes.find(({ outcome }) => outcome === 'failed');
     if (!failed || hasReason(failed.error, 'gone')) return false;

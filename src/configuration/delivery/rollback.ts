@@ -55,7 +55,7 @@ export async function rollBack(
   const notifyError = notified && (await notifyAgain(engine, containerId, notified));
   const errors = [removeError, notifyError].filter((error) => error !== undefined);
   if (errors.length > 0) return reportFailure(engine, replacement, errors.join(', and '));
-  const summary = found.some(({ backup }) => backup) ? 'the old file is restored' : 'the new file is removed';
+  const summary = found.some(({ backup }) => backup) ? 'the old file was restored' : 'the new file was removed';
   const cleanupError = await discardBackups(engine, replacement);
   return { summary: cleanupError === undefined ? summary : `${summary}, but ${cleanupError}`, details: {} };
 }
@@ -99,7 +99,7 @@ function removeNewFiles(engine: Engine, { containerId, found }: FileReplacement)
     const added = found.filter(({ backup }) => !backup).map(({ path }) => path);
     const written = await findExisting(engine, containerId, added);
     if (written.length === 0 || (await removeFilesInContainer(engine, containerId, written))) return;
-    throw new ZkdError('failure', '"rm" did not succeed in the container');
+    throw new ZkdError('failure', '"rm" failed in the container');
   });
 }
 
@@ -139,11 +139,11 @@ async function reportFailure(engine: Engine, replacement: FileReplacement, error
   const notes = [`the rollback failed: ${error}`];
   for (const file of replacement.found) {
     const backup = backupPathOf(file.path);
-    const problem = await describeFailure(`the backup "${backup}" is not confirmed`, () =>
+    const problem = await describeFailure(`the backup "${backup}" could not be verified`, () =>
       keepBackup(engine, replacement, file),
     );
     if (problem === undefined) backups.push(backup);
-    notes.push(problem ?? `the backup stays in "${backup}"`);
+    notes.push(problem ?? `the backup is kept in "${backup}"`);
   }
   return { summary: notes.join('; '), details: { failedRollback: { error, backups } } };
 }
@@ -165,5 +165,5 @@ async function keepBackup(
   // The next delivery would mistake a partly written file for a manual edit, and ignore the backup. The backup is not
   // rewritten, because it could be lost on a full disk.
   if (await removeFilesInContainer(engine, containerId, [path])) return;
-  throw new ZkdError('failure', `"${path}" is incomplete, and has to be removed before the next delivery`);
+  throw new ZkdError('failure', `"${path}" is incomplete and must be removed before the next delivery`);
 }

@@ -1,6 +1,6 @@
 /** Chooses the next containers of a rollout. Pure. */
-import { ZkdError } from '../../errors.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
+import { invalidValue } from '../../errors.js';
 
 /** A number or a percentage of containers. */
 export type MaxUnavailable = { readonly count: number } | { readonly percent: number };
@@ -12,7 +12,7 @@ export function parseMaxUnavailable(input: string): MaxUnavailable {
   try {
     return { percent: parseWholeNumber(input.slice(0, -1), subject, 1, 100) };
   } catch {
-    throw new ZkdError('usage', `${subject} "${input}" is not valid: use 1 or more, or 1% to 100%`);
+    throw invalidValue(subject, input, '1 or more, or 1% to 100%');
   }
 }
 

@@ -29,7 +29,7 @@ export async function runInContainer(engine: Engine, line: string, request: Exec
   const shellResult = await run(engine, ['sh', '-c', line], request);
   if (shellResult.startError === null) return shellResult;
   if (SHELL_METACHARACTERS.test(line))
-    throw notStartedError(line, 'the command needs a shell, and the container has none');
+    throw notStartedError(line, 'the command needs a shell, but the container has none');
   const directResult = await run(engine, line.trim().split(/\s+/), request);
   if (directResult.startError === null) return directResult;
   throw notStartedError(line, directResult.startError);
@@ -55,7 +55,7 @@ async function run(
   }
   throw new ZkdError(
     'timeout',
-    `"${command.at(-1) ?? ''}" did not end within ${formatDurationMs(timeoutMs)} inside the container`,
+    `"${command.at(-1) ?? ''}" did not finish within ${formatDurationMs(timeoutMs)} inside the container`,
   );
 }
 

@@ -32,16 +32,16 @@ export function evaluateHealth(
   current: ContainerDetails | undefined,
   { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
 ): HealthResult {
-  if (!current) return { problem: 'it is gone' };
+  if (!current) return { problem: 'it no longer exists' };
   const { state, health, lastHealthCheck, restarts } = current;
   const expectedRestarts = wasRestarted ? 0 : before.restarts;
   if (state === 'restarting' || restarts > expectedRestarts)
-    return { problem: 'it crashes and is restarted by its restart policy' };
+    return { problem: 'it crashed and was restarted by its restart policy' };
   if (state !== 'running') return { problem: `its state is "${state}"${describeExit(current)}` };
   if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
   const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
   if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
-    return { problem: 'its health check fails' };
+    return { problem: 'its health check failed' };
   return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
 }
 
@@ -72,7 +72,7 @@ export async function waitUntilHealthy(
     return result === 'healthy';
   };
   if (await waitUntil(isHealthy, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
-  const problem = health === null ? 'it does not run steadily' : 'no health check succeeds';
+  const problem = health === null ? 'it did not become stable' : 'no health check succeeded';
   throw new ZkdError('timeout', `${problem} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
 }
 

@@ -16,20 +16,15 @@ export interface FileCommand {
 export async function checkFile(file: string, target: string, request: FileCommand): Promise<void> {
   const exitCode = await runFileCommand(file, request);
   if (exitCode === 0) return;
-  throw new ZkdError(
-    'refused',
-    `"${target}" is not changed: the check of the new file ended with exit code ${exitCode}`,
-    {
-      details: { file: target, checkExitCode: exitCode, override: null },
-    },
-  );
+  throw new ZkdError('refused', `"${target}" was not changed: the --check command exited with code ${exitCode}`, {
+    details: { file: target, checkExitCode: exitCode, override: null },
+  });
 }
 
 /** Runs the `--exec` command. Rejects with `partial` unless it exits with 0. */
 export async function runReloadCommand(file: string, request: FileCommand): Promise<void> {
   const exitCode = await runFileCommand(file, request);
-  if (exitCode !== 0)
-    throw reloadFailedError(file, `the command after it ended with exit code ${exitCode}`, { exitCode });
+  if (exitCode !== 0) throw reloadFailedError(file, `the --exec command exited with code ${exitCode}`, { exitCode });
 }
 
 /** Sends a signal to the process whose id is in a file. Rejects with `partial` if that fails. */
@@ -59,8 +54,8 @@ async function runFileCommand(file: string, { command, env, signal }: FileComman
 }
 
 function reloadFailedError(file: string, reason: string, details: Readonly<Record<string, unknown>>): ZkdError {
-  return new ZkdError('partial', `"${file}" is written, but ${reason}`, {
+  return new ZkdError('partial', `"${file}" was written, but ${reason}`, {
     details: { file, ...details },
-    suggestions: ['Run the same command again: it repeats this step, even if the file has not changed'],
+    suggestions: ['Run the same command again to retry this step, even if the file has not changed'],
   });
 }

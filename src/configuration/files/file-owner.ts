@@ -1,6 +1,6 @@
 /** Resolves owners of files that are given by name or number. */
 import { readFile } from 'node:fs/promises';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface FileOwner {
@@ -15,7 +15,7 @@ export interface FileOwner {
  */
 export async function resolveOwner(text: string): Promise<FileOwner> {
   const [, user = '', group] = /^([^:]+)(?::([^:]+))?$/.exec(text) ?? [];
-  if (user === '') throw new ZkdError('usage', `Owner ${JSON.stringify(text)} is not valid: use USER or USER:GROUP`);
+  if (user === '') throw invalidValue('Owner', text, 'USER or USER:GROUP');
   const account = isNumber(user) ? { id: Number(user), gid: null } : await readAccountEntry('/etc/passwd', user);
   if (group === undefined) return { uid: account.id, gid: account.gid };
   const gid = isNumber(group) ? Number(group) : (await readAccountEntry('/etc/group', group)).id;
@@ -34,6 +34,6 @@ async function readAccountEntry(
   );
   const entries = text.split('\n').map((line) => line.split(':'));
   const [, , id, gid] = entries.find(([entryName]) => entryName === name) ?? [];
-  if (id === undefined) throw new ZkdError('usage', `"${name}" is not in ${file}: give a number`);
+  if (id === undefined) throw new ZkdError('usage', `"${name}" was not found in ${file}: use a numeric id`);
   return { id: Number(id), gid: file === '/etc/passwd' ? Number(gid) : null };
 }

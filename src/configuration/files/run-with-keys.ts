@@ -110,7 +110,7 @@ class DesiredVariables {
       for (let next = await configurations.next(); !next.done; next = await configurations.next())
         this.#update(next.value);
     } catch (error) {
-      if (error instanceof ZkdError) this.#listener.onError(`zkd no longer follows changes: ${messageOf(error)}`);
+      if (error instanceof ZkdError) this.#listener.onError(`zkd no longer watches for changes: ${messageOf(error)}`);
       else logIgnoredError('The watch is aborted when the command exits', error);
     }
   }
@@ -144,7 +144,7 @@ class CommandSupervisor {
     // The terminal itself sends its signals to all processes in the foreground.
     const needsForwarding = this.#request.hasOwnGroup || signal === 'SIGTERM';
     const isDelivered = !needsForwarding || this.#signal(signal);
-    if (!isDelivered) this.#listener.onError(`it runs as another user, and ${signal} cannot be passed on`);
+    if (!isDelivered) this.#listener.onError(`it runs as another user, so ${signal} cannot be forwarded`);
     return isDelivered;
   });
   /** Rejects if the command must be killed but this process has no permission to do that. */
@@ -188,7 +188,7 @@ class CommandSupervisor {
       }
       if (!this.#signal('SIGTERM')) {
         desired.take();
-        this.#listener.onError('it runs as another user, and cannot be restarted');
+        this.#listener.onError('it runs as another user, so it cannot be restarted');
         continue;
       }
       const end = await this.#waitForExit(child);

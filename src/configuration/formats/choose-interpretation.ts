@@ -65,7 +65,7 @@ function findAppliedInterpretation(
   }
   const { code, message, details, suggestions } = error;
   const choices = earlier.map(
-    (interpretation) => `--format ${interpretation.format} reads the file as ${releasesOf(interpretation)} did`,
+    (interpretation) => `Pass --format ${interpretation.format} to read the file as ${releasesOf(interpretation)} did`,
   );
   throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
 }
@@ -89,11 +89,11 @@ function useEarlierInterpretation({ format, file }: Interpretation, key: string,
 }
 
 function ambiguousFileError(source: string, current: Interpretation, earlier: Interpretation, key: string): ZkdError {
-  const message = `Earlier releases read ${source} differently, and the stored keys, such as "${key}", fit both readings`;
+  const message = `Earlier releases read ${source} differently, and the stored keys, such as "${key}", match both interpretations`;
   return new ZkdError('usage', `${message}: pass --format`, {
     suggestions: [
-      `--format ${current.format} reads it like a new file`,
-      `--format ${earlier.format} reads it as ${releasesOf(earlier)} did`,
+      `Pass --format ${current.format} to read it like a new file`,
+      `Pass --format ${earlier.format} to read it as ${releasesOf(earlier)} did`,
     ],
     details: { source, key, formats: [current.format, earlier.format] },
   });

@@ -1,7 +1,7 @@
 /** The parsed content of a configuration file, independent of its format. */
-import { ZkdError } from '../../errors.js';
 import { parseKey } from '../store/keys.js';
 import type { Ambiguity } from './missing-spaces.js';
+import { invalidValue } from '../../errors.js';
 
 /** With `--app`, `yaml` and `json` are read as Spring reads them. `plain-yaml` gives no key a special meaning. */
 export const FILE_FORMATS = ['yaml', 'plain-yaml', 'json', 'properties', 'dotenv'] as const;
@@ -50,7 +50,7 @@ export const MAX_KEYS = 100_000;
 /** The size limit of all values. It applies after aliases and variables are expanded, which can multiply the size. */
 export const MAX_MEGABYTES = 64;
 
-export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is only half of a character, which UTF-8 cannot store`;
+export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is an unpaired surrogate, which UTF-8 cannot store`;
 export const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
 
 /** Creates the entry for a `path` that starts with the application. Throws `usage` if it is not a valid key. */
@@ -63,5 +63,5 @@ export const appOf = (key: string): string => key.split('/', 1).join('');
 
 export function checkApp(app: string | undefined): void {
   if (app !== undefined && appOf(parseKey(app)) !== app)
-    throw new ZkdError('usage', `"${app}" is not an application: give a name without dots and slashes`);
+    throw invalidValue('Application', app, 'a name without dots or slashes');
 }

@@ -112,8 +112,8 @@ export function changesOf(
   { prune }: { readonly prune: boolean },
 ): KeyChange[] {
   if (unreadable.length > 0) {
-    throw new ZkdError('denied', `Nothing is changed: no permission to read ${unreadable.join(', ')}`, {
-      suggestions: ['--auth-file FILE, or ZKD_AUTH'],
+    throw new ZkdError('denied', `Nothing was changed: no permission to read ${unreadable.join(', ')}`, {
+      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
       details: { reason: 'no-auth', keys: unreadable },
     });
   }
@@ -131,7 +131,7 @@ export function changesOf(
   const applied = differences.filter((difference) => prune || !isExtra(difference));
   const problems = ambiguities.flatMap((ambiguity) => {
     const lost = applied.find(({ key, kind }) => kind === 'extra' && mayBeIntended(ambiguity, key));
-    return lost ? [`line ${ambiguity.line}: ${NO_SPACE_AFTER_COLON}; as it is, "${lost.key}" would be removed`] : [];
+    return lost ? [`line ${ambiguity.line}: ${NO_SPACE_AFTER_COLON}; otherwise "${lost.key}" would be removed`] : [];
   });
   if (problems.length > 0) throw invalidFileError('The file', problems);
   return applied.map(({ key, before, after }) => ({

@@ -10,8 +10,8 @@ const KEEP_DOLLAR_HINT = 'or put the value in single quotes to keep the "$"';
 // No message names the variable, because it may be a part of a password.
 const UNDEFINED_VARIABLE = `the value refers to a variable that no earlier line defines: define it, ${KEEP_DOLLAR_HINT}`;
 const INVALID_REFERENCE = `the value has an invalid reference: write \${NAME} or \${NAME:-DEFAULT}, ${KEEP_DOLLAR_HINT}`;
-const REQUIRED_VARIABLE = 'the value requires a variable that no earlier line gives a value';
-export const VALUES_TOO_LARGE = `the values have more than ${MAX_MEGABYTES} MB, with their variables written out`;
+const REQUIRED_VARIABLE = 'the value requires a variable that is not set on an earlier line';
+export const VALUES_TOO_LARGE = `the values exceed ${MAX_MEGABYTES} MB after their variables are expanded`;
 export const MAX_LENGTH = MAX_MEGABYTES * MIB;
 
 /** Expands the references in a value. Throws `usage` for an invalid one, or an unknown variable without a default. */

@@ -21,7 +21,7 @@ export function findJsonComment(text: string): string | undefined {
   const withoutTrailingCommas = stripped.replace(/,(?=\s*[}\]])/g, '');
   if (syntaxErrorOf(withoutTrailingCommas) !== undefined) position = findCommentInFlowYaml(withoutEscapes);
   if (position === undefined) return undefined;
-  return `line ${splitLines(text.slice(0, position)).length}: JSON has no comments: remove this one`;
+  return `line ${splitLines(text.slice(0, position)).length}: JSON does not allow comments: remove this one`;
 }
 
 /** Returns the position of a comment in JSON-like YAML, where unquoted values such as `http://a` or `/*` are valid. */

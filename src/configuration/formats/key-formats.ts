@@ -37,9 +37,13 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
   }
   const named = [...keys.values()].map(({ key, value }) => [nameBelow(prefix, key), value, key] as const);
   if (new Set(named.map(([name]) => name)).size < named.length)
-    throw new ZkdError('conflict', `"${prefix}" and a key below it would both be "${nameBelow(prefix, prefix)}"`, {
-      details: { prefix },
-    });
+    throw new ZkdError(
+      'conflict',
+      `"${prefix}" and a key below it would both be named "${nameBelow(prefix, prefix)}"`,
+      {
+        details: { prefix },
+      },
+    );
   if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(([name, value]) => [name, value]))));
   const texts = new Map(named.map(([name, value, key]) => [name, plainTextOf(key, value, format)]));
   if (format === 'json') return joinLines([JSON.stringify(nestKeys(texts), null, 2)]);
@@ -57,9 +61,9 @@ const joinLines = (lines: readonly string[]): Buffer => bytesOf(lines.map((line)
 function plainTextOf(key: string, value: Buffer, format: KeyFormat): string {
   const text = textOf(value);
   if (isPlainText(text)) return text;
-  throw new ZkdError('usage', `The value of "${key}" is not text, and the format ${format} cannot hold it`, {
+  throw new ZkdError('usage', `The value of "${key}" is binary, which the ${format} format cannot represent`, {
     details: { key },
-    suggestions: ['--format yaml, or a template'],
+    suggestions: ['Use --format yaml or a template'],
   });
 }
 

@@ -45,8 +45,8 @@ export function parseAssignments(
   }
   const line = second?.line ?? assignments.find(({ name }) => !/[./]/.test(name))?.line;
   if (line !== undefined)
-    throw new ZkdError('usage', `${source} names no application in line ${line}: give --app`, {
-      suggestions: ['--app NAME'],
+    throw new ZkdError('usage', `Line ${line} of ${source} does not name an application: pass --app`, {
+      suggestions: ['Pass --app NAME'],
     });
   const keys = collectKeys(first.entries);
   const apps = new Set([...keys.values.keys()].map(appOf));

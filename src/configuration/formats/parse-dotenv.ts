@@ -21,7 +21,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 /** Escapes that compose reads differently: as control characters, or with the backslash kept before a backtick. */
 const DIFFERENT_ESCAPE = /^[abfv0`]/;
 
-const COMMENT_DIFFERS = 'the comment is left out, but compose reads it as a part of the value: put the value in quotes';
+const COMMENT_DIFFERS = 'zkd drops the comment, but compose reads it as part of the value: put the value in quotes';
 const ESCAPE_DIFFERS = 'compose reads a backslash in this value differently: put the value in single quotes';
 const QUOTE_DIFFERS = String.raw`the value ends with a backslash, but compose reads \' as a quote: use "...\\"`;
 
@@ -100,7 +100,7 @@ function readQuoted(text: string, { nextLine, warn }: ValueContext): string {
     hasQuote ||= first >= 0;
     parts.push(part);
   }
-  throw new Error('the text that begins here has no quote at its end');
+  throw new Error('the quoted value that starts here has no closing quote');
 }
 
 function unescape(text: string, warn: Warn): string {

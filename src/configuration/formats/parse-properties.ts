@@ -44,7 +44,7 @@ function parseAssignment(text: string, line: number, report: ReportProblem): Ass
     return undefined;
   }
   const decode = (escaped: string): string =>
-    unescape(escaped, () => report(line, String.raw`\u needs four hex digits; a backslash is \\`));
+    unescape(escaped, () => report(line, String.raw`\u must be followed by four hex digits; write a backslash as \\`));
   return { line, name: decode(name), value: decode(text.slice(head.length)) };
 }
 

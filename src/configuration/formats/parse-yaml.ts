@@ -53,7 +53,7 @@ export async function parseYaml(
   const otherFormat = detectOtherFormat(text);
   if (otherFormat !== undefined)
     throw invalidFileError(source, [
-      `it is a ${otherFormat} file: give the keys as YAML, or pass --format properties or --format dotenv`,
+      `it is a ${otherFormat} file: write the keys as YAML, or pass --format properties or --format dotenv`,
     ]);
   const yaml = await import('yaml');
   const lines = new yaml.LineCounter();

@@ -71,16 +71,16 @@ const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
 function appsOf({ entries, line }: FileDocument, app: string, source: string): string[] {
   const values = new Map(entries.map(({ key, value }) => [key, value]));
   const invalidDocument = (problem: string) =>
-    invalidFileError(source, [`line ${line}: the document that begins here ${problem}`]);
+    invalidFileError(source, [`line ${line}: the document that starts here ${problem}`]);
   if ([...values.keys()].some((key) => CONDITION.test(key) && !PROFILE_KEY.test(key)))
     throw invalidDocument('has a condition other than a profile');
   const texts = [...values].flatMap(([key, value]) => (PROFILE_KEY.test(key) ? String(value).split(/[,|]/) : []));
   const profiles = texts.map((text) => text.trim()).filter(Boolean);
   if (profiles.length === 0) return [app];
   if (!profiles.every((profile) => /^[\p{L}\p{N}_+-]+$/u.test(profile)))
-    throw invalidDocument('needs plain names of profiles, without "!", "&" or dots');
+    throw invalidDocument('must use plain profile names, without "!", "&" or dots');
   const [, selectedProfile] = app.split(',');
   if (selectedProfile === undefined) return profiles.map((profile) => `${app},${profile}`);
   if (profiles.includes(selectedProfile)) return [app];
-  throw invalidDocument('is for another profile than --app');
+  throw invalidDocument('is for a different profile than the one in --app');
 }

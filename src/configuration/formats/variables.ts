@@ -75,14 +75,14 @@ function nameOf(key: string, prefix: string, upcase: boolean): string {
 function findValueProblem(name: string, value: Buffer): string | undefined {
   if (value.includes(0)) return 'it contains null bytes';
   const maxBytes = MAX_VARIABLE_BYTES - name.length - 2;
-  if (value.length > maxBytes) return `it has ${value.length} bytes, and at most ${maxBytes} are possible`;
+  if (value.length > maxBytes) return `it has ${value.length} bytes, but the limit is ${maxBytes}`;
   return undefined;
 }
 
 function checkValue(key: string, name: string, value: Buffer): void {
   const problem = findValueProblem(name, value);
   if (problem === undefined) return;
-  throw new ZkdError('usage', `The value of "${key}" cannot be a variable: ${problem}`, {
+  throw new ZkdError('usage', `The value of "${key}" cannot be used as a variable: ${problem}`, {
     details: { key, variable: name, dataLength: value.length },
     suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes any value into a file`],
   });

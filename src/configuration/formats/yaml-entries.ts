@@ -85,7 +85,7 @@ export function flattenDocument(root: LocatedValue, context: FlattenContext): Fl
   }
   if (exceedsLimits())
     throw invalidFileError(source, [
-      `it has more than ${MAX_KEYS} keys or ${MAX_MEGABYTES} MB of values, with its aliases written out`,
+      `it has more than ${MAX_KEYS} keys or ${MAX_MEGABYTES} MB of values after its aliases are expanded`,
     ]);
   if (problems.length > 0) throw invalidFileError(source, problems);
   return { line: root.line, apps, entries, lists };

@@ -113,7 +113,7 @@ function unreadableChangeError(root: string, { by, at }: VersionedState): ZkdErr
     `The last change of "${root}" is not finished, and you have no permission to read its values`,
     {
       details: { reason: 'no-auth', path: root, by, at },
-      suggestions: ['Give the credentials of that change with --auth-file or ZKD_AUTH'],
+      suggestions: ['Pass the credentials used for that change with --auth-file or ZKD_AUTH'],
     },
   );
 }

@@ -59,7 +59,7 @@ export async function changeKeys(session: ZooKeeperSession, request: ChangeReque
     if (result) return result;
     await backOff(attempt);
   }
-  throw new ZkdError('conflict', `Other processes keep changing "${request.root}"`, {
+  throw new ZkdError('conflict', `Cannot change "${request.root}", because other processes keep changing it`, {
     details: { reason: 'bad-version', path: request.root },
   });
 }
@@ -114,11 +114,11 @@ async function writeDecidedChange(
     if (!(error instanceof ZkdError)) throw error;
     throw new ZkdError(
       error.code,
-      `The change is accepted, but not all of its znodes are written yet: ${error.message}`,
+      `The change was committed, but not all of its znodes have been written yet: ${error.message}`,
       {
         cause: error,
         details: { ...error.details, outcome: 'decided' },
-        suggestions: ['Run the same command again: it writes the rest', ...error.suggestions],
+        suggestions: ['Run the same command again to write the rest', ...error.suggestions],
       },
     );
   }

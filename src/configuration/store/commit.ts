@@ -99,13 +99,13 @@ function isUntouched(before: RootState, latest: RootState, keys: readonly string
 
 /** Returns the error for a change that must be planned again. */
 export const writeConflictError = (root: string, cause: unknown): ZkdError =>
-  new ZkdError('conflict', `Somebody else has changed "${root}"`, {
+  new ZkdError('conflict', `Another client has changed "${root}"`, {
     cause,
     details: { reason: 'bad-version', path: root },
   });
 
 export const repeatedConnectionLossError = (root: string, cause: unknown): ZkdError =>
-  new ZkdError('zookeeper-unavailable', `Cannot change "${root}": the connection is lost at each attempt`, {
+  new ZkdError('zookeeper-unavailable', `Cannot change "${root}": the connection was lost on every attempt`, {
     cause,
     details: { reason: 'connection-lost', path: root },
     suggestions: [cmd`zkd cluster logs`],
@@ -115,11 +115,11 @@ function unknownOutcomeError(root: string, cause: unknown): ZkdError {
   const details = cause instanceof ZkdError ? cause.details : {};
   return new ZkdError(
     'zookeeper-unavailable',
-    `The connection was lost while "${root}" was changed: either all changes are written or none`,
+    `The connection was lost while "${root}" was being changed: either all changes were written or none`,
     {
       cause,
       details: { ...details, path: root, outcome: 'unknown' },
-      suggestions: ['Run the same command again: it writes what is missing'],
+      suggestions: ['Run the same command again to write any missing changes'],
     },
   );
 }

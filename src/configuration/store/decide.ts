@@ -109,7 +109,7 @@ export async function checkFits(
     throw tooLargeError(`The value of "${largest.path}" is too large for the servers`, { path: largest.path });
   const size = sizeOf(steps.map(withoutData));
   if (await session.acceptsRequestSize(size)) return;
-  const reason = `their names and ACLs need a request of ${size} bytes, which is more than the servers take`;
+  const reason = `their names and ACLs need a request of ${size} bytes, which exceeds the limit of the servers`;
   throw tooLargeError(`${steps.length} znodes are too many to change at once: ${reason}`, { path: condition.path });
 }
 

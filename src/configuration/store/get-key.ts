@@ -15,11 +15,11 @@ export async function getKey(
   if (found) return found;
   if (denied.length > 0) {
     throw new ZkdError('denied', `No permission to read key "${key}"`, {
-      suggestions: ['--auth-file FILE, or ZKD_AUTH'],
+      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
       details: { reason: 'no-auth', key },
     });
   }
-  throw new ZkdError('not-found', `There is no key "${key}"`, {
+  throw new ZkdError('not-found', `Key "${key}" does not exist`, {
     suggestions: [cmd`zkd config ls ${partsOf(key)[0] ?? ''}`],
     details: { reason: 'no-key', key },
   });

@@ -24,7 +24,7 @@ export function parseKey(text: string): string {
 
 function invalidKeyError(text: string, reason: string): ZkdError {
   return new ZkdError('usage', `Invalid key ${JSON.stringify(text)}: ${reason}`, {
-    suggestions: ['Write it like app/db.url'],
+    suggestions: ['Use a key such as app/db.url'],
   });
 }
 

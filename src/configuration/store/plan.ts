@@ -185,15 +185,15 @@ export function checkExpected(
   if (expected === undefined) return;
   const version = current?.version ?? null;
   const conflict = (reason: string): ZkdError =>
-    new ZkdError('conflict', `Somebody else has changed the key "${key}": ${reason}`, {
+    new ZkdError('conflict', `Another client has changed the key "${key}": ${reason}`, {
       details: { reason: 'bad-version', key, expected, version },
     });
   if (expected !== version) {
-    const found = current ? `it has version ${version}` : 'it is not there';
-    const expectation = expected === null ? 'none was expected' : `version ${expected} was expected`;
-    throw conflict(`${found}, ${expectation}`);
+    const found = current ? `it has version ${version}` : 'it does not exist';
+    const expectation = expected === null ? 'it was not expected to exist' : `version ${expected} was expected`;
+    throw conflict(`${found}, but ${expectation}`);
   }
-  if (identity !== undefined && identity !== current?.identity) throw conflict('it was created again');
+  if (identity !== undefined && identity !== current?.identity) throw conflict('it was deleted and created again');
 }
 
 function emptyFolderError(key: string): ZkdError {

@@ -58,7 +58,7 @@ export async function readAffectedNodes(
   const names = withFolders(changes.map(({ key }) => key));
   const tree = await readTree(session, { root, shouldRead: (name) => names.has(name) });
   const [denied] = tree.denied;
-  if (denied !== undefined) throw deniedError(denied, 'cannot be read, so no key can be changed there');
+  if (denied !== undefined) throw deniedError(denied, 'is not readable, so keys at or below it cannot be changed');
   return tree;
 }
 
@@ -73,7 +73,7 @@ export async function readAcls(
   const read = async (path: string): Promise<readonly [string, readonly AclEntry[]]> => {
     const { acl } = await session.getAcl(path);
     if (!isUnmaskedAcl(acl))
-      throw deniedError(path, 'does not show its whole access control list, so zkd cannot use the list for new znodes');
+      throw deniedError(path, 'has an ACL that you cannot read in full, so zkd cannot copy it to new znodes');
     return [path, acl];
   };
   return new Map(await Promise.all(paths.map(read)));
@@ -82,7 +82,7 @@ export async function readAcls(
 function deniedError(path: string, problem: string): ZkdError {
   return new ZkdError('denied', `Znode "${path}" ${problem}`, {
     details: { reason: 'no-auth', path },
-    suggestions: ['Give credentials with --auth-file or ZKD_AUTH'],
+    suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
   });
 }
 

@@ -50,5 +50,5 @@ export const tooLargeError = (
 ): ZkdError =>
   new ZkdError('usage', message, {
     details: { reason: 'too-large', ...subject },
-    suggestions: ['Change less at a time, or raise jute.maxbuffer on all servers and clients'],
+    suggestions: ['Make smaller changes, or raise jute.maxbuffer on all servers and clients'],
   });

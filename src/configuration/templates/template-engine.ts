@@ -79,7 +79,7 @@ export function render(engine: TemplateEngine, template: string, helpers: Readon
   if (!text.includes(NON_TEXT_MARKER)) return text;
   throw new ZkdError(
     'usage',
-    'The template writes a value that is not text: name one of its fields, or put json before it',
+    'The template outputs a list or an object: select one of its fields, or use the json helper',
   );
 }
 
@@ -125,7 +125,7 @@ export const usesOf = (engine: TemplateEngine, template: string): TemplateUse[] 
   withTranslatedErrors(() => [...callsIn(engine.parse(template))]);
 
 const outputTooLongError = (): ZkdError =>
-  new ZkdError('usage', `The template makes more than ${MAX_OUTPUT_LENGTH / MIB} MB of text`);
+  new ZkdError('usage', `The template produces more than ${MAX_OUTPUT_LENGTH / MIB} MB of text`);
 
 interface AstCall {
   readonly path: { readonly original?: unknown };
@@ -148,7 +148,7 @@ const lookup: Helper = {
   run({ values: [from, name] }) {
     if (isObject(from) && Object.hasOwn(from, String(name)))
       return (from as Readonly<Record<string, unknown>>)[String(name)];
-    throw new ZkdError('not-found', `lookup does not find ${JSON.stringify(name)}`);
+    throw new ZkdError('not-found', `lookup did not find ${JSON.stringify(name)}`);
   },
 };
 
@@ -172,7 +172,7 @@ function wrapHelper(name: string, { arity: [min, max], options = [], isLookup = 
 }
 
 const LOOKUP_PROBLEMS: Partial<Record<ZkdError['code'], string>> = {
-  'not-found': 'does not find',
+  'not-found': 'did not find',
   denied: 'has no permission to read',
 };
 
@@ -234,7 +234,7 @@ function translateError(message: string, line: number | undefined): ZkdError {
   return atLine(
     new ZkdError(
       'usage',
-      'It reads a field of a value that has no fields; write keys in quotes, such as {{get "app/db.url"}}',
+      'A field is read from a value that has no fields; put keys in quotes, such as {{get "app/db.url"}}',
     ),
     line,
   );

@@ -33,7 +33,7 @@ function getValue(sources: Sources, { values, named }: HelperCall): unknown {
   if (found) return textOf(found.value);
   checkKeyIsReadable(sources, key);
   const [app = ''] = partsOf(key);
-  return defaultOf(named) ?? throwNotFound(`There is no key "${key}"`, { key }, cmd`zkd config ls ${app}`);
+  return defaultOf(named) ?? throwNotFound(`Key "${key}" does not exist`, { key }, cmd`zkd config ls ${app}`);
 }
 
 function hasKey(sources: Sources, { values }: HelperCall): boolean {
@@ -61,7 +61,7 @@ function listInstances(sources: Sources, { values, named }: HelperCall): object[
 
 function getVariable({ env }: Sources, { values, named }: HelperCall): unknown {
   const name = requireText(values[0], 'the name of a variable');
-  return env[name] ?? defaultOf(named) ?? throwNotFound(`There is no variable ${name}`, { variable: name });
+  return env[name] ?? defaultOf(named) ?? throwNotFound(`Environment variable ${name} is not set`, { variable: name });
 }
 
 function requireText(value: unknown, description: string): string {
@@ -126,11 +126,11 @@ function checkCount(
   description: string,
   details: Readonly<Record<string, unknown>>,
 ): void {
-  if (typeof min !== 'number') throw new ZkdError('usage', 'min= needs a number');
+  if (typeof min !== 'number') throw new ZkdError('usage', 'min= must be a number');
   if (count >= min) return;
   throwNotFound(
     count === 0
-      ? `There are no ${description}; min=0 allows that`
+      ? `There are no ${description}; use min=0 to allow that`
       : `There are ${count} ${description}, fewer than min=${min}`,
     details,
   );
@@ -179,7 +179,7 @@ function withLists(
 function toJson(value: unknown, indent: number): string {
   const check = (_: string, part: unknown): unknown => {
     if (typeof part !== 'string' || isPlainText(part)) return part;
-    throw new ZkdError('usage', 'JSON cannot contain a value that is not text: write it with base64');
+    throw new ZkdError('usage', 'JSON cannot contain a value that is not text: encode it with base64');
   };
   return JSON.stringify(value, check, indent);
 }

@@ -88,7 +88,7 @@ async function runInWorker(
     const problem = isTooLarge
       ? `needs more than ${WORKER_MEMORY_MB} MB of memory`
       : `takes longer than ${timeoutMs / 1000} s`;
-    throw new ZkdError('usage', `The template ${problem}: look for nested loops`, { cause: error });
+    throw new ZkdError('usage', `The template ${problem}: check it for nested loops`, { cause: error });
   } finally {
     await worker.terminate();
   }

@@ -64,7 +64,7 @@ export class ChangeCounter {
   #isLost = false;
 
   readonly revision = (): number => {
-    if (this.#isLost) throw new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper is lost');
+    if (this.#isLost) throw new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper was lost');
     return this.#count;
   };
 

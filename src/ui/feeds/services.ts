@@ -16,7 +16,7 @@ export const instances = {
       const { session, queryEngine, warn } = await context.openLookup();
       const { registrations, denied, warnings } = await listRegistrations(session, { root }, queryEngine(viewEngine));
       for (const warning of warnings) warn(warning);
-      for (const path of denied) warn(`no permission to read "${path}"`);
+      for (const path of denied) warn(`No permission to read "${path}"`);
       return registrations.map((registration) => ({ ...registration, note: noteOf(registration) }));
     };
     return pollOnTreeChange(root, read, context);
@@ -39,7 +39,7 @@ export const deliveries = {
       const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
       const { targets, denied, newer } = await readDeliveryStatus(session, localEngine, signal);
       for (const message of newer) warn(message);
-      for (const target of denied) warn(`no permission to read the record of "${target}"`);
+      for (const target of denied) warn(`No permission to read the record of "${target}"`);
       return targets;
     };
     return poll(read, { signal, intervalMs: 2000 });

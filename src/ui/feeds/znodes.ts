@@ -142,7 +142,7 @@ export const history = {
         ({ message }) => warn(message),
       );
       for await (const entries of reading) last = [...last, ...entries].slice(-MAX_RESULTS);
-      if (last.length === MAX_RESULTS) warn(`these are the last ${MAX_RESULTS} changes`);
+      if (last.length === MAX_RESULTS) warn(`Only the last ${MAX_RESULTS} changes are shown`);
       const owners = await readOwners(lookup, []);
       return last.reverse().map((entry) => historyDocument(entry, false, owners));
     });
@@ -161,7 +161,7 @@ const createSearchFeed = (field: 'name' | 'data') => ({
         if (field === 'data' && (await isHidden(session, path, context))) continue;
         paths.push(path);
         if (paths.length < MAX_RESULTS) continue;
-        warn(`these are the first ${MAX_RESULTS}`);
+        warn(`Only the first ${MAX_RESULTS} matches are shown`);
         break;
       }
     } catch (error) {

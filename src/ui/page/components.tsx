@@ -63,10 +63,10 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
     <section class="card">
       <header>
         <h2>{title}</h2>
-        {problem && data !== undefined && <Badge tone="warn">old data</Badge>}
+        {problem && data !== undefined && <Badge tone="warn">stale data</Badge>}
         {command && <Command text={command} />}
       </header>
-      {problem && <Alert message={`${problem.message}. Trying again.`} suggestions={problem.suggestions} />}
+      {problem && <Alert message={`${problem.message}. Retrying.`} suggestions={problem.suggestions} />}
       {warnings.map((text) => (
         <p class="notice warn">{text}</p>
       ))}
@@ -128,7 +128,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
 export const Filter = ({ view, text }: { readonly view: string; readonly text: string | undefined }) =>
   text === undefined ? null : (
     <p>
-      Only <code>{escapeLine(text)}</code> · <a href={linkTo(view)}>Show all</a>
+      Showing only <code>{escapeLine(text)}</code> · <a href={linkTo(view)}>Show all</a>
     </p>
   );
 

@@ -7,7 +7,7 @@ export type FeedState<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>
 
 const SERVER_UNREACHABLE: Problem = {
   code: 'gone',
-  message: 'zkd does not answer. Start it again, and open the address that it prints.',
+  message: 'zkd is not responding. Start it again, and open the URL that it prints.',
   suggestions: ['zkd ui'],
 };
 const CONNECTION_KEY = 'link';

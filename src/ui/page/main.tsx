@@ -26,7 +26,11 @@ function ThemeButton() {
   }, [theme]);
   const isDark = (): boolean => (theme ? theme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches);
   return (
-    <button aria-label="Light or dark" title="Light or dark" onClick={() => setTheme(isDark() ? 'light' : 'dark')}>
+    <button
+      aria-label="Toggle dark mode"
+      title="Toggle dark mode"
+      onClick={() => setTheme(isDark() ? 'light' : 'dark')}
+    >
       ◐
     </button>
   );
@@ -69,10 +73,10 @@ function Page() {
         <ThemeButton />
       </header>
       <main class={problem || isEnsembleDown ? 'disconnected' : ''}>
-        {problem && <Alert {...problem} message={`${greeting ? 'This is old data. ' : ''}${problem.message}`} />}
+        {problem && <Alert {...problem} message={`${greeting ? 'The data shown is stale. ' : ''}${problem.message}`} />}
         {isEnsembleDown && (
           <Alert
-            message="No member is in sync, so this is old data. The page goes on when ZooKeeper is back."
+            message="No member is in sync, so the data shown is stale. Updates resume when ZooKeeper is available again."
             suggestions={currentStatus.suggestions}
           />
         )}

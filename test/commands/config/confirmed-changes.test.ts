@@ -39,7 +39,7 @@ describe('config rm --recursive', () => {
     const options = confirmAfter(recreateColor);
     const { exitCode, stderr } = await world.run('rm', ['shop', '-r'], options);
     expect(exitCode).toBe(4);
-    expect(stderr).toContain('it was created again');
+    expect(stderr).toContain('it was deleted and created again');
     expect([world.znodes.text('/config/shop/color'), world.znodes.text('/config/shop/size')]).toEqual(['theirs', '1']);
   });
 

@@ -118,7 +118,7 @@ describe('config sync', () => {
     expect(exitCode).toBe(9);
     expect(stdout).toBe(`web-1: delivered ${PATH}\n`);
     expect(stderr).toContain(
-      'Stopped: 1 of 3 containers have the new file\n  web-2: "reload" ended with exit code 3: no good',
+      'The delivery stopped: 1 of 3 containers have the new file\n  web-2: "reload" exited with code 3: no good',
     );
     const again = await syncJson(argv);
     expect(again.exitCode).toBe(9);
@@ -182,20 +182,20 @@ describe('config sync', () => {
     await writeFile(faulty, '{{env "HOME"}}');
     const target = ['--target', `web-1:${PATH}`];
     for (const [argv, code, says] of [
-      [['app', ...target, '--target', `nobody:${PATH}`], 3, 'There is no container "nobody"'],
-      [['app', ...target, '--target', `web-3:${PATH}`], 4, 'Container "web-3" does not run: its state is "exited"'],
+      [['app', ...target, '--target', `nobody:${PATH}`], 3, 'Container "nobody" does not exist'],
+      [['app', ...target, '--target', `web-3:${PATH}`], 4, 'Container "web-3" is not running: its state is "exited"'],
       [['app', ...target, '--target', `web-3:${PATH}`], 4, 'docker start web-3'],
       [['app', ...target, '--target', `web-2:${PATH}`], 4, 'docker unpause web-2'],
       [['nothing', ...target], 3, 'There are no keys below "nothing"'],
-      [['--template', faulty, ...target], 3, 'There is no variable HOME'],
+      [['--template', faulty, ...target], 3, 'Environment variable HOME is not set'],
       [['app', '--service', 'other', '--path', '/x'], 3, 'Service "other" has no registered instances'],
       [['app'], 2, 'No target is given'],
       [target, 2, 'Nothing to deliver'],
-      [['app', '--template', template, ...target], 2, 'Too many things to deliver'],
-      [['app', '--target', 'web-1'], 2, 'Target "web-1" is not valid: use CONTAINER:PATH, as web-1:/etc/app.conf'],
+      [['app', '--template', template, ...target], 2, 'PREFIX cannot be used with --template'],
+      [['app', '--target', 'web-1'], 2, 'Target "web-1" is not valid: use CONTAINER:PATH, such as web-1:/etc/app.conf'],
       [['app', '--target', 'web-1:etc/x'], 2, 'use the absolute path of a file'],
       [['app', ...target, '--signal', 'FOO'], 2, 'Signal "FOO" is not known: give a name such as HUP or USR1'],
-      [['app', ...target, '--owner', 'root'], 2, 'give numeric IDs'],
+      [['app', ...target, '--owner', 'root'], 2, 'numeric IDs'],
       [['app', ...target, '--restart', '--signal', 'HUP'], 2, ''],
     ] as const) {
       const { exitCode, stderr, stdout } = await sync(argv);
@@ -256,7 +256,7 @@ describe('config sync --watch', () => {
       () => process.kill(process.pid, 'SIGINT'),
     );
     const { stderr } = await sync(['app', '--target', `web-1:${PATH}`, '--watch', '--settle', '20ms'], steps);
-    expect(stderr).toContain('"web-1" does not run: its state is "paused"');
+    expect(stderr).toContain('"web-1" is not running: its state is "paused"');
     expect(fileOf('web-1')).toBe('COLOR=red\n');
   });
 
@@ -319,7 +319,7 @@ describe('config sync --watch', () => {
       'web-2: failed',
       'web-2: delivered',
     ]);
-    expect(stderr).toContain('web-1: it has the previous file, because the newest one was rejected');
+    expect(stderr).toContain('web-1: it received the previous file, because the rollout of the newest one failed');
     expect([fileOf('web-1'), fileOf('web-2')]).toEqual(['COLOR=blue\n', 'COLOR=blue\n']);
   });
 
@@ -359,12 +359,12 @@ describe('config status', () => {
     const { exitCode, targets } = await targetsNow();
     expect(exitCode).toBe(10);
     expect(targets.map(({ problem }) => problem)).toEqual([
-      'the file was changed by somebody else',
-      'the container was replaced since',
-      'the container is gone',
+      'the file was modified outside zkd',
+      'the container was replaced after the delivery',
+      'the container no longer exists',
     ]);
     const { stdout, stderr } = await runCommand('config:status', ['--prune', '-o', 'name'], worldOf(), env());
-    expect(stderr).toContain(`Forgotten: web-3:${PATH}`);
+    expect(stderr).toContain(`Forgot: web-3:${PATH}`);
     expect(stdout).toBe(`web-1:${PATH}\nweb-2:${PATH}\n`);
   });
 
@@ -378,7 +378,7 @@ describe('config status', () => {
       new ZkdError('engine-unavailable', 'Killed', { details: { reason: 'unreachable' } }),
     );
     expect((await sync(argv)).exitCode).toBe(9);
-    const problem = 'it has the new file, but is not confirmed healthy yet';
+    const problem = 'the container has the new file, but is not yet confirmed to be healthy';
     expect((await targetsNow()).targets).toMatchObject([{ inStep: false, problem }]);
     world.znodes.put('/config/app/color', { data: 'green' });
     expect((await targetsNow()).targets).toMatchObject([{ inStep: false, problem }]);
@@ -401,7 +401,7 @@ describe('config status', () => {
     expect(await forget(typo, 'web-1:/other')).toMatchObject({ exitCode: 3, stdout: '' });
     const { exitCode, stderr, stdout } = await forget(typo);
     expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: `web-1:${PATH}\n` });
-    expect(stderr).toContain(`Forgotten: ${typo}`);
+    expect(stderr).toContain(`Forgot: ${typo}`);
   });
 
   it('works where no engine answers', async () => {

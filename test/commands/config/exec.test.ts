@@ -73,7 +73,7 @@ describe('config exec', () => {
     [
       'big',
       2,
-      'The value of "big/one" cannot be a variable: it has 1000000 bytes, and at most 131067 are possible\nTry:   zkd config render TEMPLATE writes any value into a file',
+      'The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   zkd config render TEMPLATE writes any value into a file',
     ],
   ])('runs nothing below %s', async (prefix, code, message) => {
     put('big/one', 'x'.repeat(1_000_000));
@@ -89,7 +89,9 @@ describe('config exec', () => {
   it('wants a command, and tells its own failures with --json', async () => {
     const { exitCode, document, sessions } = await world.json('exec', ['app', '--own-exit-base', '100']);
     expect([exitCode, sessions]).toEqual([102, []]);
-    expect(document).toMatchObject({ error: { code: 'usage', message: 'No command given: put it after "--"' } });
+    expect(document).toMatchObject({
+      error: { code: 'usage', message: 'No command was specified: put it after "--"' },
+    });
   });
 });
 
@@ -151,7 +153,7 @@ describe('a command whose keys change', () => {
     const { exitCode, stderr } = await running;
     expect(exitCode).toBe(3);
     expect(stderr).toBe(
-      'Warning: the command keeps running as it is: The value of "app/db.url" cannot be a variable: it contains null bytes\nThe keys have changed: restarting the command\n',
+      'Warning: The command keeps running unchanged: The value of "app/db.url" cannot be used as a variable: it contains null bytes\nThe keys have changed: restarting the command\n',
     );
   });
 

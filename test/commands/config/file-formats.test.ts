@@ -113,7 +113,7 @@ describe('config apply', () => {
     ['a.json', '{\n"a": 1,\nb: 2\n}', 'line 3 is not valid JSON'],
     ['a.properties', 'a:\n b=1', 'zkd reads YAML'],
     ['.env', 'a:\n  b: 1', 'zkd reads YAML'],
-    ['.env', 'A=1\nB= # none', 'line 2: the comment is left out'],
+    ['.env', 'A=1\nB= # none', 'line 2: zkd drops the comment'],
     ['.env', String.raw`A="C:\files"`, 'line 1: compose reads a backslash'],
     ['.env', "A='C:\\'\nB='x'", 'line 1: the value ends with a backslash'],
   ])('warns of what %s %j changes', async (name, text, warning) => {
@@ -124,11 +124,11 @@ describe('config apply', () => {
     ['a.properties', 'a/b=1\na.b=2', 'line 2: "shop/a.b" and "shop/a/b" in line 1'],
     ['a.properties', 'a:\n  b/c: 1\n  b.c: 2', 'line 3: "shop/a.b.c" and'],
     ['a.yml', 'a/b: 1\n---\na:\n  b: 2', 'line 4: "shop/a.b" and "shop/a/b" in line 1'],
-    ['a.json', '{\n"a": true // for now\n}', 'line 2: JSON has no comments'],
-    ['-', '{"a": "http://b",\n"c": /* two */ 2,\n}', 'line 2: JSON has no comments'],
-    ['-', '{"a": 1 // c\n, b: http://x}', 'line 1: JSON has no comments'],
+    ['a.json', '{\n"a": true // for now\n}', 'line 2: JSON does not allow comments'],
+    ['-', '{"a": "http://b",\n"c": /* two */ 2,\n}', 'line 2: JSON does not allow comments'],
+    ['-', '{"a": 1 // c\n, b: http://x}', 'line 1: JSON does not allow comments'],
     ['a.json', '{\n"a": "\\ud83d"}', 'line 2: a \\u escape'],
-    ['.env', `A=${'x'.repeat(1000)}\n${'A=$A$A\n'.repeat(40)}`, 'more than 64 MB'],
+    ['.env', `A=${'x'.repeat(1000)}\n${'A=$A$A\n'.repeat(40)}`, 'exceed 64 MB'],
   ])('rejects %s with the line (%#)', async (name, text, problem) => {
     expect(await apply(name, text)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(problem) as string });
     expect(await storedKeys()).toEqual({});

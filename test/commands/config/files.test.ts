@@ -83,7 +83,7 @@ describe('config diff', () => {
     const input = 'shop:\n  color: blue\n';
     expect(await world.run('diff', ['-'], { input })).toMatchObject({
       exitCode: 10,
-      stderr: says('Only keys that are not in the file differ; --ignore-extra ignores such keys'),
+      stderr: says('The only differences are keys that are not in the file; use --ignore-extra to ignore them'),
     });
     expect(await world.run('diff', ['-', '--ignore-extra'], { input })).toMatchObject({ exitCode: 0, stdout: '' });
   });
@@ -129,7 +129,7 @@ describe('config apply', () => {
       exitCode: 0,
       stdout: says('~ shop/color  "blue" -> "green"\n+ shop/size  "3"\n2 keys changed, revision '),
     });
-    expect(stderr).toContain('1 key not in the file; --prune removes such keys');
+    expect(stderr).toContain('1 key not in the file; use --prune to remove them');
     expect(await keysNow()).toMatchObject([
       { key: 'orders/color', value: 'red' },
       { key: 'shop/color', value: 'green' },

@@ -98,7 +98,10 @@ describe('config set', () => {
     expect((await world.run('get', ['shop/logo'])).bytes).toEqual(bytes);
     await world.run('set', ['shop/text', '-'], { input: '"two\nlines"\n' });
     expect(textOf('/config/shop/text')).toBe('"two\nlines"\n');
-    expect(await world.run('set', ['shop/text'])).toMatchObject({ exitCode: 2, stderr: says('No value given: ') });
+    expect(await world.run('set', ['shop/text'])).toMatchObject({
+      exitCode: 2,
+      stderr: says('No value was specified'),
+    });
   });
 
   it('removes the line break that echo adds only with --trim', async () => {

@@ -68,7 +68,7 @@ describe('config render', () => {
     expect(again).toMatchObject({
       exitCode: 0,
       stdout: '',
-      stderr: `${out}: nothing changed, nothing written (on ${CONNECT})\n`,
+      stderr: `${out}: already up to date (on ${CONNECT})\n`,
     });
   });
 
@@ -77,7 +77,7 @@ describe('config render', () => {
       'a key is missing',
       '{{get "app/none"}}',
       3,
-      'Line 1 of the template: There is no key "app/none"\nTry:   zkd config ls app',
+      'Line 1 of the template: Key "app/none" does not exist\nTry:   zkd config ls app',
     ],
     [
       'it is no template',
@@ -97,7 +97,7 @@ describe('config render', () => {
     const seen = join(folder, 'seen');
     const { exitCode, stdout, stderr } = await render('--out', out, '--check', `cp "$ZKD_RENDERED" ${seen}; exit 4`);
     expect({ exitCode, stdout }).toEqual({ exitCode: 12, stdout: '' });
-    expect(stderr).toBe(`Error: "${out}" is not changed: the check of the new file ended with exit code 4\n`);
+    expect(stderr).toBe(`Error: "${out}" was not changed: the --check command exited with code 4\n`);
     expect([await text(), await readFile(seen, 'utf8'), await files()]).toEqual([
       'old',
       'url=pg://db\n',
@@ -112,7 +112,7 @@ describe('config render', () => {
     const failed = await render('--out', out, '--exec', command);
     expect(failed).toMatchObject({
       exitCode: 9,
-      stderr: expect.stringContaining(`"${out}" is written, but the command after it ended with exit code 1`) as string,
+      stderr: expect.stringContaining(`"${out}" was written, but the --exec command exited with code 1`) as string,
     });
     await rm(join(folder, 'broken'));
     for (let time = 0; time < 2; time++)
@@ -137,11 +137,11 @@ describe('config render', () => {
   });
 
   it.each([
-    [['--watch'], '--watch needs a file'],
-    [['--check=false'], '--check needs a file'],
+    [['--watch'], '--watch requires --out'],
+    [['--check=false'], '--check requires --out'],
     [['--out=x', '--signal=HUP'], '--signal needs --pid-file FILE'],
     [['--out=x', '--mode=999'], 'Mode "999" is not valid'],
-    [['--out=x', '--owner=no-such-user'], '"no-such-user" is not in /etc/passwd'],
+    [['--out=x', '--owner=no-such-user'], '"no-such-user" was not found in /etc/passwd'],
     [['--registry=/zkd'], 'Services cannot be stored in "/zkd"'],
   ])('refuses %j', async (argv, message) => {
     expect(await render(...argv)).toMatchObject({
@@ -207,7 +207,7 @@ describe('config render --watch', () => {
     );
     const line = `${out}: written`;
     expect({ exitCode, stdout }).toEqual({ exitCode: 130, stdout: `${line} (on ${CONNECT})\n${line}\n${line}\n` });
-    expect(stderr).toBe('Warning: Line 1 of the template: There is no key "app/db.url"\n');
+    expect(stderr).toBe('Warning: Line 1 of the template: Key "app/db.url" does not exist\n');
     expect(await text()).toBe('url=three\n');
   });
 
@@ -253,7 +253,7 @@ describe('config render --watch', () => {
       ],
     );
     expect(stdout).toBe(`${out}: written (on ${CONNECT})\n${out}: up to date\n`);
-    expect(stderr).toBe(`Warning: "${out}" is written, but the command after it ended with exit code 1\n`);
+    expect(stderr).toBe(`Warning: "${out}" was written, but the --exec command exited with code 1\n`);
     expect([await readFile(log, 'utf8'), await files()]).toEqual(['\n'.repeat(3), ['app.conf', 'log']]);
   });
 
@@ -277,7 +277,7 @@ describe('config render --dry-run', () => {
     await render('--out', out, '--exec', 'false');
     const { stdout, stderr } = await render('--out', out, '--exec', 'true', '--dry-run');
     expect(stdout).toBe('Would notify the program with --exec or --signal\n');
-    expect(stderr).toContain('nothing changed');
+    expect(stderr).toContain('already up to date');
     expect(await files()).toContain('.app.conf.zkd-due');
   });
 

@@ -27,7 +27,7 @@ describe('config watch', () => {
     expect(stdout.replaceAll(/^\S+ /gm, '')).toBe(
       'changed  shop/color  5 bytes, version 1\ncreated  shop/db.url  9 bytes, version 0\ndeleted  shop/size\n',
     );
-    expect({ exitCode, stderr }).toEqual({ exitCode: 130, stderr: 'Watching: 2 keys\n' });
+    expect({ exitCode, stderr }).toEqual({ exitCode: 130, stderr: 'Watching 2 keys\n' });
   });
 
   it('writes a document a line with --json', async () => {

@@ -94,7 +94,7 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   const source = templateSource(Buffer.from(proxyTemplate('shop')));
   const after = { kind: 'command', line: `haproxy -c -f ${PROXY_FILE} && kill -USR2 1` } as const;
   expect(await deliver({ source, after }, `${name}:${PROXY_FILE}`)).toEqual([
-    expect.stringMatching(/^failed: .* ended with exit code 1: .*; the old file is restored$/) as string,
+    expect.stringMatching(/^failed: .* ended with exit code 1: .*; the old file was restored$/) as string,
   ]);
   expect(await fileIn(name, PROXY_FILE)).toContain('maxconn 500');
   expect(await color()).toBe(isSoak ? 'white' : 'green');
@@ -112,10 +112,10 @@ it('says what keeps a file from being written, and leaves the container alone', 
     `${mounted}:/nowhere/app.env`,
   ].map((target) => deliver({}, target));
   expect((await Promise.all(said)).flat()).toEqual([
-    'failed: the file system is read-only there: mount a writable volume',
-    'failed: the file is a mount of its own and cannot be replaced: mount its folder instead',
-    'failed: there is a folder of that name',
-    'failed: the folder of the file does not exist',
+    'failed: the file system at that path is read-only: mount a writable volume',
+    'failed: the file is a mount point and cannot be replaced: mount its folder instead',
+    'failed: a folder with that name exists',
+    'failed: the parent folder does not exist',
   ]);
 });
 

@@ -42,7 +42,7 @@ describe('a value of any bytes', () => {
     const file = await template('blob.hbs', '{{get "blob/value"}}');
     expect(await zkd(['config', 'render', file, '--out', at('blob')], only)).toMatchObject({ exitCode: 0 });
     expect((await readFile(at('blob'))).equals(value)).toBe(true);
-    const says = ['The value of "blob/value" cannot be a variable: it contains null bytes'];
+    const says = ['The value of "blob/value" cannot be used as a variable: it contains null bytes'];
     await expectFailure(['config', 'exec', 'blob', '--', 'true'], { exitCode: 2, code: 'usage', says }, only);
   });
 

@@ -382,6 +382,6 @@ it.each([
 ])('a %s change whose connection is lost at each attempt ends, and says so', async (_, values) => {
   const { change, read, server } = await createConfigurationWorld();
   for (let count = 0; count < 50; count += 1) server.failNext('transact', 'connection-lost');
-  expect((await failureOf(change(values))).message).toContain('the connection is lost at each attempt');
+  expect((await failureOf(change(values))).message).toContain('the connection was lost on every attempt');
   expect(await read()).toEqual({});
 });

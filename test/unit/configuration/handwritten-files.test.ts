@@ -152,7 +152,7 @@ it('all keys belong to an application that is given, as those of Spring’s appl
 });
 
 it.each(['shop/db', 'shop.api'])('%s is no application, of which --prune would remove the rest', async (app) => {
-  await expect(read('a: 1\n', app)).rejects.toThrow('is not an application');
+  await expect(read('a: 1\n', app)).rejects.toThrow('use a name without dots or slashes');
 });
 
 it.each([

@@ -78,7 +78,7 @@ describe('a file for a container', () => {
     const line = 'app --reload';
     const failure = await failureOf(deliver({ after: { kind: 'command', line } }));
     expect(failure.message).toBe(
-      '"app --reload" ended with exit code 1: line 3: no such word "hunter2"; the old file is restored',
+      '"app --reload" exited with code 1: line 3: no such word "hunter2"; the old file was restored',
     );
     expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
     const secret = await failureOf(deliver({ after: { kind: 'command', line }, isSecret: true }));
@@ -90,7 +90,7 @@ describe('a file for a container', () => {
     };
     engine.restartDelayMs = 50;
     expect((await failureOf(deliver())).message).toBe(
-      'it crashes and is restarted by its restart policy; the old file is restored',
+      'it crashed and was restarted by its restart policy; the old file was restored',
     );
     expect(there()?.content?.toString()).toBe('old');
 
@@ -101,7 +101,7 @@ describe('a file for a container', () => {
       return {};
     };
     const other = deliver({ paths: ['/etc/other'], after: { kind: 'command', line } });
-    expect((await failureOf(other)).message).toBe('"app --reload" ended with exit code 1; the new file is removed');
+    expect((await failureOf(other)).message).toBe('"app --reload" exited with code 1; the new file was removed');
     expect(there('/etc/other')).toBeUndefined();
   });
 
@@ -115,7 +115,7 @@ describe('a file for a container', () => {
     const failure = await failureOf(
       deliver({ after: { kind: 'command', line: 'check' }, signal: interruption.signal }),
     );
-    expect(failure.message).toBe('"check" ended with exit code 1; the old file is restored');
+    expect(failure.message).toBe('"check" exited with code 1; the old file was restored');
     expect(there()?.content?.toString()).toBe('old');
   });
 
@@ -135,7 +135,7 @@ describe('a file for a container', () => {
     expect(there(beside)).toMatchObject({ mode: 0o600, uid: 0 });
     engine.onExec = (_, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
     const failure = await failureOf(deliver({ paths, after, content: Buffer.from('newer'), hasApplied: () => true }));
-    expect(failure.message).toBe('"check" ended with exit code 1; the old file is restored');
+    expect(failure.message).toBe('"check" exited with code 1; the old file was restored');
     expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
     expect([there('/etc/first'), there(beside)]).toEqual([undefined, undefined]);
 
@@ -157,7 +157,7 @@ describe('a file for a container', () => {
       throw new EngineApiError(400, 'exec format error');
     };
     expect((await failureOf(deliver({ after: { kind: 'restart' } }))).message).toMatch(
-      /exec format error.*; the old file is restored$/,
+      /exec format error.*; the old file was restored$/,
     );
     expect(engine.container('app').state).toBe('running');
   });
@@ -194,7 +194,7 @@ describe('a file for a container', () => {
   it('waits no longer than it should for one that does not come back', async () => {
     await engine.stopContainer('app', { timeoutMs: 1 });
     expect((await failureOf(deliver({ timeoutMs: 200 }))).message).toBe(
-      'its state is "exited", and did not run again within 200 ms',
+      'its state is "exited", and it did not start again within 200 ms',
     );
   });
 
@@ -202,12 +202,12 @@ describe('a file for a container', () => {
     engine.onAttach = (_, { command }) =>
       command[0] === 'app' ? () => 0 : () => `"${command[0]}": executable file not found in $PATH`;
     const { warning } = await deliver({ after: { kind: 'signal', signal: 'USR2' } });
-    expect(warning).toContain('its restart policy has no effect until it is started again');
+    expect(warning).toContain('disables its restart policy');
     expect(engine.calls).toContainEqual({ method: 'killContainer', args: [engine.container('app').id, 'USR2'] });
     expect(await deliver({ after: { kind: 'command', line: 'app reload now' } })).toMatchObject({ isChanged: true });
     expect(commands().at(-1)).toBe('app reload now');
     const failure = await failureOf(deliver({ after: { kind: 'command', line: 'app reload && true' } }));
-    expect(failure.message).toContain('the command needs a shell, and the container has none');
+    expect(failure.message).toContain('the command needs a shell, but the container has none');
   });
 
   it('stands where a program hangs: the command is killed', async () => {
@@ -216,14 +216,14 @@ describe('a file for a container', () => {
       return 0;
     };
     const failure = await failureOf(deliver({ after: { kind: 'command', line: 'hang' }, timeoutMs: 100 }));
-    expect(failure.message).toContain('"hang" did not end within 100 ms');
+    expect(failure.message).toContain('"hang" did not finish within 100 ms');
     expect(engine.attached[0]?.calls).toContain('signal KILL');
   });
 
   it('is refused in words that help', async () => {
     const wrong = await failureOf(deliver({ paths: ['/nowhere/x'] }));
-    expect(wrong.message).toBe('the folder of the file does not exist');
-    expect((await failureOf(deliver({ paths: ['/etc'] }))).message).toBe('there is a folder of that name');
+    expect(wrong.message).toBe('the parent folder does not exist');
+    expect((await failureOf(deliver({ paths: ['/etc'] }))).message).toBe('a folder with that name exists');
   });
 
   it('is not lost where there is no room for the new one', async () => {
@@ -271,12 +271,12 @@ describe('a rollback that fails', () => {
     const failure = await failureOf(deliver({ after: notification }, withFullDisk(left)));
     const error = 'the old file could not be restored: no space left on device';
     expect(failure.message).toBe(
-      `no space left on device; the rollback failed: ${error}; the backup stays in "${BACKUP}"`,
+      `no space left on device; the rollback failed: ${error}; the backup is kept in "${BACKUP}"`,
     );
     expect(failure.details).toEqual({ failedRollback: { error, backups: [BACKUP] } });
 
     engine.onExec = (_container, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
-    expect((await failureOf(deliver({ after }))).message).toContain('the old file is restored');
+    expect((await failureOf(deliver({ after }))).message).toContain('the old file was restored');
     expect([content(), there(BACKUP)]).toEqual(['old', undefined]);
   });
 
@@ -287,7 +287,7 @@ describe('a rollback that fails', () => {
       return {};
     };
     const failure = await failureOf(deliver({ after }));
-    expect(failure.message).toContain('the rollback failed: the program could not be notified again: "reload" ended');
+    expect(failure.message).toContain('the rollback failed: the program could not be notified again: "reload" exited');
     expect(failure.details).toMatchObject({ failedRollback: { backups: [BACKUP] } });
     expect(content()).toBe('old');
 
@@ -311,6 +311,6 @@ describe('a rollback that fails', () => {
       if (method === 'writeFiles') throw new ZkdError('failure', 'read-only file system');
     });
     const failure = await failureOf(deliver({ after }, readOnly));
-    expect(failure.message).toBe('the file system is read-only there: mount a writable volume');
+    expect(failure.message).toBe('the file system at that path is read-only: mount a writable volume');
   });
 });

@@ -63,5 +63,5 @@ it.each([
 
 it('without --app, the first part of a key is the application', async () => {
   expect(await read('a.properties', 'shop.db.url=x', null)).toEqual({ 'shop/db.url': 'x' });
-  await expect(read('.env', 'URL=x', null)).rejects.toThrow('give --app');
+  await expect(read('.env', 'URL=x', null)).rejects.toThrow('pass --app');
 });

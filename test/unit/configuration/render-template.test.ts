@@ -53,29 +53,29 @@ describe('a template', () => {
   });
 
   it.each([
-    ['a\n{{get "app/none"}}', 'not-found', 'Line 2 of the template: There is no key "app/none"'],
-    ['{{get "app/db"}}', 'not-found', 'Line 1 of the template: There is no key "app/db"'],
+    ['a\n{{get "app/none"}}', 'not-found', 'Line 2 of the template: Key "app/none" does not exist'],
+    ['{{get "app/db"}}', 'not-found', 'Line 1 of the template: Key "app/db" does not exist'],
     [
       '{{#each (ls "none")}}{{/each}}',
       'not-found',
-      'Line 1 of the template: There are no keys below "none"; min=0 allows that',
+      'Line 1 of the template: There are no keys below "none"; use min=0 to allow that',
     ],
     [
       '{{json (tree "none")}}',
       'not-found',
-      'Line 1 of the template: There are no keys below "none"; min=0 allows that',
+      'Line 1 of the template: There are no keys below "none"; use min=0 to allow that',
     ],
     [
       '{{services "db"}}',
       'not-found',
-      'Line 1 of the template: There are no available instances of service "db"; min=0 allows that',
+      'Line 1 of the template: There are no available instances of service "db"; use min=0 to allow that',
     ],
     [
       '{{services "web" min=3}}',
       'not-found',
       'Line 1 of the template: There are 2 available instances of service "web", fewer than min=3',
     ],
-    ['{{env "NONE"}}', 'not-found', 'Line 1 of the template: There is no variable NONE'],
+    ['{{env "NONE"}}', 'not-found', 'Line 1 of the template: Environment variable NONE is not set'],
     [
       '{{get "a//b"}}',
       'usage',
@@ -84,7 +84,7 @@ describe('a template', () => {
     [
       '{{get app/db.url}}',
       'usage',
-      'It reads a field of a value that has no fields; write keys in quotes, such as {{get "app/db.url"}}',
+      'A field is read from a value that has no fields; put keys in quotes, such as {{get "app/db.url"}}',
     ],
     ['{{get port}}', 'usage', 'Line 1 of the template: Expected a key; write text in quotes'],
     [
@@ -106,7 +106,7 @@ describe('a template', () => {
     [
       '{{#with (tree "app")}}{{lookup db "none"}}{{/with}}',
       'not-found',
-      'Line 1 of the template: lookup does not find "none"',
+      'Line 1 of the template: lookup did not find "none"',
     ],
     ['{{#each nothing}}{{/each}}', 'usage', 'Line 1 of the template: each needs a list, such as {{#each (ls "app")}}'],
     [
@@ -117,7 +117,7 @@ describe('a template', () => {
     [
       '{{ls "app"}}',
       'usage',
-      'The template writes a value that is not text: name one of its fields, or put json before it',
+      'The template outputs a list or an object: select one of its fields, or use the json helper',
     ],
     ['a\n{{#if}}', 'usage', 'Line 2 of the template: Syntax error at "a{{#if}}"'],
     ['{{#if 1}}\n{{/each}}', 'usage', "Line 1 of the template: if doesn't match each"],
@@ -152,7 +152,7 @@ describe('a template', () => {
         rendered('{{get "app/large"}}'.repeat(times), { keys: { 'app/large': 'x'.repeat(1e6) } }),
       ).rejects.toMatchObject({
         code: 'usage',
-        message: 'The template makes more than 64 MB of text',
+        message: 'The template produces more than 64 MB of text',
       });
     }
   });
@@ -160,7 +160,7 @@ describe('a template', () => {
   it('says the line of a name that it does not say', async () => {
     await expect(rendered('\n{{get (get "app/db.user")}}')).rejects.toMatchObject({
       code: 'not-found',
-      message: 'Line 2 of the template: get does not find the given name, which is not shown because it may be secret',
+      message: 'Line 2 of the template: get did not find the given name, which is not shown because it may be secret',
       details: { line: 2 },
       suggestions: [],
     });

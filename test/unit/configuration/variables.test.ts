@@ -33,13 +33,13 @@ describe('keys as variables', () => {
       'one has a null byte',
       { 'app/a': 'secret\0' },
       'usage',
-      'The value of "app/a" cannot be a variable: it contains null bytes',
+      'The value of "app/a" cannot be used as a variable: it contains null bytes',
     ],
     [
       'one is too long',
       { 'app/a': 'x'.repeat(131_070) },
       'usage',
-      'The value of "app/a" cannot be a variable: it has 131070 bytes, and at most 131069 are possible',
+      'The value of "app/a" cannot be used as a variable: it has 131070 bytes, but the limit is 131069',
     ],
   ])('are refused where %s', (_, keys, code, message) => {
     expect(() => variables(keys)).toThrow(expect.objectContaining({ code, message }) as Error);

@@ -42,18 +42,18 @@ describe('a container that was notified of a new file', () => {
 
   it('does not do well where its checks fail now; where they did before it has time', () => {
     const now: Facts = { health: 'unhealthy', lastHealthCheck: check(3, false) };
-    expect(told({ health: 'healthy', lastHealthCheck: check(1) }, now)).toEqual({ problem: 'its health check fails' });
+    expect(told({ health: 'healthy', lastHealthCheck: check(1) }, now)).toEqual({ problem: 'its health check failed' });
     expect(told({ health: 'unhealthy', lastHealthCheck: check(1, false) }, now)).toBe('not-yet');
   });
 
   it('does not do well where it ends, crashes or is gone', () => {
     expect(told({}, { state: 'exited', exitCode: 3 })).toEqual({ problem: 'its state is "exited" (exit code 3)' });
     expect(told({ restarts: 2 }, { restarts: 2 })).toBe('healthy');
-    const crashes = { problem: 'it crashes and is restarted by its restart policy' };
+    const crashes = { problem: 'it crashed and was restarted by its restart policy' };
     expect(told({ restarts: 2 }, { restarts: 3 })).toEqual(crashes);
     // A restart by hand starts counting again.
     expect(told({ restarts: 2 }, { restarts: 1 }, 5000, true)).toEqual(crashes);
     expect(told({}, { state: 'restarting', exitCode: 1 })).toEqual(crashes);
-    expect(told({}, undefined)).toEqual({ problem: 'it is gone' });
+    expect(told({}, undefined)).toEqual({ problem: 'it no longer exists' });
   });
 });

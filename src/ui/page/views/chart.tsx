@@ -89,7 +89,7 @@ export function Chart({ title, metric, ids, samples }: ChartProps) {
       <figcaption>
         <span>{title}</span>
         {ids.map((id) => (
-          <b title={`Member ${id}, now`}>
+          <b title={`Current value of member ${id}`}>
             <i class="dot" style={{ background: colourOf(id) }} /> {formatLatest(id)}
           </b>
         ))}

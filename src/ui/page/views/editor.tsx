@@ -21,8 +21,8 @@ export function isEditable({ content }: ZnodeData): boolean {
   return lineEndings.size < 2;
 }
 
-const SUBMIT_LABELS = { create: 'Create', set: 'Save', remove: 'Remove for good' };
-const CONFLICT_MESSAGE = 'Nothing was written: another client has changed this znode since you began.';
+const SUBMIT_LABELS = { create: 'Create', set: 'Save', remove: 'Remove permanently' };
+const CONFLICT_MESSAGE = 'Nothing was written: another client has changed this znode since you started editing.';
 
 interface TextAreasProps {
   readonly text: string;
@@ -39,7 +39,7 @@ const TextAreas = ({ text, onInput, conflicting }: TextAreasProps) => (
     </label>
     {conflicting && (
       <label>
-        Stored now, version {conflicting.stat.version}
+        Current data (version {conflicting.stat.version})
         <textarea readOnly value={conflicting.content?.text ?? '(not shown)'} />
       </label>
     )}
@@ -105,7 +105,7 @@ export function Editor(props: EditorProps) {
         </label>
       )}
       {kind === 'remove' ? (
-        <p>Remove this znode, as it was in version {read.stat.version}?</p>
+        <p>Remove this znode (version {read.stat.version})?</p>
       ) : (
         <TextAreas text={text} onInput={setText} conflicting={conflicting} />
       )}

@@ -58,7 +58,7 @@ function Lane({ id, events, axis }: LaneProps) {
     <div class="lane">
       <span>Member {id}</span>
       <div class="track">
-        {phases.length === 0 && <small>its log shows no part in it</small>}
+        {phases.length === 0 && <small>Did not take part in this election</small>}
         {phases.map((event, index) => (
           <Phase event={event} next={phases[index + 1]} axis={axis} />
         ))}

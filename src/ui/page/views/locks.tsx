@@ -31,7 +31,7 @@ function Queue({ contenders, holds = false }: { readonly contenders: readonly Co
           </p>
           <small>
             <SessionLink id={session} /> ·{' '}
-            <a href={linkTo('znodes', { path: node })} title="Its znode">
+            <a href={linkTo('znodes', { path: node })} title="Show its znode">
               {formatDurationMs(ageMs)}
             </a>
           </small>
@@ -72,7 +72,9 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
         {(data) => (
           <Table
             rows={data.locks}
-            empty={<Empty command="zkd lock run /locks/demo -- sleep 60">No lock was found. Take one:</Empty>}
+            empty={
+              <Empty command="zkd lock run /locks/demo -- sleep 60">No locks were found. To acquire one, run:</Empty>
+            }
             columns={{
               Lock: renderPathCell,
               'Held by': ({ holders }) => <Queue holds contenders={holders} />,
@@ -85,7 +87,11 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
         {(elections) => (
           <Table
             rows={elections.filter((election) => !locks.data?.locks.some((lock) => lock.path === election.path))}
-            empty={<Empty command="zkd leader run /leaders/demo -- sleep 60">No election was found. Start one:</Empty>}
+            empty={
+              <Empty command="zkd leader run /leaders/demo -- sleep 60">
+                No elections were found. To start one, run:
+              </Empty>
+            }
             columns={{
               Election: renderPathCell,
               'Led by': ({ leader }) => <Queue holds contenders={leader ? [leader] : []} />,

@@ -61,7 +61,7 @@ function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] 
       {renderFindings('warn')}
       <details>
         <summary>
-          {renderFindings('pass').length} checks passed, {renderFindings('unknown').length} could not be made
+          {renderFindings('pass').length} checks passed, {renderFindings('unknown').length} could not be run
         </summary>
         {renderFindings('unknown')}
         {renderFindings('pass')}
@@ -89,7 +89,7 @@ export function Overview() {
             </div>
             {suggestions.length > 0 && (
               <div class="notice warn">
-                <p>To make it healthy:</p>
+                <p>To make the ensemble healthy:</p>
                 <Suggestions texts={suggestions} />
               </div>
             )}
@@ -111,7 +111,7 @@ export function Overview() {
             events.length > 0 ? (
               <Election events={events} ids={ids} />
             ) : (
-              <Empty>The logs show no election. A single member holds none.</Empty>
+              <Empty>The logs show no election. An ensemble with one member does not hold elections.</Empty>
             )
           }
         </Card>

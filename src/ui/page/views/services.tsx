@@ -34,7 +34,7 @@ function InstancesCard({ isSelected }: CardProps) {
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd containers agent">
-              Nothing is registered. An agent registers the containers of its engine:
+              No instances are registered. To register the containers of an engine, run an agent:
             </Empty>
           }
           columns={{
@@ -72,13 +72,13 @@ function InstancesCard({ isSelected }: CardProps) {
 function BalancersCard({ isSelected }: CardProps) {
   const stateOf = ({ up, total, problem }: Balancer): string => problem ?? `${up ?? 0} of ${total ?? 0} up`;
   return (
-    <Card title="Balancers of this engine" feed={useFeed('balancers')}>
+    <Card title="Load balancers on this engine" feed={useFeed('balancers')}>
       {(rows) => (
         <Table
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd lb up SERVICE --publish 8080">
-              There is no balancer. Put one in front of a service:
+              No load balancers were found. To put one in front of a service, run:
             </Empty>
           }
           columns={{
@@ -104,7 +104,7 @@ function DeliveriesCard({ isSelected }: CardProps) {
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd config sync APP --service SERVICE --path /etc/app.env">
-              No file was delivered. Give the instances their keys:
+              No files have been delivered. To deliver keys to the instances of a service, run:
             </Empty>
           }
           columns={{

@@ -31,7 +31,7 @@ function useRoles(): Roles {
   ]);
   const electionRoles = elections.flatMap(({ path, leader, candidates }) => [
     ...toEntries(leader ? [leader] : [], 'leads', 'accent', path),
-    ...toEntries(candidates, 'stands by', 'plain', path),
+    ...toEntries(candidates, 'candidate', 'plain', path),
   ]);
   // The last entry for a path wins, so a queue that could be a lock or an election counts as a lock.
   return new Map([...lockRoles, ...electionRoles].reverse());
@@ -72,7 +72,7 @@ const renderOwnerCell = ({ owner, containerGone }: Session) => (
       <small>
         {owner.container?.image}{' '}
         {owner.container?.service && (
-          <a href={linkTo('services', { service: owner.container.service })}>· its service</a>
+          <a href={linkTo('services', { service: owner.container.service })}>· view service</a>
         )}
       </small>
     </p>
@@ -95,7 +95,7 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
             rows={all.filter(isSelected)}
             empty={
               <Empty>
-                The servers list no {(id ?? container) ? 'such' : 'other'} session. A client shows here as soon as it
+                The servers list no {(id ?? container) ? 'such' : 'other'} session. A client appears here as soon as it
                 connects.
               </Empty>
             }

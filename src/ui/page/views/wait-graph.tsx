@@ -94,7 +94,7 @@ export function WaitGraph({ locks, graph: { edges, deadlocks } }: DataOf<'locks'
     <>
       {deadlocks.map((cycle) => (
         <Alert
-          message={`Deadlock: ${cycle.map(nameOf).join(' and ')} wait for each other. End one of them, or break a lock.`}
+          message={`Deadlock: ${cycle.map(nameOf).join(' and ')} wait for each other. Stop one of them, or break a lock.`}
           suggestions={[]}
         />
       ))}
@@ -110,7 +110,7 @@ export function WaitGraph({ locks, graph: { edges, deadlocks } }: DataOf<'locks'
       </div>
       {allSessions.length > MAX_SESSIONS && (
         <p class="notice warn">
-          These are {MAX_SESSIONS} of {allSessions.length} sessions. The command lists all.
+          Showing {MAX_SESSIONS} of {allSessions.length} sessions. Run the command above to list all of them.
         </p>
       )}
     </>

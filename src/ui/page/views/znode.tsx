@@ -14,8 +14,8 @@ function Content({ node, format }: { readonly node: ZnodeData; readonly format: 
   if (node.content) return <pre tabIndex={0}>{node.content[format]}</pre>;
   return (
     <Empty>
-      The data is secret: not everybody may read this znode, or one above it. To see it, start with{' '}
-      <code>--show-secrets</code>.
+      The data is hidden, because this znode or one of its parents is not readable by everyone. To see it, start zkd
+      with <code>--show-secrets</code>.
     </Empty>
   );
 }
@@ -52,7 +52,7 @@ function DataPanel({ node, onChange }: DataPanelProps) {
             </button>
             <button
               disabled={stat.numChildren > 0}
-              title="Only a znode without children"
+              title="Only a znode without children can be removed"
               onClick={() => onChange('remove')}
             >
               Remove
@@ -112,7 +112,7 @@ const History = ({ path }: { readonly path: string }) => (
     {(entries) => (
       <Table
         rows={entries}
-        empty={<Empty>The logs that the server still has show no change.</Empty>}
+        empty={<Empty>The remaining transaction logs contain no changes to this znode.</Empty>}
         columns={{
           Time: ({ time }) => formatTime(time),
           Change: ({ type }) => <Badge tone={type === 'deleted' ? 'bad' : 'plain'}>{type}</Badge>,
@@ -132,7 +132,7 @@ export function Znode({ path }: { readonly path: string }) {
   const [showsHistory, setShowsHistory] = useState(false);
   const body = (node: ZnodeData | null) => {
     if (change) return <Editor {...change} path={path} current={node} onClose={() => setChange(undefined)} />;
-    if (!node) return <Empty>This znode does not exist. It shows here as soon as it is created.</Empty>;
+    if (!node) return <Empty>This znode does not exist. It appears here as soon as it is created.</Empty>;
     return (
       <>
         <DataPanel node={node} onChange={greeting?.mayWrite ? (kind) => setChange({ kind, read: node }) : undefined} />

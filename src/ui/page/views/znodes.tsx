@@ -12,7 +12,7 @@ function SearchResults({ text, inData }: { readonly text: string; readonly inDat
         <Table
           rows={paths}
           columns={{ Path: (path) => <PathLink path={path} /> }}
-          empty={<Empty>Nothing was found. Try a shorter text; upper and lower case count.</Empty>}
+          empty={<Empty>Nothing was found. Try a shorter search term; the search is case-sensitive.</Empty>}
         />
       )}
     </Card>
