@@ -1,4 +1,4 @@
-/** The page in Chromium, on a real ensemble. That the archive has its files: installed.test.ts. */
+/** Tests the web UI in Chromium, on a real ensemble. installed.test.ts checks that the package has its files. */
 // @module-tag chromium
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
@@ -96,7 +96,7 @@ const press = (page: Page, name: string) => page.getByRole('button', { name, exa
 const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
 const read = async (path: string) => session.sync('/').then(async () => (await session.get(path)).data.toString());
 
-it('refuses a missing token, another site, a large request, and writes without --write', async () => {
+it('rejects a missing token, another site, a large request, and writes without --write', async () => {
   const address = await serve(READING);
   const own = { authorization: address.hash.replace('#token=', 'Bearer ') };
   const ask = async (call: string, headers: Record<string, string>, body = ''): Promise<number | undefined> => {
@@ -192,7 +192,7 @@ it('creates, edits and removes with --write, and shows both texts in a conflict'
   await expect.poll(() => session.exists('/edited')).toBeNull();
 });
 
-it('marks a deadlock as it comes, and leads to its sessions', async () => {
+it('marks a deadlock when it occurs, and links to its sessions', async () => {
   const [page, other] = await Promise.all([open(READING, 'locks'), connect()]);
   await see(page, 'No locks were found');
   for (const [who, lock] of [
@@ -215,7 +215,7 @@ it('marks a deadlock as it comes, and leads to its sessions', async () => {
   await see(page, `zkd containers agent --cluster ${cluster.name}`);
 });
 
-it('shows a killed leader and the election, marks old data without a quorum, and recovers', async () => {
+it('shows a killed leader and the election, marks stale data without a quorum, and recovers', async () => {
   await put('/lasting', 'before');
   const page = await open(READING, 'overview');
   await see(page, 'checks passed');

@@ -1,4 +1,4 @@
-/** Configuration that is delivered while something goes wrong. More: test/e2e/config/delivery.test.ts. */
+/** Delivers configuration during faults. More tests are in test/e2e/config/delivery.test.ts. */
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { at, useBalancedServices } from '../support/stories/balanced-services.js';
@@ -9,7 +9,7 @@ import { docker } from '../support/story.js';
 const here = useBalancedServices();
 const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = createDeliveryHelpers(here);
 
-it('goes from container to container as they are well: without a shell, by their health checks', async () => {
+it('updates containers without a shell one by one, as their health checks pass', async () => {
   const image = await httpServerImage('checked');
   const names = [containerName(), containerName()];
   for (const name of names) await docker('run', '--detach', '--name', name, image);
@@ -18,7 +18,7 @@ it('goes from container to container as they are well: without a shell, by their
   const both = ['delivered', 'delivered'];
   expect(await deliver({ after: { kind: 'command', line: 'server check' } }, ...to('/tmp/app.env'))).toEqual(both);
   expect(await deliver({ after: { kind: 'restart' } }, ...to('/tmp/again.env'))).toEqual(both);
-  // This file is what makes it unwell.
+  // This file makes the container unhealthy.
   expect(await deliver({ after: { kind: 'signal', signal: 'USR2' } }, ...to('/tmp/unwell'))).toEqual([
     expect.stringMatching(
       /^failed: its health check failed; the rollback failed: the new file could not be removed: .*; the backup is kept in /,
@@ -26,11 +26,11 @@ it('goes from container to container as they are well: without a shell, by their
     'waiting',
   ]);
   expect(await fileIn(at(names, 1), '/tmp/unwell')).toBeUndefined();
-  // Their health checks would go on beside the other tests.
+  // Their health checks would otherwise keep running during the other tests.
   await docker('rm', '--force', '--volumes', ...names);
 });
 
-it('stops where the ensemble is lost in the middle, and goes on from there when it is back', async () => {
+it('stops if the ensemble is lost during the delivery, and resumes when it is available again', async () => {
   const names = [await startShell(), await startShell()];
   const targets = names.map((name) => `${name}:/tmp/lost.env`);
   await set('trouble/x', 'lost');
@@ -44,10 +44,10 @@ it('stops where the ensemble is lost in the middle, and goes on from there when 
   expect(outcomes).toEqual([
     { status: 'fulfilled', value: [expect.stringMatching(/^failed: Cannot set znode/) as string, 'waiting'] },
   ]);
-  // The session of before is gone, too.
+  // The earlier session has expired, too.
   const session = await openSession({ servers: parseConnectString(here.cluster.connect).servers });
   here.ensembles.later(() => session.close());
   const again = await deliverIn(session, {}, targets);
-  // A member that was paused may have carried out what it was asked before.
+  // A paused member may still have executed an earlier request.
   expect(again).toEqual([expect.stringMatching(/^(delivered|unchanged)$/) as string, 'delivered']);
 });

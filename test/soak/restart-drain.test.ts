@@ -1,4 +1,4 @@
-/** `config sync --service --restart` under load, with the example's application: it warms up, and ends at once. */
+/** Runs `config sync --service --restart` under load. The example application starts slowly and exits at once. */
 // @module-tag apt
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';

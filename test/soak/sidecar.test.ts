@@ -40,7 +40,7 @@ describe('the sidecar of the manual', { timeout: 900_000 }, () => {
     await session.close();
   });
 
-  it('keeps the session of a client in a container while the members get other addresses', async () => {
+  it("keeps the session of a client in a container while the members' addresses change", async () => {
     const client = `${cluster}-shop`;
     const network = ['--network', `zkd-${cluster}`];
     const sleep = async (name: string): Promise<void> => {

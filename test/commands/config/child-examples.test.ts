@@ -1,6 +1,6 @@
 /**
- * Every example of the commands that run others is typed here as it stands, by a shell, where the programs and files
- * are that it names.
+ * Runs every example of the commands that start other programs, unchanged and in a shell. The programs and files that
+ * the examples name are provided.
  */
 import { execFileSync } from 'node:child_process';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -41,8 +41,7 @@ const examples = commands.flatMap(({ id, examples: list }) =>
 it.each(examples)('config %s: %s', async (id, text) => {
   const world = createZnodeWorld('config');
   world.znodes.put('/config/shop/db/url', { data: 'jdbc:shop' });
-  // There are no group and no program of that name here, and what a command prints would stand among the tests'
-  // results.
+  // The group and the program that the examples name do not exist here, and their output would clutter the results.
   const here = text
     .replace(/ env$/, ' true')
     .replace('root:shop', `${process.getuid?.()}:${process.getgid?.()}`)

@@ -83,7 +83,7 @@ describe('config apply', () => {
     expect((await world.run('diff', ['-'], { input })).exitCode).toBe(0);
   });
 
-  it('rejects an impossible change before it asks, and in a dry run', async () => {
+  it('rejects an impossible change before it prompts, and in a dry run', async () => {
     world.znodes.put('/config/shop/db/url', { data: 'jdbc:shop' });
     const input = 'shop: {db: ""}';
     const answer = vi.fn(() => true);

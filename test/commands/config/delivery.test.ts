@@ -45,7 +45,7 @@ const inStep = (targets: readonly TargetStatus[]): string =>
   targets.map((target) => `${target.container} ${target.inStep}`).join(', ');
 
 describe('config sync', () => {
-  it('delivers keys into named containers, which config status tells from then on', async () => {
+  it('delivers keys to named containers, which config status then reports', async () => {
     const { stdout, exitCode, sessionStates } = await sync([
       'app',
       '--target',
@@ -101,7 +101,7 @@ describe('config sync', () => {
     expect(stdout.match(/delivered/g)).toHaveLength(3);
     expect(stderr).toContain('Instance "web-4" of service "web" is not a running container on this engine');
     expect(fileOf('web-3', '/a.conf')).toBe('color blue\nweb-1\nweb-2\nweb-3\nweb-4\n');
-    // What the template asks for has changed: nobody has to say so.
+    // The template's input has changed, and the status detects that without being notified.
     world.znodes.remove('/docker/web/web-4');
     expect(await targetsNow()).toMatchObject({
       exitCode: 10,
@@ -109,7 +109,7 @@ describe('config sync', () => {
     });
   });
 
-  it('stops at the first container that fails, says how far it came, and goes on from there', async () => {
+  it('stops at the first container that fails, reports its progress, and resumes from there', async () => {
     let isBroken = true;
     world.engine.onExec = ({ name }) =>
       isBroken && name === 'web-2' ? { exitCode: 3, stdout: Buffer.from('no good\n') } : {};
@@ -137,7 +137,7 @@ describe('config sync', () => {
     expect((await targetsNow()).exitCode).toBe(0);
   });
 
-  it('makes up for a follow-up that was forgotten, once', async () => {
+  it('notifies the program once if an earlier delivery did not', async () => {
     const told: string[] = [];
     world.engine.onExec = (_, { command }) => {
       if (command[0] === 'sh') told.push(command.at(-1) ?? '');
@@ -159,7 +159,7 @@ describe('config sync', () => {
     expect(outcomes).toEqual(['delivered', 'delivered', 'unchanged', 'unchanged', 'unchanged', 'delivered']);
   });
 
-  it('finishes with the containers it is at before Ctrl-C ends it', async () => {
+  it('finishes the containers in progress before it exits on Ctrl-C', async () => {
     const seen: string[] = [];
     world.engine.onExec = async ({ name }) => {
       process.kill(process.pid, 'SIGINT');
@@ -175,7 +175,7 @@ describe('config sync', () => {
     expect(fileOf('web-2')).toBeUndefined();
   });
 
-  it('does nothing where a container is missing, the template is at fault, or nobody says what and where', async () => {
+  it('changes nothing if a container is missing, the template is invalid, or the source or target is not specified', async () => {
     await world.engine.stopContainer('web-3', { timeoutMs: 1 });
     await world.engine.pauseContainer('web-2');
     const faulty = join(folder, 'faulty.hbs');
@@ -206,7 +206,7 @@ describe('config sync', () => {
     expect((await targetsNow()).targets).toEqual([]);
   });
 
-  it('keeps what it notes of secret keys from others', async () => {
+  it('hides the record of a delivery with secret keys from other users', async () => {
     const acl = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
     const alice = { env: { ZKD_AUTH: 'digest:alice:pass' } };
     world.znodes.put('/config/app/token', { data: 'hunter2', acl });
@@ -221,13 +221,13 @@ describe('config sync', () => {
     const others = await runCommand('config:status', [], worldOf(), env());
     expect(others.exitCode).toBe(9);
     expect(others.stderr).toContain(`no permission to read the record of "web-1:${PATH}": it is not shown`);
-    // Without credentials nothing can be kept from anybody, and the keys cannot be read.
+    // Without credentials, the record cannot be protected and the keys cannot be read.
     expect((await sync(['app', '--target', `web-1:${PATH}`])).exitCode).toBe(11);
   });
 });
 
 describe('config sync --watch', () => {
-  it('delivers each change once, and to whoever comes later; Ctrl-C ends it', async () => {
+  it('delivers each change once, also to containers that start later, until Ctrl-C', async () => {
     const change = (color: string) => () => world.znodes.put('/config/app/color', { data: color });
     const replace = () =>
       void (async () => {
@@ -260,7 +260,7 @@ describe('config sync --watch', () => {
     expect(fileOf('web-1')).toBe('COLOR=red\n');
   });
 
-  it('tells a program once, also where that cannot be noted at first', async () => {
+  it('notifies a program once, even if the delivery cannot be recorded at first', async () => {
     let tries = 0;
     world.engine.onExec = (_, { command }) => {
       if (command[0] === 'rm') return {};
@@ -278,7 +278,7 @@ describe('config sync --watch', () => {
     expect((await targetsNow()).exitCode).toBe(0);
   });
 
-  it('delivers to one that is replaced, also where another one did not do well with the same', async () => {
+  it('delivers to a replaced container, even if the same content failed in another one', async () => {
     world.engine.onExec = ({ name }) => ({ exitCode: name === 'web-2' ? 1 : 0 });
     const replace = async (): Promise<void> => {
       await world.engine.removeContainer('web-1', { force: true });
@@ -294,7 +294,7 @@ describe('config sync --watch', () => {
     expect(stdout).toMatch(/^web-1: delivered .*\nweb-2: failed .*\nweb-1: delivered .*\n$/);
   });
 
-  it('delivers the content from before to one that is replaced while the newest is refused', async () => {
+  it('delivers the previous content to a replaced container while the newest is rejected', async () => {
     world.engine.onExec = ({ files }) => ({ exitCode: files.get(PATH)?.content?.includes('red') ? 1 : 0 });
     const replace = async (name: string): Promise<void> => {
       await world.engine.removeContainer(name, { force: true });
@@ -304,7 +304,7 @@ describe('config sync --watch', () => {
       () => undefined,
       () => world.znodes.put('/config/app/color', { data: 'red' }),
       () => void replace('web-1'),
-      // The one that has refused it: another container may do better.
+      // Replace the container that rejected the content, because its successor may accept it.
       () => void replace('web-2'),
       () => undefined,
       () => process.kill(process.pid, 'SIGINT'),
@@ -323,7 +323,7 @@ describe('config sync --watch', () => {
     expect([fileOf('web-1'), fileOf('web-2')]).toEqual(['COLOR=blue\n', 'COLOR=blue\n']);
   });
 
-  it('does not try again what a container did not do well with, until there is something else', async () => {
+  it('does not retry content that failed in a container until the content changes', async () => {
     let tries = 0;
     world.engine.onExec = ({ files }, { command }) => {
       if (command[0] === 'rm') return {};
@@ -350,7 +350,7 @@ describe('config sync --watch', () => {
 });
 
 describe('config status', () => {
-  it('tells what became of containers and files behind its back, and forgets what is gone', async () => {
+  it('reports containers and files that were changed outside zkd, and prunes removed containers', async () => {
     await sync(['app', ...[1, 2, 3].flatMap((number) => ['--target', `web-${number}:${PATH}`])]);
     await world.engine.writeFiles('web-1', [{ path: PATH, content: 'x', mode: 0o644, uid: 0, gid: 0 }]);
     await world.engine.removeContainer('web-2', { force: true });
@@ -368,7 +368,7 @@ describe('config status', () => {
     expect(stdout).toBe(`web-1:${PATH}\nweb-2:${PATH}\n`);
   });
 
-  it('tells a delivery that was killed from what somebody else has changed', async () => {
+  it('distinguishes a killed delivery from a manual edit', async () => {
     const argv = ['app', '--target', `web-1:${PATH}`, '--exec', 'reload'];
     await sync(argv);
     world.znodes.put('/config/app/color', { data: 'red' });
@@ -386,7 +386,7 @@ describe('config status', () => {
     expect((await targetsNow()).exitCode).toBe(0);
   });
 
-  it('forgets a target of a living container that was never meant', async () => {
+  it('forgets a mistaken target of a running container', async () => {
     const typo = `web-1:/ect${PATH}`;
     expect((await sync(['app', '--target', `web-1:${PATH}`])).exitCode).toBe(0);
     expect((await sync(['app', '--target', typo])).exitCode).toBe(9);
@@ -404,7 +404,7 @@ describe('config status', () => {
     expect(stderr).toContain(`Forgot: ${typo}`);
   });
 
-  it('works where no engine answers', async () => {
+  it('works if the engine is unavailable', async () => {
     await sync(['app', '--target', `web-1:${PATH}`]);
     const { ZkdError } = await import('../../../src/errors.js');
     world.engine.failNext('identify', new ZkdError('engine-unavailable', 'No engine'));
@@ -425,7 +425,7 @@ describe('every example of these commands', () => {
     ),
   );
 
-  it('does what it says, typed as it stands', async () => {
+  it('succeeds when it is run unchanged', async () => {
     for (const name of ['haproxy.cfg.hbs', 'nginx.conf.hbs']) await writeFile(name, '{{get "shop/color"}}');
     world.znodes.put('/config/shop/color', { data: 'blue' });
     for (const name of ['shop-1', 'proxy']) await world.serve('shop', name);

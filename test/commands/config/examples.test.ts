@@ -1,4 +1,4 @@
-/** Every example of the commands about keys is typed here as it stands, on a configuration that has what it names. */
+/** Runs every example of the commands for keys unchanged, on a configuration that has the keys they name. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const examples = commands.flatMap(({ id, examples: list }) =>
 );
 
 it.each(examples)('config %s: %s', async (id, text) => {
-  // What stands last in a pipe, or in a substitution.
+  // Take the last command of a pipe, or the one in a command substitution.
   const typed =
     text
       .split('<%= config.bin %> config ')

@@ -21,7 +21,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-/** As others do. */
+/** Writes a znode directly, as another client would. */
 const put = (path: string, data: string) => world.znodes.put(`/config/${path}`, { data });
 const exec = (argv: readonly string[], script: string, options?: RunOptions) =>
   world.run('exec', ['app', '--settle', '20ms', ...argv, '--', 'sh', '-c', script], options);
@@ -30,7 +30,7 @@ const logs = (text: string) => expect.poll(logged, { timeout: 10_000 }).toBe(tex
 const result = async () => JSON.parse(await readFile(join(folder, 'result'), 'utf8')) as Record<string, unknown>;
 
 describe('config exec', () => {
-  it('gives the command its keys, and ends as it does', async () => {
+  it('passes the keys to the command, and exits with its exit code', async () => {
     const argv = ['--result', join(folder, 'result')];
     const { exitCode, stdout, stderr, sessionStates } = await exec(
       argv,
@@ -44,7 +44,7 @@ describe('config exec', () => {
     expect(await result()).toEqual({ prefix: 'app', revision: 0, restarts: 0, source: 'child', code: 42 });
   });
 
-  it('gives it nothing else with --pristine', { tags: ['linux'] }, async () => {
+  it('passes no other variables with --pristine', { tags: ['linux'] }, async () => {
     await world.run('exec', [
       'app.db',
       '--pristine',
@@ -60,7 +60,7 @@ describe('config exec', () => {
   it.each([
     [127, '/no/such/command', 'ENOENT'],
     [126, '/etc/passwd', 'EACCES'],
-  ])('is %i for %s', async (code, command, why) => {
+  ])('exits with %i for %s', async (code, command, why) => {
     const { exitCode, stderr } = await world.run('exec', ['app', '--', command]);
     expect({ exitCode, stderr }).toEqual({
       exitCode: code,
@@ -75,7 +75,7 @@ describe('config exec', () => {
       2,
       'The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   zkd config render TEMPLATE writes any value into a file',
     ],
-  ])('runs nothing below %s', async (prefix, code, message) => {
+  ])('does not run the command for the prefix %s', async (prefix, code, message) => {
     put('big/one', 'x'.repeat(1_000_000));
     const { exitCode, stdout, stderr } = await world.run('exec', [prefix, '--', 'touch', log]);
     expect({ exitCode, stdout, stderr }).toEqual({
@@ -86,7 +86,7 @@ describe('config exec', () => {
     await expect(readFile(log)).rejects.toThrow('ENOENT');
   });
 
-  it('wants a command, and tells its own failures with --json', async () => {
+  it('requires a command, and reports its own failures with --json', async () => {
     const { exitCode, document, sessions } = await world.json('exec', ['app', '--own-exit-base', '100']);
     expect([exitCode, sessions]).toEqual([102, []]);
     expect(document).toMatchObject({
@@ -98,7 +98,7 @@ describe('config exec', () => {
 describe('a command whose keys change', () => {
   const UNTIL_TOLD = 'while :; do sleep 0.02; done 2>/dev/null';
 
-  it('is restarted, once for many changes, after it has ended with all it has started', async () => {
+  it('is restarted once for many changes, after it and its children have exited', async () => {
     const script = `trap 'sleep 0.1; echo ended >>${log}; exit' TERM; echo "$db_url" >>${log}; test "$db_url" = three && exit 7; ${UNTIL_TOLD}`;
     const running = exec(['--result', join(folder, 'result')], `(${script}) & wait $!; exit $?`);
     await logs('pg://db\n');
@@ -115,7 +115,7 @@ describe('a command whose keys change', () => {
     expect(await result()).toMatchObject({ restarts: 2, code: 7 });
   });
 
-  it('is killed where it does not end in time', async () => {
+  it('is killed if it does not exit in time', async () => {
     const script = `trap '' TERM; echo "$db_url" >>${log}; test "$db_url" = two && exit 3; ${UNTIL_TOLD}`;
     const running = exec(['--grace', '100ms'], script);
     await logs('pg://db\n');
@@ -123,7 +123,7 @@ describe('a command whose keys change', () => {
     expect(await running).toMatchObject({ exitCode: 3 });
   });
 
-  it('is sent a signal where that is asked for', async () => {
+  it('receives a signal with --on-change SIGNAL', async () => {
     const running = exec(
       ['--on-change', 'usr1'],
       `trap 'echo "$db_url" >>${log}; exit 5' USR1; echo >>${log}; ${UNTIL_TOLD}`,
@@ -134,7 +134,7 @@ describe('a command whose keys change', () => {
     expect(await logged()).toBe('\npg://db\n');
   });
 
-  it('is let be where that is asked for, without a session', async () => {
+  it('is left alone with --on-change ignore, and zkd closes its session', async () => {
     const running = exec(
       ['--on-change', 'ignore'],
       `echo >>${log}; while test ! -e ${folder}/end; do sleep 0.02; done 2>/dev/null`,
@@ -145,7 +145,7 @@ describe('a command whose keys change', () => {
     expect(await running).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
-  it('stays as it is where the new keys cannot be had, and goes on with the next ones', async () => {
+  it('keeps running if the new keys are unusable, and is restarted for the next ones', async () => {
     const goesOn = stepByStep(() => put('app/db/url', 'three'));
     const running = exec([], `echo "$db_url" >>${log}; test "$db_url" = three && exit 3; ${UNTIL_TOLD}`, goesOn);
     await logs('pg://db\n');
@@ -157,7 +157,7 @@ describe('a command whose keys change', () => {
     );
   });
 
-  it('has the signals that come, and is not started again after one that ends it', async () => {
+  it('receives forwarded signals, and is not restarted after a terminating one', async () => {
     const signal = signalsFromNow();
     const running = exec(
       [],

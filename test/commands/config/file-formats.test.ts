@@ -1,4 +1,4 @@
-/** Which format a file is read in, and what zkd reports if keys are not stored as the file has them. */
+/** Tests which format a file is read in, and what zkd reports if keys are not stored as they are written. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ describe('a file that releases have read differently', () => {
     ['a.properties', 'color: "red" # new', { 'shop/color': 'blue' }, { 'shop/color': 'red' }],
     ['a.properties', 'hosts: [b]', { 'shop/hosts[0]': 'a' }, { 'shop/hosts[0]': 'b' }],
     ['a.env', 'A: 2\nB: ${A}/y', { 'shop/B': '${A}/x' }, { 'shop/A': '2', 'shop/B': '${A}/y' }],
-  ])('keeps the earlier reading that the stored keys show: %s %j', async (name, text, before, changed) => {
+  ])('keeps the earlier interpretation that the stored keys show: %s %j', async (name, text, before, changed) => {
     store(before);
     const { exitCode, stderr } = await apply(name, text);
     expect(exitCode).toBe(0);
@@ -58,7 +58,7 @@ describe('a file that releases have read differently', () => {
     ['a.yml', LIVE, { 'shop/port': '80', 'shop,live/port': '81' }, { 'shop,live/port': '8080' }],
     ['a.properties', 'color: "red"', { 'shop/color': '"blue"' }, { 'shop/color': '"red"' }],
     ['a.env', 'A: 2\nB: ${A}/y', { 'shop/B': '1/x' }, { 'shop/A': '2', 'shop/B': '2/y' }],
-  ])('keeps the current reading without a warning: %s %j', async (name, text, before, changed) => {
+  ])('keeps the current interpretation without a warning: %s %j', async (name, text, before, changed) => {
     store(before);
     expect((await apply(name, text)).stderr).not.toContain('earlier release');
     expect(await storedKeys()).toEqual({ ...before, ...changed });
@@ -116,7 +116,7 @@ describe('config apply', () => {
     ['.env', 'A=1\nB= # none', 'line 2: zkd drops the comment'],
     ['.env', String.raw`A="C:\files"`, 'line 1: compose reads a backslash'],
     ['.env', "A='C:\\'\nB='x'", 'line 1: the value ends with a backslash'],
-  ])('warns of what %s %j changes', async (name, text, warning) => {
+  ])('warns if %s %j is not stored as written', async (name, text, warning) => {
     expect(await apply(name, text)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(warning) as string });
   });
 
@@ -134,7 +134,7 @@ describe('config apply', () => {
     expect(await storedKeys()).toEqual({});
   });
 
-  it('goes on expanding the references of a .env file after a typo, or a value that looks like YAML', async () => {
+  it('still expands the references of a .env file after a typo, or a value that looks like YAML', async () => {
     const text = 'HOST: db\nURL: pg://${HOST}/x\n';
     await apply('.env', text);
     const typo = await apply('.env', `${text}CACHE: \${HOTS}`);

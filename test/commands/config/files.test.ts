@@ -7,7 +7,7 @@ import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds
 
 const ALICE = { env: { ZKD_AUTH: 'digest:alice:pass' } };
 const CLOSED = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
-/** Not as secret as it should be: ZooKeeper inherits nothing. */
+/** A znode that is readable although its parent is restricted, because ZooKeeper does not inherit ACLs. */
 const OPEN_BELOW = { data: 'leaked' };
 
 let world: ZnodeWorld;
@@ -33,7 +33,7 @@ const keysNow = async (): Promise<unknown> => (await world.json('export', [], AL
 const says = (text: string): string => expect.stringContaining(text) as string;
 
 describe('config export', () => {
-  it('writes what apply and diff take', async () => {
+  it('writes a file that apply and diff accept', async () => {
     const { stdout, exitCode } = await world.run('export', []);
     expect({ exitCode, stdout }).toEqual({
       exitCode: 0,
@@ -45,7 +45,7 @@ describe('config export', () => {
     });
   });
 
-  it('keeps secrets to itself unless they are wanted, and apply leaves them as they are', async () => {
+  it('hides secrets without --show-secrets, and apply leaves them unchanged', async () => {
     addSecrets();
     const { stdout, stderr, exitCode } = await world.run('export', ['shop.secret'], ALICE);
     expect({ exitCode, stdout, stderr }).toEqual({
@@ -65,7 +65,7 @@ describe('config export', () => {
 });
 
 describe('config diff', () => {
-  it('tells what is missing, extra and changed in the applications of the file', async () => {
+  it('reports missing, extra and changed keys in the applications of the file', async () => {
     const input = 'shop:\n  color: green\n  size: 3\n';
     const { exitCode, stdout, stderr } = await world.run('diff', ['-'], { input });
     expect({ exitCode, stderr }).toEqual({ exitCode: 10, stderr: '' });
@@ -79,7 +79,7 @@ describe('config diff', () => {
     });
   });
 
-  it('is as it should be after apply with --ignore-extra, which it suggests', async () => {
+  it('finds no difference after apply with --ignore-extra, which it suggests', async () => {
     const input = 'shop:\n  color: blue\n';
     expect(await world.run('diff', ['-'], { input })).toMatchObject({
       exitCode: 10,
@@ -88,7 +88,7 @@ describe('config diff', () => {
     expect(await world.run('diff', ['-', '--ignore-extra'], { input })).toMatchObject({ exitCode: 0, stdout: '' });
   });
 
-  it('shows no secret unless asked to', async () => {
+  it('shows no secret without --show-secrets', async () => {
     addSecrets();
     const input = 'shop:\n  secret: {token: another, fresh: brandnew}\n';
     const { stdout, stderr } = await world.run('diff', ['-'], { ...ALICE, input });
@@ -99,7 +99,7 @@ describe('config diff', () => {
     );
   });
 
-  it('shows of long values the part that differs, and of others that they are no text', async () => {
+  it('shows the differing part of long values, and marks binary ones', async () => {
     const long = `${'x'.repeat(5000)}one${'y'.repeat(5000)}`;
     world.znodes.put('/config/long/text', { data: long });
     world.znodes.put('/config/long/bytes', { data: Buffer.from([0xff]) });
@@ -112,7 +112,7 @@ describe('config diff', () => {
     expect(stdout.length).toBeLessThan(400);
   });
 
-  it('cannot be sure of what may not be read', async () => {
+  it('reports a partial result if keys are not readable', async () => {
     addSecrets();
     const run = await world.run('diff', ['-'], { input: 'shop: {color: blue, db.url: "jdbc:shop", secret.token: x}' });
     expect(run).toMatchObject({ exitCode: 9, stdout: '', stderr: says('"/config/shop/secret" cannot be read') });
@@ -122,7 +122,7 @@ describe('config diff', () => {
 describe('config apply', () => {
   const input = 'shop:\n  color: green\n  size: 3\n';
 
-  it('shows what is different, and writes it where somebody agrees', async () => {
+  it('shows the differences, and writes them after confirmation', async () => {
     expect(await world.run('apply', ['-'], { input })).toMatchObject({ exitCode: 2, stderr: says('--yes') });
     const { exitCode, stdout, stderr } = await world.run('apply', ['-', '--yes'], { input });
     expect({ exitCode, stdout }).toEqual({
@@ -150,7 +150,7 @@ describe('config apply', () => {
     expect(stderr).not.toContain('Warning');
   });
 
-  it('shows the names only where there are very many', async () => {
+  it('shows only the names if very many keys differ', async () => {
     const keys = Array.from({ length: 1001 }, (_, number) => `k${number}: value`);
     const { exitCode, stdout } = await world.run('apply', ['-', '--yes'], { input: `many: {${keys.join(', ')}}` });
     expect(exitCode).toBe(0);
@@ -158,7 +158,7 @@ describe('config apply', () => {
     expect(stdout).not.toContain('value');
   });
 
-  it('removes what the file has not with --prune, and touches no other application', async () => {
+  it('removes keys that are not in the file with --prune, and touches no other application', async () => {
     expect((await world.json('apply', ['-', '--prune'], { input })).document).toEqual({
       changed: expect.arrayContaining([
         { key: 'shop/color', action: 'changed' },
@@ -171,7 +171,7 @@ describe('config apply', () => {
     expect(await keysNow()).toMatchObject([{ key: 'orders/color' }, { key: 'shop/color' }, { key: 'shop/size' }]);
   });
 
-  it('changes nothing with --dry-run, and says what it would', async () => {
+  it('changes nothing with --dry-run, and prints what it would change', async () => {
     const before = world.znodes.tree.paths;
     const { document, exitCode } = await world.json('apply', ['-', '--dry-run', '--prune'], { input });
     expect({ exitCode, document }).toMatchObject({
@@ -189,13 +189,13 @@ describe('config apply', () => {
     expect(world.znodes.text('/config/shop/color')).toBe('blue');
   });
 
-  it('is a conflict where somebody changes a key of the file in between, also one that is as it should be', async () => {
+  it('fails with a conflict if another client changes a key of the file meanwhile, even an up-to-date one', async () => {
     const file = 'shop: {color: green, db.url: "jdbc:shop"}';
     for (const path of ['/config/shop/color', '/config/shop/db/url']) {
       world = createZnodeWorld('config');
       world.znodes.put('/config/shop/db/url', { data: 'jdbc:shop' });
       world.znodes.put('/config/shop/color', { data: 'blue' });
-      // The difference is told after the keys were read, and before they are written.
+      // The differences are printed after the keys are read, and before they are written.
       let isChanged = false;
       const onWrite = (): boolean => {
         if (!isChanged) world.znodes.put(path, { data: 'mine' });
@@ -208,7 +208,7 @@ describe('config apply', () => {
     }
   });
 
-  it('refuses a file that has no value for a secret which is not there, and keys that may not be read', async () => {
+  it('rejects a file that marks a missing key as secret, or has keys that are not readable', async () => {
     expect(await world.json('apply', ['-', '--yes'], { input: 'shop: {token: !secret ""}' })).toMatchObject({
       exitCode: 2,
       document: { error: { details: { keys: ['shop/token'] } } },
@@ -223,7 +223,7 @@ describe('config apply', () => {
     expect(world.znodes.text('/config/shop/color')).toBe('blue');
   });
 
-  it('reads files, and names the one that is wrong', async () => {
+  it('reads files, and names an invalid one in the error', async () => {
     const file = join(folder, 'config.yaml');
     await writeFile(file, 'shop:\n  color:\n');
     expect(await world.run('apply', [file])).toMatchObject({
@@ -242,7 +242,7 @@ describe('config apply', () => {
     [['sync', '--template', '/dev/zero', '--target', 'a:/b'], 'The template cannot be read: more than 1 MB'],
     [['set', 'shop/color', '--file', '/dev/zero'], 'The data cannot be read: more than 64 MB'],
     [['ls', '--auth-file', '/dev/zero'], 'The credentials cannot be read: more than 64 KB'],
-  ])('reads no file without an end: %j', async ([command = '', ...argv], message) => {
+  ])('stops reading an endless file: %j', async ([command = '', ...argv], message) => {
     expect(await world.run(command, argv)).toMatchObject({ exitCode: 2, stdout: '', stderr: says(message) });
   });
 });

@@ -27,7 +27,7 @@ const textOf = (path: string): string | undefined => world.znodes.text(path);
 const says = (text: string): string => expect.stringContaining(text) as string;
 
 describe('config get', () => {
-  it('writes the value and nothing else, however the key is written', async () => {
+  it('prints only the value, for every spelling of the key', async () => {
     for (const key of ['shop/db.url', 'shop.db.url', 'shop/db/url']) {
       expect(await world.run('get', [key]), key).toMatchObject({
         stdout: 'jdbc:shop',
@@ -49,7 +49,7 @@ describe('config get', () => {
     expect((await world.json('get', ['shop/logo'])).document).toMatchObject({ value: null, base64: '/wA=' });
   });
 
-  it('tells what is not there from what may not be read', async () => {
+  it('distinguishes a missing key from an unreadable one', async () => {
     expect(await world.json('get', ['shop/none'])).toMatchObject({
       exitCode: 3,
       document: { error: { code: 'not-found' } },
@@ -63,7 +63,7 @@ describe('config get', () => {
     expect(await world.run('get', ['shop/'])).toMatchObject({ exitCode: 2, stderr: says('Invalid key "shop/": ') });
   });
 
-  it('looks below another root', async () => {
+  it('reads below another root with --root', async () => {
     world.znodes.put('/team/config/shop/color', { data: 'green' });
     expect(await world.run('get', ['shop/color', '--root', '/team/config'])).toMatchObject({ stdout: 'green' });
     expect(await world.run('get', ['shop/color'], { env: { ZKD_ROOT: '/team/config' } })).toMatchObject({
@@ -73,7 +73,7 @@ describe('config get', () => {
 });
 
 describe('config set', () => {
-  it('makes and changes a key, and says which it was', async () => {
+  it('creates and changes a key, and reports which it did', async () => {
     expect(await world.run('set', ['shop/db.user', 'me'])).toMatchObject({
       exitCode: 0,
       stdout: `shop/db.user: created (on ${CONNECT})\n`,
@@ -109,7 +109,7 @@ describe('config set', () => {
     expect(textOf('/config/shop/text')).toBe('two\nlines');
   });
 
-  it('writes only over the version that is given', async () => {
+  it('overwrites only the version in --version', async () => {
     expect(await world.run('set', ['shop/color', 'green', '--version', '0'])).toMatchObject({ exitCode: 0 });
     expect(await world.json('set', ['shop/color', 'red', '--version', '0'])).toMatchObject({
       exitCode: 4,
@@ -118,7 +118,7 @@ describe('config set', () => {
     expect(textOf('/config/shop/color')).toBe('green');
   });
 
-  it('refuses a secret in an argument, new or known, with or without the right to read it, and does not repeat it', async () => {
+  it('rejects a secret in an argument without printing it, whether or not the key exists or is readable', async () => {
     for (const options of [{}, ALICE]) {
       for (const key of ['shop/secret.token', 'shop/secret.new', 'shop/secret.deep.er']) {
         const { exitCode, document } = await world.json('set', [key, 'Pa55word'], options);
@@ -130,7 +130,7 @@ describe('config set', () => {
     expect(textOf('/config/shop/secret/token')).toBe('hidden');
   });
 
-  it('knows what is secret also where names have dots, where the root is closed, and where a node was left open below', async () => {
+  it('recognizes secrets with dots in znode names, below a restricted root, and in an open znode below a restricted one', async () => {
     world.znodes.put('/config/shop/db.hidden', { acl: CLOSED });
     world.znodes.put('/config/shop/secret/open', { data: 'x' });
     world.znodes.put('/closed', { acl: [...CLOSED, ...parseAcl('world:anyone:cdwa')] });
@@ -140,7 +140,7 @@ describe('config set', () => {
     expect(await world.run('set', ['shop/db.size', 'value'], ALICE)).toMatchObject({ exitCode: 0 });
   });
 
-  it('takes a secret from stdin or a file, and closes what it makes', async () => {
+  it('accepts a secret from stdin or a file, and restricts the znodes that it creates', async () => {
     expect(await world.run('set', ['shop/secret.token', '-'], { ...ALICE, input: 'next' })).toMatchObject({
       exitCode: 0,
     });
@@ -175,7 +175,7 @@ describe('config ls', () => {
     expect((await world.json('ls', ['none'])).document).toEqual({ keys: [] });
   });
 
-  it('says what may not be read', async () => {
+  it('reports unreadable keys', async () => {
     const { exitCode, stdout, stderr } = await world.run('ls', ['--output', 'name']);
     expect({ exitCode, stdout }).toEqual({ exitCode: 9, stdout: 'orders/color\nshop/color\nshop/db.url\n' });
     expect(stderr).toContain('"/config/shop/secret" cannot be read');
@@ -183,7 +183,7 @@ describe('config ls', () => {
 });
 
 describe('config rm', () => {
-  it('removes one key, which has to be there', async () => {
+  it('removes one key, which must exist', async () => {
     expect(await world.run('rm', ['shop/color'])).toMatchObject({
       exitCode: 0,
       stdout: `shop/color: deleted (on ${CONNECT})\n`,
@@ -193,7 +193,7 @@ describe('config rm', () => {
     expect(textOf('/config/shop/db/url')).toBe('jdbc:shop');
   });
 
-  it('removes all below a prefix where somebody agrees', async () => {
+  it('removes all keys below a prefix after confirmation', async () => {
     expect(await world.json('rm', ['orders', '--recursive'])).toMatchObject({ exitCode: 2 });
     expect((await world.json('rm', ['orders', '--recursive', '--yes'])).document).toMatchObject({
       changed: [{ key: 'orders/color', action: 'deleted' }],

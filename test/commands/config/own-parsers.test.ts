@@ -1,6 +1,6 @@
 /**
- * What `config export` returns after `config apply` is what the format's own parser reads, except for what zkd has
- * reported. Otherwise the file is rejected with its line. The parsers that are other programs read all files at once.
+ * After `config apply`, `config export` must return what the format's own parser reads, unless zkd has reported a
+ * difference or rejected the file with its line. Parsers that are separate programs read all files in one run.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -16,19 +16,20 @@ beforeEach(async () => {
   put('app/db/user', 'joe');
   put('web/port', '80');
   folder = await mkdtemp(join(tmpdir(), 'zkd-render-'));
-  [template, out] = [join(folder, 'app.hbs'), join(folder, 'app.conf')];
+  template = join(folder, 'app.hbs');
+  out = join(folder, 'app.conf');
   await writeFile(template, 'url={{get "app/db.url"}}\n');
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-/** As others do. */
+/** Writes a znode directly, as another client would. */
 const put = (path: string, data: string | Uint8Array) => world.znodes.put(`/config/${path}`, { data });
 const render = (...argv: string[]) => world.run('render', [template, ...argv]);
 const text = () => readFile(out, 'utf8');
 const files = async () => (await readdir(folder)).filter((name) => name !== 'app.hbs');
 
 describe('config render', () => {
-  it('writes to stdout what it makes, byte for byte', async () => {
+  it('writes the result to stdout byte for byte', async () => {
     expect(await render()).toMatchObject({ exitCode: 0, stdout: 'url=pg://db\n', stderr: '' });
     put('app/db/url', Buffer.from([0xff, 0, 0x0a]));
     expect((await render()).bytes).toEqual(Buffer.from([0x75, 0x72, 0x6c, 0x3d, 0xff, 0, 0x0a, 0x0a]));
@@ -42,7 +43,7 @@ describe('config render', () => {
     }
   });
 
-  it('tells all of it with --json', async () => {
+  it('includes the result in the document of --json', async () => {
     const nothing = { out: null, changed: null, revision: 0, dryRun: false };
     expect((await world.json('render', [template])).document).toEqual({
       ...nothing,
@@ -57,7 +58,7 @@ describe('config render', () => {
     });
   });
 
-  it('writes a file only where it differs', async () => {
+  it('writes the file only if it differs', async () => {
     expect(await render('--out', out, '--mode', '0640')).toMatchObject({
       exitCode: 0,
       stdout: `${out}: written (on ${CONNECT})\n`,
@@ -80,19 +81,19 @@ describe('config render', () => {
       'Line 1 of the template: Key "app/none" does not exist\nTry:   zkd config ls app',
     ],
     [
-      'it is no template',
+      'the template is invalid',
       '{{#if',
       2,
       'Line 1 of the template: Syntax error at "{{#if"\nTry:   zkd config render --help',
     ],
-  ])('leaves the old file where %s', async (_, wrong, exitCode, message) => {
+  ])('keeps the old file if %s', async (_, wrong, exitCode, message) => {
     await writeFile(template, wrong);
     await writeFile(out, 'old');
     expect(await render('--out', out)).toMatchObject({ exitCode, stdout: '', stderr: `Error: ${message}\n` });
     expect([await text(), await files()]).toEqual(['old', ['app.conf']]);
   });
 
-  it('leaves the old file where the check of the new one fails, which sees it', async () => {
+  it('passes the new file to --check, and keeps the old one if the check fails', async () => {
     await writeFile(out, 'old');
     const seen = join(folder, 'seen');
     const { exitCode, stdout, stderr } = await render('--out', out, '--check', `cp "$ZKD_RENDERED" ${seen}; exit 4`);
@@ -105,7 +106,7 @@ describe('config render', () => {
     ]);
   });
 
-  it('runs a command for each new file, and again where that failed', async () => {
+  it('runs --exec for each new file, and again after it failed', async () => {
     const log = join(folder, 'log');
     const command = `cat "$ZKD_RENDERED" >>${log}; test ! -e ${folder}/broken`;
     await writeFile(join(folder, 'broken'), '');
@@ -120,7 +121,7 @@ describe('config render', () => {
     expect([await readFile(log, 'utf8'), await files()]).toEqual(['url=pg://db\n'.repeat(2), ['app.conf', 'log']]);
   });
 
-  it('sends a signal to the process a file names', async () => {
+  it('sends a signal to the process in --pid-file', async () => {
     const pidFile = join(folder, 'pid');
     const script = `trap 'exit 42' USR2; echo $$ >"$0"; while :; do sleep 0.01; done`;
     const told = execa('bash', ['-c', script, pidFile], { reject: false });
@@ -143,7 +144,7 @@ describe('config render', () => {
     [['--out=x', '--mode=999'], 'Mode "999" is not valid'],
     [['--out=x', '--owner=no-such-user'], '"no-such-user" was not found in /etc/passwd'],
     [['--registry=/zkd'], 'Services cannot be stored in "/zkd"'],
-  ])('refuses %j', async (argv, message) => {
+  ])('rejects %j', async (argv, message) => {
     expect(await render(...argv)).toMatchObject({
       exitCode: 2,
       stdout: '',
@@ -152,7 +153,7 @@ describe('config render', () => {
     });
   });
 
-  it('needs a folder for the file', async () => {
+  it("requires the file's folder to exist", async () => {
     const nowhere = join(folder, 'none', 'x');
     expect(await render('--out', nowhere)).toMatchObject({
       exitCode: 2,
@@ -160,7 +161,7 @@ describe('config render', () => {
     });
   });
 
-  it('has registered services that can be used, and reads nothing else of the registry', async () => {
+  it('provides the usable instances of services, and reads nothing else from the registry', async () => {
     const record = (fields: object) =>
       JSON.stringify({ name: 'web', address: '10.0.0.1', port: 80, registrationTimeUTC: 1, ...fields });
     world.znodes.put('/docker/web/web-1', { data: record({}) });
@@ -194,7 +195,7 @@ describe('config render --watch', () => {
     });
   };
 
-  it('writes a new file after each change, tells what fails, and goes on', async () => {
+  it('writes a new file after each change, and continues after it reports a failure', async () => {
     const signal = signalsFromNow();
     const { exitCode, stdout, stderr } = await watch(
       [],
@@ -211,7 +212,7 @@ describe('config render --watch', () => {
     expect(await text()).toBe('url=three\n');
   });
 
-  it('makes one file of many changes', async () => {
+  it('writes one file for many changes', async () => {
     await writeFile(template, '{{#each (ls "app")}}{{value}}{{/each}}');
     const signal = signalsFromNow();
     const { stdout } = await watch(
@@ -237,7 +238,7 @@ describe('config render --watch', () => {
     expect(last).toHaveProperty('error.code', 'terminated');
   });
 
-  it('tries again what comes after the file until it succeeds, though nothing changes', async () => {
+  it('retries --exec until it succeeds, even if nothing changes', async () => {
     const log = join(folder, 'log');
     const broken = join(folder, 'broken');
     const signal = signalsFromNow();
@@ -257,7 +258,7 @@ describe('config render --watch', () => {
     expect([await readFile(log, 'utf8'), await files()]).toEqual(['\n'.repeat(3), ['app.conf', 'log']]);
   });
 
-  it('ends where the first one fails', async () => {
+  it('exits if the first file fails', async () => {
     await writeFile(template, '{{get "app/none"}}');
     expect(await watch([], [])).toMatchObject({ exitCode: 3, stdout: '' });
   });

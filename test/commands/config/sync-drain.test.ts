@@ -86,11 +86,11 @@ describe('a delivery that restarts the instances of a service', () => {
     expect(await drained()).toEqual([]);
   });
 
-  it('leaves an instance stopped that is stopped before it gets requests again', async () => {
+  it('does not start an instance that is stopped before it gets requests again', async () => {
     const session = await openFakeSession(world.znodes);
     const [first = ''] = ids;
     const engine = await world.engine.identify();
-    // Without its record, the delivery waits for it.
+    // The delivery waits for the instance while its registration is missing.
     onRestart = (id) => void (id === first && session.delete('/docker/web/one'));
     const syncing = sync('--restart');
     const marks = async () => (await readMarks(session, engine.id)).size;

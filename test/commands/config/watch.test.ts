@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 describe('config watch', () => {
-  it('tells what happens to keys below the prefix, without their values, until it is interrupted', async () => {
+  it('reports changes of keys below the prefix, without their values, until it is interrupted', async () => {
     const send = signalsFromNow();
     const steps = stepByStep(
       () => {
@@ -30,7 +30,7 @@ describe('config watch', () => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 130, stderr: 'Watching 2 keys\n' });
   });
 
-  it('writes a document a line with --json', async () => {
+  it('writes one document per line with --json', async () => {
     const send = signalsFromNow();
     const steps = stepByStep(
       () => world.znodes.put('/config/shop/color', { data: 'green' }),
@@ -55,7 +55,7 @@ describe('config watch', () => {
     ]);
   });
 
-  it('ends when nobody reads any more', async () => {
+  it('exits when stdout is closed', async () => {
     const steps = stepByStep(() => world.znodes.put('/config/shop/color', { data: 'green' }));
     expect(await world.run('watch', [], { ...steps, readerLeavesAfter: 0 })).toMatchObject({ exitCode: 0, stdout: '' });
   });

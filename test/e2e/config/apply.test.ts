@@ -1,4 +1,4 @@
-/** Configuration on a real ensemble that something happens to, and that others write too. */
+/** Tests configuration on a real ensemble, with faults and with other clients that write keys. */
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,10 +18,10 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const ALICE = 'digest:alice:pass';
 const STATE = '/zkd/config/roots/config';
 const STAGED = '/zkd/config/staged';
-/** Too much for one transaction, several times over; what takes time is the number of nodes. */
+/** These keys need several transactions. The run time depends on the number of nodes rather than their size. */
 const KEYS = 500;
 const VALUE_BYTES = 4000;
-/** The shortest that servers grant. */
+/** The shortest session timeout that the servers grant. */
 const SESSION_MS = 4000;
 
 const ensembles = useEnsembles();
@@ -45,7 +45,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** Many keys of an application, all with one value; every fiftieth is secret. */
+/** Writes a file with many keys of an application, all with the same value. Every fiftieth key is secret. */
 async function fileOf(app: string, value: string): Promise<string> {
   const file = join(folder, `${app}-${value}.yaml`);
   const line = (number: number): string =>
@@ -54,14 +54,14 @@ async function fileOf(app: string, value: string): Promise<string> {
   return file;
 }
 
-/** The values there are among the keys of an application, as zkd's readers see them. */
+/** Returns the distinct values among the keys of an application, as zkd's readers see them. */
 async function valuesOf(app: string): Promise<string[]> {
   const { keys } = await readConfiguration(session, { root: '/config', prefix: app });
   expect([0, KEYS]).toContain(keys.size);
   return [...new Set(Array.from(keys.values(), ({ value }) => value.toString().replace(/\.+$/, '')))];
 }
 
-/** Resolves when a change is staged, or decided and not written down yet. */
+/** Waits until a change is staged, or decided but not written yet. */
 async function moment(which: 'staged' | 'decided'): Promise<void> {
   for (;;) {
     if (which === 'staged' && (await session.exists(STAGED)) && (await session.children(STAGED)).children.length > 0)
@@ -81,7 +81,7 @@ const apply = (file: string) =>
 
 describe('an apply', () => {
   it(
-    'that is killed while it is decided has happened or not, and the next one finishes it',
+    'that is killed around its decision is applied completely or not at all, and the next one finishes it',
     { tags: ['kazoo'] },
     async () => {
       const acl = `digest:${digestId('alice:pass')}:cdrwa`;
@@ -96,7 +96,7 @@ describe('an apply', () => {
       await early;
       expect(await valuesOf('killed')).toHaveLength(1);
 
-      // It may be done before it is hit: then once more, with other values.
+      // The apply may finish before it is killed. In that case, try again with other values.
       let value = '';
       for (let round = 0; !(await isPending()); round += 1) {
         expect(round, 'was never hit in the middle').toBeLessThan(10);
@@ -107,7 +107,7 @@ describe('an apply', () => {
         await late;
       }
       expect(await valuesOf('killed')).toEqual([value]);
-      // What is laid down for a while tells no secrets either.
+      // Staged values do not reveal secrets either.
       const everybody = { env: { ...only.env, ZKD_AUTH: '' } };
       const seen = await zkd(['znode', 'export', '/zkd'], everybody);
       expect(seen.exitCode).toBe(9);
@@ -118,8 +118,8 @@ describe('an apply', () => {
         changed: [],
       });
       expect(await isPending()).toBe(false);
-      // A killed one could decide what it has staged as long as its session lives. Whoever comes after that takes it
-      // away.
+      // A killed process could still decide its staged change while its session lives. The first change after the
+      // session has expired removes it.
       const isSwept = async (): Promise<true | undefined> => {
         await succeed(['config', 'apply', await fileOf('killed', value), '--yes'], only);
         return (await session.children(STAGED)).children.length === 0 || undefined;
@@ -133,7 +133,7 @@ describe('an apply', () => {
     },
   );
 
-  it('beside another one is all of it or a conflict', async () => {
+  it('that races with another one is applied completely or fails with a conflict', async () => {
     const one = await fileOf('both', 'one');
     const two = await fileOf('both', 'two');
     for (let round = 0; round < 2; round += 1) {
@@ -144,7 +144,7 @@ describe('an apply', () => {
     }
   });
 
-  itInSoak('that loses the ensemble says so, and finishes when it is run again', async () => {
+  itInSoak('that loses the ensemble reports it, and finishes when it is run again', async () => {
     const file = await fileOf('lost', 'value');
     const [{ container } = { container: '' }] = cluster.members;
     const hit = startZkd(
@@ -152,7 +152,7 @@ describe('an apply', () => {
       only,
     );
     await moment('staged');
-    // It would be done before a slow engine has killed the server.
+    // Otherwise the apply would finish before a slow engine has killed the server.
     hit.kill('SIGSTOP');
     await docker('kill', container).finally(() => hit.kill('SIGCONT'));
     const { exitCode, stdout } = endOf(await hit);
@@ -167,7 +167,7 @@ describe('an apply', () => {
 });
 
 describe('a value', () => {
-  it('of a megabyte that is no text comes back byte for byte, and stays so in a file', async () => {
+  it('of a megabyte of binary data comes back byte for byte, also through a file', async () => {
     const bytes = Buffer.concat([Buffer.from('"\n\'\\ $(x)\r\n\0'), randomBytes(1_000_000 - 14), Buffer.from('\n')]);
     await writeFile(join(folder, 'bytes'), bytes);
     await succeed(['config', 'set', 'big/value', '--file', join(folder, 'bytes')], only);
@@ -186,7 +186,7 @@ describe('a value', () => {
     expect(await readFile(join(folder, 'big.yaml'), 'utf8')).toContain('!!binary');
   });
 
-  it('is a conflict to change where somebody else has', async () => {
+  it('cannot be changed with --version after another client has changed it', async () => {
     await succeed(['config', 'set', 'race/color', 'blue'], only);
     await succeed(['config', 'set', 'race/color', 'green', '--version', '0'], only);
     await expectFailure(
@@ -197,8 +197,8 @@ describe('a value', () => {
   });
 });
 
-describe('others', () => {
-  it('write keys that zkd tells of, and read what zkd writes', { tags: ['kazoo'] }, async () => {
+describe('other clients', () => {
+  it('write keys that zkd reports, and read the keys that zkd writes', { tags: ['kazoo'] }, async () => {
     await succeed(['config', 'set', 'foreign/zkd.key', 'old'], only);
     const watch = startZkd(['config', 'watch', 'foreign', '--json'], only);
     let told = '';
@@ -217,7 +217,7 @@ describe('others', () => {
     await zkCli.create([node('/config/foreign/zkcli', ''), node('/config/foreign/zkcli/key', 'by zkCli')]);
     expect((await zkd(['config', 'get', 'foreign.kazoo.key'], only)).stdout).toBe('by kazoo');
     expect((await zkd(['config', 'get', 'foreign.zkcli.key'], only)).stdout).toBe('by zkCli');
-    // It is written where they have it.
+    // zkd writes to the znode that the other client created.
     await succeed(['config', 'set', 'foreign/kazoo.key', 'by zkd'], only);
     await succeed(['config', 'set', 'foreign/zkd.key', 'new'], only);
     for (const client of [kazoo, zkCli]) {

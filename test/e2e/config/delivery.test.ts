@@ -1,6 +1,6 @@
 /**
- * Configuration that reaches real containers: a HAProxy under load, and containers that make trouble. With health
- * checks and without a quorum: test/soak/delivery.test.ts.
+ * Delivers configuration to real containers: an HAProxy under load, and containers that make the delivery fail. Health
+ * checks and a lost quorum are tested in test/soak/delivery.test.ts.
  */
 // @module-tag gcc
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ import { endOf, startZkd } from '../../support/zkd.js';
 const here = useBalancedServices();
 const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = createDeliveryHelpers(here);
 
-it('makes a HAProxy follow its keys and services under load: no request fails, and a thousand changes are one reload', async () => {
+it('keeps an HAProxy up to date under load: no request fails, and a thousand changes cause one reload', async () => {
   const name = containerName();
   const port = await freePort();
   const servers = await here.serve('shop', 2);
@@ -63,7 +63,7 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   expect(await fileIn(name, PROXY_FILE)).not.toContain(first.key);
 
   const before = await reloadsOf(name);
-  // By somebody who knows nothing of zkd's transactions: each is a change of its own.
+  // Write as a client that does not use zkd's transactions, so that each write is a separate change.
   const many = Array.from({ length: 1000 }, (_, index) =>
     here.session.create(`/config/proxy/many.k${index}`, Buffer.from('x')),
   );
@@ -75,7 +75,7 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   expect((await reloadsOf(name)) - before).toBe(1);
 
   if (isSoak) {
-    // Its session is over before it can look again.
+    // zkd's session expires before it can read again.
     watch.kill('SIGSTOP');
     await set('proxy/color', 'white');
     await sleep(6000);
@@ -84,12 +84,12 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   }
 
   expect((await load.stop()).failures).toEqual([]);
-  // Once it has run on for a while.
+  // The delivery is recorded once HAProxy has kept running for a while.
   expect(await retryUntil(isInStep, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
   watch.kill('SIGINT');
   expect(endOf(await watch).exitCode).toBe(130);
 
-  // What HAProxy does not take is taken back, and it serves on.
+  // A file that HAProxy rejects is rolled back, and HAProxy keeps serving.
   await set('proxy/maxconn', '500 or so');
   const source = templateSource(Buffer.from(proxyTemplate('shop')));
   const after = { kind: 'command', line: `haproxy -c -f ${PROXY_FILE} && kill -USR2 1` } as const;
@@ -101,7 +101,7 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   expect(await statusOf(name)).toMatchObject({ inStep: false });
 });
 
-it('says what keeps a file from being written, and leaves the container alone', async () => {
+it('reports why a file cannot be written, and leaves the container unchanged', async () => {
   await set('trouble/x', '1');
   const closed = await startShell(containerName(), '--read-only');
   const mounted = await startShell(containerName(), '--volume', '/etc/hostname:/etc/app.env');
@@ -119,7 +119,7 @@ it('says what keeps a file from being written, and leaves the container alone', 
   ]);
 });
 
-it('reaches a container that is replaced in the middle, and finishes what was killed', async () => {
+it('delivers to a container that is replaced during the delivery, and finishes a killed delivery', async () => {
   const name = await startShell();
   const target = `${name}:/tmp/app.env`;
   const has = () => fileIn(name, '/tmp/app.env');

@@ -1,4 +1,4 @@
-/** Files and commands that follow the configuration of a real ensemble, and what happens to them meanwhile. */
+/** Tests files and commands that follow the configuration of a real ensemble, also during faults. */
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,8 +34,8 @@ async function template(name: string, text: string): Promise<string> {
   return at(name);
 }
 
-describe('a value of any bytes', () => {
-  it('comes through a template as it is, a megabyte of it, and is refused for a variable', async () => {
+describe('a binary value', () => {
+  it('of a megabyte passes through a template unchanged, and is rejected as a variable', async () => {
     const value = Buffer.concat([randomBytes(999_000), Buffer.from('\0\r\n"\'{{x}}\n')]);
     await writeFile(at('value'), value);
     await succeed(['config', 'set', 'blob/value', '--file', at('value')], only);
@@ -46,7 +46,7 @@ describe('a value of any bytes', () => {
     await expectFailure(['config', 'exec', 'blob', '--', 'true'], { exitCode: 2, code: 'usage', says }, only);
   });
 
-  it('is a variable as it is where that can be', async () => {
+  it('becomes a variable unchanged if it fits', async () => {
     const value = Buffer.concat([
       Buffer.from(randomBytes(100_000).map((byte) => byte || 1)),
       Buffer.from('\r\n"\'$x\n\n'),
@@ -60,14 +60,14 @@ describe('a value of any bytes', () => {
   });
 });
 
-describe('a template that does not come to its end', () => {
-  it('is refused after --timeout, and ends at once by a signal', { tags: ['linux'] }, async () => {
+describe('a template that never finishes', () => {
+  it('fails after --timeout, and stops at once on a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);
     const file = await template('loop.hbs', `${'{{#each (ls "loop")}}'.repeat(4)}x${'{{/each}}'.repeat(4)}`);
     const refusal = { exitCode: 2, code: 'usage', says: ['The template takes longer than 4 s'] };
     expectJsonFailure(await zkd(['config', 'render', file, '--timeout', '4s', '--json'], only), refusal);
     const rendering = startZkd(['config', 'render', file, '--timeout', '1h'], only);
-    // In hundredths of a second of a processor; it takes less than half of that to come so far.
+    // This is CPU time in hundredths of a second. Reaching the template takes less than half of it.
     const hasWorked = async (): Promise<number> =>
       Number((await readFile(`/proc/${rendering.pid}/stat`, 'utf8')).split(' ')[13]);
     await expect.poll(hasWorked, { timeout: 60_000, interval: 100 }).toBeGreaterThan(100);
@@ -77,7 +77,7 @@ describe('a template that does not come to its end', () => {
 });
 
 describe('many keys that change at once', () => {
-  it.each(['zkd', 'another client'])('are one reload, and one new start, when %s changes them', async (who) => {
+  it.each(['zkd', 'another client'])('cause one reload and one restart when %s changes them', async (who) => {
     const app = who === 'zkd' ? 'own' : 'foreign';
     await succeed(['config', 'set', `${app}/first`, '1'], only);
     const file = await template(`${app}.hbs`, `{{#each (ls "${app}")}}{{value}}{{/each}}`);
@@ -109,7 +109,7 @@ describe('many keys that change at once', () => {
 });
 
 describe('a lost ensemble', () => {
-  it('changes nothing, and what was changed before it was found again is taken up once', async () => {
+  it('changes nothing, and changes made during the outage are applied once', async () => {
     await succeed(['config', 'set', 'lost/value', 'one'], only);
     const file = await template('lost.hbs', '{{get "lost/value"}}\n');
     const log = at('lost-log');
@@ -140,7 +140,7 @@ describe('a lost ensemble', () => {
     await expect.poll(isTold, { timeout: 30_000 }).toBe(true);
     expect([await read('lost'), await read('lost-log')]).toEqual(['one\n', 'one\n']);
 
-    // They hear of nothing until all has happened.
+    // The commands receive no events until all changes are made.
     for (const child of told.keys()) child.kill('SIGSTOP');
     await succeed(['cluster', 'start', cluster.name]);
     for (const value of ['two', 'three']) await succeed(['config', 'set', 'lost/value', value], only);

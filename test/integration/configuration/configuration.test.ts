@@ -1,6 +1,6 @@
 /**
- * Configuration on three real servers: whole for each reader, whichever server it asks, while changes race and
- * connections break.
+ * Tests on three real servers that every reader sees a consistent configuration, whichever server it uses, while
+ * changes race and connections break.
  */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { changeKeys, followConfiguration, readConfiguration } from '../../../src/configuration/index.js';
@@ -43,13 +43,13 @@ const open = async (options: Partial<SessionOptions> = {}): Promise<ZooKeeperSes
   sessions.push(session);
   return session;
 };
-/** One for each server. */
+/** Opens one session for each server. */
 const openEach = (): Promise<ZooKeeperSession[]> => Promise.all(servers.map((server) => open({ servers: [server] })));
 
 const setAll = (session: ZooKeeperSession, root: string, value: string) =>
   changeKeys(session, { root, by: 'a test', changes: KEYS.map((key) => ({ key, value: Buffer.from(value) })) });
 
-/** The one value that all keys have; fails where they have several. */
+/** Returns the value that all keys share, and fails if they differ. */
 const readOne = async (session: ZooKeeperSession, root: string): Promise<string | undefined> => {
   const { keys } = await readConfiguration(session, { root });
   const values = new Set(Array.from(keys.values(), ({ value }) => value.toString()));
@@ -59,7 +59,7 @@ const readOne = async (session: ZooKeeperSession, root: string): Promise<string 
 };
 
 describe('the configuration', () => {
-  it('is seen whole, and never older than before, on every server while others change it', async () => {
+  it('is consistent and never goes back in time on any server while others change it', async () => {
     const root = '/race';
     let isOver = false;
     const revisions: number[] = [];
@@ -84,7 +84,7 @@ describe('the configuration', () => {
     expect(revisions.sort((one, other) => one - other)).toEqual(revisions.map((_, index) => index + 1));
   });
 
-  itInSoak('is whole after a changer has lost its connection for ever, at whichever moment', async () => {
+  itInSoak('stays consistent if a writer loses its connection permanently at any point', async () => {
     const root = '/cut';
     const witness = await open();
     await setAll(witness, root, 'old');
@@ -92,7 +92,7 @@ describe('the configuration', () => {
     const startedAt = performance.now();
     await setAll(witness, root, 'measured'.padEnd(300_000, '.'));
     const usualMs = performance.now() - startedAt;
-    // From at once to after its end.
+    // The delays range from zero to longer than the change takes.
     for (let round = 0; round < 8; round++) {
       const proxy = await openServerProxy(servers);
       const session = await openSession({ servers: [proxy.address], timeoutMs: 1000, sessionTimeoutMs: 4000 });
@@ -111,7 +111,7 @@ describe('the configuration', () => {
       if (outcome === 'done' || outcome === 'decided') expect(after === value).toBe(true);
       await session.close();
       await proxy.close();
-      // Whoever comes next finishes it.
+      // The next change finishes the interrupted one.
       await changeKeys(witness, {
         root,
         by: 'a test',
@@ -123,7 +123,7 @@ describe('the configuration', () => {
     expect(outcomes.size).toBeGreaterThan(1);
   });
 
-  it('takes any bytes up to nearly 1 MiB, and keeps closed what is to be closed', async () => {
+  it('stores any bytes up to nearly 1 MiB, and keeps restricted keys restricted', async () => {
     const root = '/values';
     const alice = await open({ auth: [ALICE] });
     const bob = await open();
@@ -146,7 +146,7 @@ describe('the configuration', () => {
     expect([[...seen.keys.keys()], seen.denied]).toEqual([['app/bytes', 'app/text'], [`${root}/secret`]]);
   });
 
-  itInSoak('is followed through cut connections and the end of sessions', async () => {
+  itInSoak('is followed across lost connections and expired sessions', async () => {
     const root = '/followed';
     const writer = await open();
     const proxy = await openServerProxy(servers);
@@ -170,7 +170,7 @@ describe('the configuration', () => {
     expect(await next()).toEqual(KEYS.map(() => 'dropped'));
     proxy.become('cut');
     await writer.set(`${root}/app/a`, Buffer.from('away'));
-    // Longer than its sessions live.
+    // The outage is longer than the session timeout.
     setTimeout(() => proxy.become('open'), 5500);
     expect(await next()).toEqual(['away', 'dropped', 'dropped', 'dropped']);
     end.abort(new ZkdError('interrupted', 'Enough'));

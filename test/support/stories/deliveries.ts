@@ -1,4 +1,4 @@
-/** Configuration that is delivered into containers of a test, by the functions behind the commands. */
+/** Delivers configuration to the containers of a test, by calling the functions that the commands use. */
 import { expect } from 'vitest';
 import {
   changeKeys,
@@ -15,7 +15,7 @@ import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import type { useBalancedServices } from './balanced-services.js';
 import { docker } from '../story.js';
 
-/** A command after a delivery that says when it has begun, and lasts until it is let go. */
+/** A command to run after a delivery. It creates a file when it starts, and blocks until `unblockCommand` is called. */
 export const BLOCKING_COMMAND = {
   kind: 'command',
   line: 'touch /tmp/begun; until [ -e /tmp/go ]; do sleep 0.1; done',
@@ -25,11 +25,11 @@ export const unblockCommand = (name: string): Promise<string> => docker('exec', 
 /** `services` has the ensemble and its engine. */
 export function createDeliveryHelpers(services: ReturnType<typeof useBalancedServices>) {
   let count = 0;
-  /** A container that is removed at the end. */
+  /** Returns a new name for a container that is removed after the test. */
   const containerName = (): string => `${services.cluster.name}-conf-${(count += 1)}`;
   /**
-   * What became of each container: `delivered`, `unchanged`, `waiting`, or `failed: ...`. A process for each would be
-   * most of the work.
+   * Delivers, and returns the outcome for each container: `delivered`, `unchanged`, `waiting`, or `failed: ...`. It runs
+   * in this process, because starting zkd for each delivery would take most of the time.
    */
   const deliverIn = async (
     session: ZooKeeperSession,
@@ -66,7 +66,7 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
     await docker('run', '--detach', '--name', name, ...options, 'zkd/haproxy:2.6', 'sleep', 'infinity');
     return name;
   };
-  /** Looks at its name only: to read a file is much work for the engine. */
+  /** Waits until a file exists. It does not read the file, which is expensive for the engine. */
   const waitForFile = async (name: string, path: string): Promise<void> => {
     const exists = async () => ((await services.ensembles.engine.findFile(name, path)) ? true : undefined);
     expect(await retryUntil(exists, { timeoutMs: 60_000, intervalMs: 50 }), `${name} has no ${path}`).toBe(true);

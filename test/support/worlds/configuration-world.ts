@@ -1,4 +1,4 @@
-/** Configuration on a tree in memory: values as text. */
+/** Reads and changes a configuration with text values on an in-memory ZooKeeper. */
 import {
   changeKeys,
   readConfiguration,
@@ -10,7 +10,7 @@ import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 
 export const ROOT = '/config';
 
-/** By key; null: gone. */
+/** Values by key. Null deletes the key. */
 export type Values = Readonly<Record<string, string | null>>;
 
 export const textOf = ({ keys }: Configuration): Record<string, string> =>
@@ -37,7 +37,7 @@ export async function createConfigurationWorld(options: Partial<SessionOptions> 
     session,
     change: (values: Values) => changeText(session, values),
     read: (prefix?: string) => readText(session, prefix),
-    /** What is left of changes that were staged. */
+    /** Returns the znodes that staged changes have left behind. */
     leftovers: () => server.tree.paths.filter((path) => /^\/zkd\/config\/(staged|changers)\//.test(path)),
   };
 }

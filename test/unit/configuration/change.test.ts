@@ -22,12 +22,12 @@ const HERS: AclEntry[] = [
 const large = (letter: string): string => letter.repeat(400_000);
 const LARGE: Values = { 'app/a': large('a'), 'app/b': large('b'), 'app/c.d': large('c'), 'app/old': null };
 
-/** Long values in a form that a failure can be read in. */
+/** Shortens long values, so that a failed assertion stays readable. */
 const digest = (values: Values): unknown =>
   Object.entries(values).map(([key, value]) => [key, value?.[0], value?.length]);
 
 describe('changing keys', () => {
-  it('makes, sets and removes them, and tells what was not as wanted', async () => {
+  it('creates, sets and removes them, and returns those that changed', async () => {
     const { change, read, server } = await createConfigurationWorld();
     expect(await read()).toEqual({});
     const first = await change({ 'app/db.url': 'x', 'app/db.user': 'u', 'app/z': '' });
@@ -49,7 +49,7 @@ describe('changing keys', () => {
     expect(await read('app/d')).toEqual({});
   });
 
-  it('leaves no folder behind that nobody needs, and no value in one that is needed', async () => {
+  it('removes folders that become empty, and clears the value of a removed key that has children', async () => {
     const { change, read, server } = await createConfigurationWorld();
     await change({ 'app/db.url': 'x', 'app/db.pool.size': '5', 'app/db': 'both' });
     await change({ 'app/db': null });
@@ -65,7 +65,7 @@ describe('changing keys', () => {
     expect(server.tree.paths.filter((path) => path.startsWith(ROOT))).toEqual([ROOT]);
   });
 
-  it('writes to the node that is there, whatever its name, and removes all that are called so', async () => {
+  it('writes to the existing node whatever its path, and removes all nodes of a key', async () => {
     const { change, read, server } = await createConfigurationWorld();
     server.put('/config/app/db.url', { data: 'spring' });
     server.put('/config/my.app/a', { data: '1' });
@@ -77,7 +77,7 @@ describe('changing keys', () => {
     expect(await read('app')).toEqual({});
   });
 
-  it('refuses where a key has not the version that is expected', async () => {
+  it('fails if a key does not have the expected version', async () => {
     const { session, change, read } = await createConfigurationWorld();
     await change({ 'app/a': '1', 'app/b': '1' });
     const attempt = (key: string, expected: number | null) =>
@@ -102,7 +102,7 @@ describe('changing keys', () => {
   });
 
   it.each([{ 'app/a': '2' }, LARGE])(
-    'refuses where another client changes a key that was to stay at the last moment',
+    'fails if another client changes an up-to-date key just before the commit',
     async (values) => {
       for (const disturb of ['put', 'remove'] as const) {
         const { session, server, change, read, leftovers } = await createConfigurationWorld();
@@ -125,7 +125,7 @@ describe('changing keys', () => {
     },
   );
 
-  it('refuses an empty value where it would be taken for a folder, and one that is too large', async () => {
+  it('rejects an empty value that would be mistaken for a folder, and a value that is too large', async () => {
     const { change, read } = await createConfigurationWorld();
     await change({ 'app/db.url': 'x' });
     expect(await failureOf(change({ 'app/db': '' }))).toMatchObject({ code: 'conflict', details: { key: 'app/db' } });
@@ -139,7 +139,7 @@ describe('changing keys', () => {
     expect(await read()).toEqual({ 'app/db.url': 'x' });
   });
 
-  it('says who changed it last, and when', async () => {
+  it('records the author and the time of the last change', async () => {
     const { change, server } = await createConfigurationWorld();
     await change({ 'app/a': '1' });
     const state = JSON.parse(server.text(STATE) ?? '') as { readonly at: string };
@@ -147,7 +147,7 @@ describe('changing keys', () => {
     expect(Date.parse(state.at)).toBeGreaterThan(Date.now() - 10_000);
   });
 
-  it('refuses to go on where the state is none of its own', async () => {
+  it('fails if zkd did not write the state', async () => {
     const { change, read, server } = await createConfigurationWorld();
     for (const data of ['', 'null', '{"revision":1}']) {
       server.put(STATE, { data });
@@ -156,7 +156,7 @@ describe('changing keys', () => {
     }
   });
 
-  it('takes as many keys as one transaction can look at, and no more', async () => {
+  it('accepts as many keys as one transaction can check, and no more', async () => {
     const { change, read } = await createConfigurationWorld();
     const long = 'k'.repeat(300);
     const many: Values = Object.fromEntries(Array.from({ length: 4000 }, (_, index) => [`app/${long}${index}`, '']));
@@ -165,8 +165,8 @@ describe('changing keys', () => {
   });
 });
 
-describe('a change whose answer is lost', () => {
-  /** The answer of the next transaction is lost; then something else happens. */
+describe('a change whose response is lost', () => {
+  /** Drops the response to the next transaction, and then runs a callback. */
   const lost = async (
     applied: boolean,
     then: (world: Awaited<ReturnType<typeof createConfigurationWorld>>) => void,
@@ -182,7 +182,7 @@ describe('a change whose answer is lost', () => {
     return { ...world, again: () => world.change({ 'app/a': '2' }) };
   };
 
-  it('is made once, whether it was done or not', async () => {
+  it('is applied once, whether or not the server executed it', async () => {
     for (const applied of [true, false]) {
       const { again, server } = await lost(applied, () => undefined);
       expect(await again()).toEqual({ revision: 2, changed: [{ key: 'app/a', action: 'changed' }] });
@@ -190,7 +190,7 @@ describe('a change whose answer is lost', () => {
     }
   });
 
-  it('is said to be all or nothing where nobody can be asked, or others have changed too much since', async () => {
+  it('has an unknown outcome if no server responds, or too many changes have followed', async () => {
     const gone = await lost(true, ({ server, session }) => server.expire(session));
     const recent = Array.from({ length: 32 }, (_, index) => ({ id: String(index), keys: null }));
     const buried = await lost(true, ({ server }) =>
@@ -206,7 +206,7 @@ describe('a change whose answer is lost', () => {
 });
 
 describe('a change too large for one transaction', () => {
-  it('is made all the same, and leaves nothing behind', async () => {
+  it('is applied, and leaves nothing behind', async () => {
     const { change, read, leftovers } = await createConfigurationWorld();
     await change({ 'app/old': 'x', 'app/a': '0' });
     expect(await change(LARGE)).toMatchObject({
@@ -217,7 +217,7 @@ describe('a change too large for one transaction', () => {
     expect(leftovers()).toEqual([]);
   });
 
-  it('is whole or not there, and can be gone on from, wherever its zkd is killed', async () => {
+  it('is applied completely or not at all, and can be resumed, wherever zkd is killed', async () => {
     const before = { 'app/a': '0', 'app/old': 'x' };
     const after = { 'app/a': large('a'), 'app/b': large('b'), 'app/c.d': large('c') };
     const outcomes = new Set<string>();
@@ -237,7 +237,7 @@ describe('a change too large for one transaction', () => {
       const hasHappened = 'app/b' in found;
       expect(digest(found)).toEqual(digest(hasHappened ? after : before));
       outcomes.add(`${hasHappened} ${server.text('/config/app/b') !== undefined}`);
-      // Whoever comes next finishes what was decided, and clears away what was not.
+      // The next change finishes a decided change, and removes an undecided one.
       await changeText(session, { 'app/next': '1' });
       expect(await read()).toEqual({ ...found, 'app/next': '1' });
       expect(server.text('/config/app/b')).toBe(hasHappened ? after['app/b'] : undefined);
@@ -248,7 +248,7 @@ describe('a change too large for one transaction', () => {
     expect([...outcomes]).toEqual(['false false', 'true false', 'true true']);
   });
 
-  it('is made once where the answers of its transactions are lost, done or not', async () => {
+  it('is applied once if the responses to its transactions are lost, whether or not they were executed', async () => {
     for (const applied of [true, false]) {
       for (let skipped = 0; skipped < 9; skipped++) {
         const { server, change, read, leftovers } = await createConfigurationWorld();
@@ -265,7 +265,7 @@ describe('a change too large for one transaction', () => {
     }
   });
 
-  it('does not write over what somebody else has written after the decision', async () => {
+  it('does not overwrite what another client has written after the decision', async () => {
     const { server, open, change, read } = await createConfigurationWorld();
     await change({ 'app/a': '0', 'app/old': 'x' });
     const victim = await open();
@@ -288,7 +288,7 @@ describe('a change too large for one transaction', () => {
     expect(await read()).toEqual({ ...rest, 'app/next': '1' });
   });
 
-  it('is refused before it is decided where a node may not be written', async () => {
+  it('is rejected before the decision if a node is not writable', async () => {
     const { server, open, read, leftovers } = await createConfigurationWorld();
     server.put('/config/app/a', {
       data: 'fixed',
@@ -311,7 +311,7 @@ describe('secrets', () => {
     return { ...world, alice: await world.open({ auth: [ALICE] }) };
   };
 
-  it('are as closed as the folder they come into, and the folder stays closed without them', async () => {
+  it('get the ACL of their folder, which stays restricted after they are removed', async () => {
     const { server, alice, read, session } = await closedWorld();
     await changeText(alice, { 'app/secret.db.password': 'p', 'app/open': '1' });
     expect(await read()).toEqual({ 'app/open': '1' });
@@ -324,7 +324,7 @@ describe('secrets', () => {
     expect(await readText(alice)).toEqual({ 'app/open': '1', 'app/secret.db': '' });
   });
 
-  it('are closed while they are staged, too', async () => {
+  it('are also restricted while they are staged', async () => {
     const { server, alice, session } = await closedWorld();
     const seen: string[] = [];
     server.onRequest = () => {
@@ -339,7 +339,7 @@ describe('secrets', () => {
     expect(Object.keys(await readText(session))).toEqual(['app/a', 'app/b', 'app/c.d']);
   });
 
-  it('keep others from changing anything while they are decided and not written, and say so', async () => {
+  it('block the changes of other users with an error while they are decided but not written', async () => {
     const { server, alice, session } = await closedWorld();
     server.onRequest = ({ method, sessionId }) => {
       if (sessionId === alice.id && method === 'get' && server.text(STATE)?.includes('"pending":"'))
@@ -352,7 +352,7 @@ describe('secrets', () => {
     });
   });
 
-  it('keep others waiting for as long as somebody is there who may write them', async () => {
+  it('make other users wait while a process that can write them is alive', async () => {
     const { server, alice, session } = await closedWorld();
     let isStopped = false;
     server.onRequest = ({ method, sessionId }) => {
@@ -368,7 +368,7 @@ describe('secrets', () => {
     expect(await hers).toMatchObject({ revision: 1 });
   });
 
-  it('are not written where the access control they are to have is not shown whole', async () => {
+  it('are not written if the ACL that they would get is masked', async () => {
     const { server, session } = await closedWorld();
     const all = OPEN_ACL[0]?.permissions.filter((permission) => permission !== 'admin') ?? [];
     server.put('/config/app/half', { acl: [...HERS, { scheme: 'world', id: 'anyone', permissions: all }] });
@@ -379,7 +379,7 @@ describe('secrets', () => {
 it.each([
   ['small', { 'app/a': '1' }],
   ['large', LARGE],
-])('a %s change whose connection is lost at each attempt ends, and says so', async (_, values) => {
+])('a %s change fails with an error if its connection is lost on every attempt', async (_, values) => {
   const { change, read, server } = await createConfigurationWorld();
   for (let count = 0; count < 50; count += 1) server.failNext('transact', 'connection-lost');
   expect((await failureOf(change(values))).message).toContain('the connection was lost on every attempt');

@@ -16,9 +16,9 @@ const KEYS = ['app/a', 'app/b.c', 'app/b.d', 'app/b', 'other/a'] as const;
 /** Values for all keys at once are too large for one transaction. */
 const long = (token: string): string => token.padEnd(250_000, '.');
 
-describe('changers and readers at the same time', () => {
+describe('concurrent writers and readers', () => {
   it('see all of a change or nothing of it, in the order of revisions', async () => {
-    /** What one changer does: sets all keys to one token, or removes them all. */
+    /** The action of one writer, which sets all keys to one token or removes them all. */
     const step = fc.constantFrom('short', 'short', 'short', 'long', 'gone');
     const scripts = fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
@@ -57,7 +57,7 @@ describe('changers and readers at the same time', () => {
     );
   });
 
-  it('change different keys without refusing each other, and the same one with one of them refused', async () => {
+  it('change different keys without a conflict, and get one conflict for the same key', async () => {
     const { open, read } = await createConfigurationWorld();
     const changers = await Promise.all(Array.from({ length: 60 }, () => open()));
     await Promise.all(changers.map((session, index) => changeText(session, { [`app/k${index}`]: 'x' })));
@@ -75,10 +75,10 @@ describe('changers and readers at the same time', () => {
       if (outcome.status === 'rejected') expect(outcome.reason).toMatchObject({ code: 'conflict' });
   });
 
-  it('are refused where somebody has changed a key that was to stay as it is', async () => {
+  it('get a conflict if another client has changed a key that they expect to be unchanged', async () => {
     const { open, change } = await createConfigurationWorld();
     await change({ 'app/a': 'old', 'app/b': 'old' });
-    /** As `apply` does with a file that has one new value and one that is there. */
+    /** Makes the change that `apply` makes for a file with one new and one unchanged value. */
     const apply = async (changed: string, same: string) => {
       const session = await open();
       const changes = [
@@ -93,7 +93,7 @@ describe('changers and readers at the same time', () => {
     expect(outcomes.find(({ status }) => status === 'rejected')).toMatchObject({ reason: { code: 'conflict' } });
   });
 
-  it('does not keep a reader of many keys from ending, however often one of them is changed', async () => {
+  it('let a read of many keys finish, however often one of them changes', async () => {
     const { server, open, read } = await createConfigurationWorld();
     for (let index = 0; index < 500; index++) server.put(`/config/app/k${index}`, { data: 'x' });
     const over = new AbortController();
@@ -113,7 +113,7 @@ describe('changers and readers at the same time', () => {
 });
 
 describe('a change', () => {
-  it('makes the keys what it says, whatever nodes were there before', async () => {
+  it('results in the requested keys, whatever nodes existed before', async () => {
     const name = fc.constantFrom('a', 'b', 'a.b', 'c');
     const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((names) => `${ROOT}/${names.join('/')}`);
     const before = fc.dictionary(path, fc.constantFrom('', '1', '2'), { maxKeys: 8 });

@@ -16,7 +16,7 @@ afterEach(() => {
   for (const one of over.splice(0)) one.abort(new Error('over'));
 });
 
-/** Follows a place of a tree in memory, and keeps what it is told. */
+/** Follows a configuration on an in-memory ZooKeeper, and records every update. */
 const createFollower = async (request: Partial<FollowRequest> = {}) => {
   const world = await createConfigurationWorld();
   const sessions: ZooKeeperSession[] = [];
@@ -39,7 +39,7 @@ const createFollower = async (request: Partial<FollowRequest> = {}) => {
 };
 
 describe('following the configuration', () => {
-  it('tells what is there, and each change by whomever', async () => {
+  it('yields the initial keys, and each change by any client', async () => {
     const { server, change, follow, next } = await createFollower();
     const following = follow();
     expect(await next(following)).toEqual({});
@@ -54,7 +54,7 @@ describe('following the configuration', () => {
     expect(await next(following)).toEqual({});
   });
 
-  it('tells of its prefix only, whatever the nodes below it are called', async () => {
+  it('yields only keys below its prefix, whatever the names of their nodes', async () => {
     const { server, change, follow, next } = await createFollower({ prefix: 'my/app' });
     server.put('/config/my.app/a', { data: '1' });
     const following = follow();
@@ -66,7 +66,7 @@ describe('following the configuration', () => {
     expect(await next(following)).toEqual({ 'my/app.a': '3', 'my/app.b': '3' });
   });
 
-  it('waits for further changes from the last one on, and no longer', async () => {
+  it('waits for the settle time after the last change, and no longer', async () => {
     const { server, follow, next } = await createFollower({ settleMs: 1000 });
     const following = follow();
     await next(following);
@@ -80,7 +80,7 @@ describe('following the configuration', () => {
     expect(performance.now() - lastAt).toBeLessThan(1500);
   });
 
-  it('tells a thousand changes at once as one, and one that changes nothing not at all', async () => {
+  it('yields once for a thousand keys in one change, and not at all for a write of the same value', async () => {
     const { server, change, follow, next } = await createFollower({ settleMs: 50 });
     for (let index = 0; index < 1000; index++) server.put(`/config/app/k${index}`, { data: 'old' });
     const following = follow();
@@ -97,7 +97,7 @@ describe('following the configuration', () => {
     expect((await next(following))['app/k2']).toBe('newer');
   });
 
-  it('waits for somebody who writes one key after the other', async () => {
+  it('waits for a client that writes one key after another', async () => {
     const { server, follow, next } = await createFollower({ settleMs: 50 });
     const following = follow();
     await next(following);
@@ -109,7 +109,7 @@ describe('following the configuration', () => {
     expect(Object.keys(await told)).toHaveLength(300);
   });
 
-  it('asks for what was changed, not for everything, and for nothing while nothing changes', async () => {
+  it('reads only what has changed, and sends no requests while nothing changes', async () => {
     const { server, change, follow, next } = await createFollower();
     for (let index = 0; index < 500; index++) server.put(`/config/app/k${index}`, { data: 'x' });
     const following = follow();
@@ -124,7 +124,7 @@ describe('following the configuration', () => {
     expect(server.requests.length - before).toBeLessThan(60);
   });
 
-  it('keeps nothing of what it has told', async () => {
+  it('does not retain configurations that it has yielded', async () => {
     const { change, follow, next } = await createFollower({ settleMs: 0 });
     const following = follow();
     await next(following);
@@ -145,7 +145,7 @@ describe('following the configuration', () => {
       .toBeLessThan(2);
   });
 
-  it('lives through lost connections and sessions, and tells what happened meanwhile', async () => {
+  it('survives lost connections and sessions, and yields what changed meanwhile', async () => {
     const { server, change, sessions, connection, follow, next } = await createFollower();
     const following = follow();
     await next(following);
@@ -164,7 +164,7 @@ describe('following the configuration', () => {
     expect(connection).toEqual([false, true, false, true]);
   });
 
-  it('tells no more of what may not be read once it is gone', async () => {
+  it('stops reporting an unreadable node once it is deleted', async () => {
     const { server, change, follow } = await createFollower();
     await change({ 'app/a': '1' });
     server.put('/config/app/closed', { acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
@@ -175,14 +175,14 @@ describe('following the configuration', () => {
     expect((await following.next()).value.denied).toEqual([]);
   });
 
-  it('begins with another session where the first one is gone before all is watched', async () => {
+  it('opens another session if the first one is lost before all watches are set', async () => {
     const { server, follow, next } = await createFollower();
     server.put('/config/app/a', { data: '1' });
     server.failNext('watchChildren', 'session-expired', { path: '/config/app' });
     expect(await next(follow())).toEqual({ 'app/a': '1' });
   });
 
-  it('rejects where nobody is there at the start, and where the root may not be read', async () => {
+  it('rejects if ZooKeeper is unavailable at the start, or the root is not readable', async () => {
     const { server, follow } = await createFollower();
     server.put(ROOT, { acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     expect((await failureOf(follow().next())).code).toBe('denied');
@@ -190,7 +190,7 @@ describe('following the configuration', () => {
     expect((await failureOf(follow().next())).code).toBe('zookeeper-unavailable');
   });
 
-  it('ends with the reason of the signal, and closes its sessions', async () => {
+  it("rejects with the signal's reason, and closes its sessions", async () => {
     const { sessions, end, follow, next } = await createFollower();
     const following = follow();
     await next(following);

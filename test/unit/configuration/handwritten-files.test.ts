@@ -1,4 +1,4 @@
-/** Configuration files as people write them: what YAML would silently take for something else. */
+/** Tests typical mistakes in handwritten files, which YAML would silently read as something else. */
 import { describe, expect, it } from 'vitest';
 import { changesOf, compareWithFile } from '../../../src/configuration/formats/differences.js';
 import { parseYaml } from '../../../src/configuration/formats/parse-yaml.js';
@@ -27,7 +27,7 @@ describe('a missing space after a colon', () => {
     ['a:1\nb:2\n', 'line 1: this is text, not a key'],
     ['shop:{a: 1}\n', 'line 1: this is text, not a key'],
     ['shop: {a:1, b: 2}\n', 'line 1: this is text, not a key'],
-  ])('in %j is refused, because --prune would remove the real keys', async (text, problem) => {
+  ])('in %j is rejected, because --prune would remove the real keys', async (text, problem) => {
     expect(await problemsOf(text)).toContain(problem);
   });
 
@@ -38,7 +38,7 @@ describe('a missing space after a colon', () => {
     ['shop:\n  db:{url: x}\n', 2, 'shop/db.url'],
     ['shop:\n  hosts:\n    - name:web\n      port:80\n', 4, 'shop/hosts[0].port'],
     ['shop:\n  a: &db\n    port:1\n  b: *db\n', 3, 'shop/b.port'],
-  ])('in %j, which is valid, is refused only if it would cost a key', async (text, line, key) => {
+  ])('in %j, which is valid YAML, is rejected only if a key would be removed', async (text, line, key) => {
     const file = await read(text);
     const pruning = (other: string) => () => changesOf(compareWithFile(stored(other), file), { prune: true });
     expect(pruning(key)).toThrow(`line ${line}: this is text, not a key`);
@@ -51,14 +51,14 @@ describe('a missing space after a colon', () => {
     ['connect:\n    localhost:2181', 'shop/connect', 'localhost:2181'],
     ['image:\n    nginx:latest', 'shop/image', 'nginx:latest'],
     ['k:[x]: y', 'shop/k:[x]', 'y'],
-  ])('is no reason to refuse %j, which the first release has applied', async (text, key, value) => {
+  ])('is accepted in %j, which the first release applied', async (text, key, value) => {
     expect(await textsOf(`shop:\n  ${text}\n`)).toMatchObject({ [key]: value });
   });
 
   it.each([
     ['shop:\n  hosts:\n    -a\n    -b\n', 'line 3: this is text, not a list'],
     ['shop:\n  hosts:\n    - a\n    -b\n', 'line 4: this is text, not a list'],
-  ])('or after the dash of a list in %j is refused as well', async (text, problem) => {
+  ])('or after the dash of a list in %j is rejected as well', async (text, problem) => {
     expect(await problemsOf(text)).toContain(problem);
   });
 
@@ -72,11 +72,11 @@ describe('a missing space after a colon', () => {
       'line 2: it is indented with a tab or a non-',
     ],
     ['a Markdown fence', '```yaml\nshop:\n  db: x\n  a: y\n```\n', 'line 1: this line is Markdown'],
-  ])('may be %s instead, which is the only problem that is named', async (_, text, problem) => {
+  ])('is not reported if the real problem is %s', async (_, text, problem) => {
     expect((await problemsOf(text)).split('\n')).toEqual(['f is not valid', expect.stringContaining(problem)]);
   });
 
-  it('is not seen in values that contain colons', async () => {
+  it('is not reported for values that contain colons', async () => {
     expect(
       await textsOf(
         'shop:\n  time: 10:30\n  url:\n    http://db:80/x\n  name: "a:1"\n  text: >\n    a:1\n  note: |\n    ```\n    \tx：y\n' +
@@ -98,7 +98,7 @@ describe('a missing space after a colon', () => {
   });
 });
 
-describe('a wrong line', () => {
+describe('an invalid line', () => {
   const lines = ['shop:', ...Array.from({ length: 50 }, (_, index) => `  k${index}: v`)];
 
   it.each([
@@ -112,7 +112,7 @@ describe('a wrong line', () => {
     ["  k9: 'it's'", 'line 11: there is more text after the closing quote'],
     ['  k9: @v', 'line 11: a value that begins with this character has to be in quotes'],
     ['<<<<<<< HEAD', 'line 11: this line marks a conflict of git'],
-  ])('gives one message, and not one for each line after it: %s', async (wrong, problem) => {
+  ])('causes one message rather than one for each following line: %s', async (wrong, problem) => {
     const text = lines.with(10, wrong).join('\n');
     expect((await problemsOf(text)).split('\n')).toEqual(['f is not valid', expect.stringContaining(problem)]);
   });
@@ -124,7 +124,7 @@ describe('a list in a file', () => {
       .filter(({ value }) => value === null)
       .map(({ key }) => key);
 
-  it('has no more elements than the file; a field that only ZooKeeper has stays without --prune', async () => {
+  it('loses its extra elements, but a field that only ZooKeeper has stays without --prune', async () => {
     const keys = ['shop/db[0].password', 'shop/db[1].password'];
     expect(await removed('shop: {db: [{url: x}]}', ...keys)).toEqual(['shop/db[1].password']);
   });
@@ -136,7 +136,7 @@ describe('a list in a file', () => {
     expect(await removed('shop: {a: 1}', ...keys)).toEqual([]);
   });
 
-  it('may have lists in it', async () => {
+  it('can contain lists', async () => {
     expect(await removed('shop: {a: [[x]]}', 'shop/a[0][0]', 'shop/a[0][1]', 'shop/a[1][0]')).toEqual([
       'shop/a[0][1]',
       'shop/a[1][0]',
@@ -144,22 +144,25 @@ describe('a list in a file', () => {
   });
 });
 
-it('all keys belong to an application that is given, as those of Spring’s application.yml', async () => {
+it('with --app, all keys belong to that application, as in Spring’s application.yml', async () => {
   expect(await textsOf('server:\n  port: 8080\nspring.application.name: shop\n', 'shop')).toEqual({
     'shop/server.port': '8080',
     'shop/spring.application.name': 'shop',
   });
 });
 
-it.each(['shop/db', 'shop.api'])('%s is no application, of which --prune would remove the rest', async (app) => {
-  await expect(read('a: 1\n', app)).rejects.toThrow('use a name without dots or slashes');
-});
+it.each(['shop/db', 'shop.api'])(
+  '%s is rejected as an application, because --prune would remove other keys',
+  async (app) => {
+    await expect(read('a: 1\n', app)).rejects.toThrow('use a name without dots or slashes');
+  },
+);
 
 it.each([
   ['server.port=8080\nspring.datasource.url=jdbc:postgresql://db/shop\n', '.properties'],
   ['# comment\nDB_URL=x\nexport A="b c"\n', '.env or .properties'],
   ['[server]\nport = 8080\n', 'TOML or INI'],
-])('%j is named by its format: %s', async (text, format) => {
+])('the error for %j names its format: %s', async (text, format) => {
   expect(await problemsOf(text)).toContain(`it is a ${format} file`);
 });
 

@@ -48,7 +48,7 @@ const commands = (): string[] =>
   );
 
 describe('a file for a container', () => {
-  it('is as the one before in mode and owner; a first one is its user’s', async () => {
+  it("keeps the mode and owner of the old file, and otherwise belongs to the container's user", async () => {
     await deliver({ after: { kind: 'nothing' } });
     expect(there()).toEqual({ content: Buffer.from('new'), mode: 0o644, uid: 1000, gid: 1000 });
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
@@ -58,21 +58,21 @@ describe('a file for a container', () => {
     expect(there()).toMatchObject({ mode: 0o400, uid: 3, gid: 8 });
   });
 
-  it('is told once however many there are, and not at all where it was taken before', async () => {
+  it('causes one notification for several paths, and none if it was already applied', async () => {
     expect(await deliver({ paths: [PATH, '/etc/other'] })).toMatchObject({ isChanged: true });
     expect(there('/etc/other')?.content?.toString()).toBe('new');
     expect(commands()).toEqual(['sh -c kill -s HUP 1']);
     expect(await deliver({ hasApplied: () => true })).toMatchObject({ isChanged: false });
     expect(commands()).toHaveLength(1);
-    // A delivery that was killed between the two.
+    // A delivery was killed after it wrote the file, and before it notified the program.
     expect(await deliver({ hasApplied: () => false })).toMatchObject({ isChanged: true });
     expect(commands()).toHaveLength(2);
-    // Somebody else has changed it.
+    // The file was edited by hand.
     await engine.writeFiles('app', [{ ...file, content: 'other' }]);
     expect(await deliver({ hasApplied: () => true })).toMatchObject({ isChanged: true });
   });
 
-  it('is taken back where the command fails, or the program does not do well with it', async () => {
+  it('is rolled back if the command fails or the program becomes unhealthy', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     engine.onExec = () => ({ exitCode: 1, stderr: Buffer.from('first\nline 3: no such word "hunter2"\n') });
     const line = 'app --reload';
@@ -94,7 +94,7 @@ describe('a file for a container', () => {
     );
     expect(there()?.content?.toString()).toBe('old');
 
-    // Where there was none before, a program inside has to remove it.
+    // A file that did not exist before has to be removed with "rm" inside the container.
     engine.onExec = ({ files }, { command }) => {
       if (command[0] !== 'rm') return { exitCode: 1 };
       files.delete(command.at(-1) ?? '');
@@ -105,7 +105,7 @@ describe('a file for a container', () => {
     expect(there('/etc/other')).toBeUndefined();
   });
 
-  it('is taken back where the command fails after Ctrl-C', async () => {
+  it('is rolled back if the command fails after Ctrl-C', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     const interruption = new AbortController();
     engine.onExec = () => {
@@ -119,7 +119,7 @@ describe('a file for a container', () => {
     expect(there()?.content?.toString()).toBe('old');
   });
 
-  it('is taken back by the next delivery where one was killed before it was known to be good', async () => {
+  it('is rolled back by the next delivery if zkd was killed before it was verified', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     const beside = '/etc/.app.conf.zkd-before';
     const paths = [PATH, '/etc/first'];
@@ -129,7 +129,7 @@ describe('a file for a container', () => {
         throw new ZkdError('engine-unavailable', 'killed', { details: { reason: 'unreachable' } });
     });
     await failureOf(deliver({ paths, after }, killed));
-    // The next one wants another content, and is killed as well.
+    // The next delivery has different content, and is killed as well.
     await failureOf(deliver({ paths, after, content: Buffer.from('newer') }, killed));
     expect(there()?.content?.toString()).toBe('newer');
     expect(there(beside)).toMatchObject({ mode: 0o600, uid: 0 });
@@ -139,7 +139,7 @@ describe('a file for a container', () => {
     expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
     expect([there('/etc/first'), there(beside)]).toEqual([undefined, undefined]);
 
-    // What somebody else has put there since is not what was delivered.
+    // A file that was edited by hand since then does not count as the delivered one.
     await failureOf(deliver({ after }, killed));
     await engine.writeFiles('app', [{ ...file, content: 'by hand' }]);
     await failureOf(deliver({ after }));
@@ -149,7 +149,7 @@ describe('a file for a container', () => {
     expect([there()?.content?.toString(), there(beside)]).toEqual(['new', undefined]);
   });
 
-  it('is taken back, and the container up again, where it cannot even be started with it', async () => {
+  it('is rolled back if the container cannot start with it, and the container is started again', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     engine.onStart = (container) => {
       if (container.files.get(PATH)?.content?.toString() !== 'new') return;
@@ -162,7 +162,7 @@ describe('a file for a container', () => {
     expect(engine.container('app').state).toBe('running');
   });
 
-  it('goes to a container that was replaced or restarted in the middle', async () => {
+  it('reaches a container that is replaced or restarted during the delivery', async () => {
     let isOver = false;
     engine.onExec = async () => {
       if (isOver) return {};
@@ -178,7 +178,7 @@ describe('a file for a container', () => {
     expect(there()?.content?.toString()).toBe('new');
   });
 
-  it('goes to the next container where what fails is that the first is being removed', async () => {
+  it('reaches the replacement if the delivery fails because the container is being removed', async () => {
     const first = engine.container('app').id;
     engine.onExec = ({ id }, { command }) => {
       if (!command.includes('app --reload') || id !== first) return { exitCode: 0 };
@@ -191,14 +191,14 @@ describe('a file for a container', () => {
     expect(there()?.content?.toString()).toBe('new');
   });
 
-  it('waits no longer than it should for one that does not come back', async () => {
+  it('fails after the timeout if the container does not start again', async () => {
     await engine.stopContainer('app', { timeoutMs: 1 });
     expect((await failureOf(deliver({ timeoutMs: 200 }))).message).toBe(
       'its state is "exited", and it did not start again within 200 ms',
     );
   });
 
-  it('is told from outside where there is no shell, and says what that means', async () => {
+  it('is signalled through the engine if there is no shell, with a warning', async () => {
     engine.onAttach = (_, { command }) =>
       command[0] === 'app' ? () => 0 : () => `"${command[0]}": executable file not found in $PATH`;
     const { warning } = await deliver({ after: { kind: 'signal', signal: 'USR2' } });
@@ -210,7 +210,7 @@ describe('a file for a container', () => {
     expect(failure.message).toContain('the command needs a shell, but the container has none');
   });
 
-  it('stands where a program hangs: the command is killed', async () => {
+  it('fails if the command hangs, which is then killed', async () => {
     engine.onAttach = () => async () => {
       await sleep(60_000);
       return 0;
@@ -220,13 +220,13 @@ describe('a file for a container', () => {
     expect(engine.attached[0]?.calls).toContain('signal KILL');
   });
 
-  it('is refused in words that help', async () => {
+  it('fails with a helpful message if it cannot be written', async () => {
     const wrong = await failureOf(deliver({ paths: ['/nowhere/x'] }));
     expect(wrong.message).toBe('the parent folder does not exist');
     expect((await failureOf(deliver({ paths: ['/etc'] }))).message).toBe('a folder with that name exists');
   });
 
-  it('is not lost where there is no room for the new one', async () => {
+  it('is restored if there is no disk space for the new one', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     let isFull = true;
     const full = interceptEngine(engine, ({ method }) => {

@@ -14,7 +14,7 @@ const format = (keys: SourcesInWords['keys'], as: KeyFormat, prefix = 'app'): Pr
 const PLAIN = { 'app/db.url': 'jdbc:x', 'app/db.port': '5432', 'app/color': 'blue' };
 
 describe('keys as a file', () => {
-  it('are named by what is below the prefix', async () => {
+  it('are named relative to the prefix', async () => {
     expect((await format(PLAIN, 'dotenv')).toString()).toBe('COLOR=blue\nDB_PORT=5432\nDB_URL=jdbc:x\n');
     expect((await format(PLAIN, 'properties')).toString()).toBe('color=blue\ndb.port=5432\ndb.url=jdbc:x\n');
     expect(JSON.parse((await format(PLAIN, 'json')).toString())).toEqual({
@@ -29,13 +29,13 @@ describe('keys as a file', () => {
     expect((await format({ ...PLAIN, 'apple/pie': 'no' }, 'dotenv', 'app/color')).toString()).toBe('COLOR=blue\n');
   });
 
-  it('are refused where one would take the place of another', async () => {
+  it('are rejected if two would get the same name', async () => {
     for (const as of KEY_FORMATS) {
       expect((await failureOf(format({ 'app/db': 'x', 'app/db.db': 'y' }, as, 'app/db'))).code).toBe('conflict');
     }
   });
 
-  it('are the same values to a shell, whatever is in them', async () => {
+  it('keep their values when a shell reads them, whatever they contain', async () => {
     const values = [
       '',
       ' ',
@@ -63,21 +63,21 @@ describe('keys as a file', () => {
     }
   });
 
-  it('are escaped as properties are', async () => {
+  it('are escaped in the properties format', async () => {
     const keys = { 'app/a=b:c': ' x\\y\n# z', 'app/euro': 'ä €', 'app/pair': '\u{1F600}' };
     expect((await format(keys, 'properties')).toString()).toBe(
       'a\\=b\\:c=\\ x\\\\y\\n# z\neuro=\\u00e4 \\u20ac\npair=\\ud83d\\ude00\n',
     );
   });
 
-  it('have a place where there is a value above them', async () => {
+  it('are written with dotted names if a key above them has a value', async () => {
     const keys = { 'app/db': 'x', 'app/db.url': 'y', 'app/db.url.host': 'z', 'app/__proto__.a': 'p' };
     expect((await format(keys, 'json')).toString()).toBe(
       `${JSON.stringify(JSON.parse('{"__proto__":{"a":"p"},"db":"x","db.url":"y","db.url.host":"z"}'), null, 2)}\n`,
     );
   });
 
-  it('are refused by name where the format cannot have them, and where there are none', async () => {
+  it('are rejected if there are none, or by name if the format cannot represent them', async () => {
     const binary = { 'app/logo': Buffer.from([0x89, 0xff]) };
     for (const as of ['json', 'properties'] as const) {
       expect(await failureOf(format(binary, as))).toMatchObject({ code: 'usage', details: { key: 'app/logo' } });

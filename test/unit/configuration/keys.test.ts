@@ -4,20 +4,20 @@ import { foldersOf, isBelow, keyOfPath, parseKey, partsOf } from '../../../src/c
 import { failureOf } from '../../support/failure-of.js';
 
 describe('keys', () => {
-  it('are one, however their parts are separated', () => {
+  it('are the same whether dots or slashes separate their parts', () => {
     for (const text of ['app/db.url', 'app.db.url', 'app/db/url', 'app.db/url'])
       expect(parseKey(text)).toBe('app/db.url');
     expect(parseKey('app,production/db.url')).toBe('app,production/db.url');
     expect(parseKey('flag')).toBe('flag');
   });
 
-  it('are refused where a part is empty, or no name of a node', async () => {
+  it('are rejected if a part is empty or not a valid znode name', async () => {
     for (const text of ['', '/', '/app', 'app/', 'app..url', 'app/\u0000', 'app/\n']) {
       expect((await failureOf(() => parseKey(text))).code).toBe('usage');
     }
   });
 
-  it('are read from nodes whose names hold dots, as from others', () => {
+  it('are derived from paths with and without dots in their names', () => {
     expect(keyOfPath('/config', '/config/app/db.url')).toBe('app/db.url');
     expect(keyOfPath('/config', '/config/app/db/url')).toBe('app/db.url');
     expect(keyOfPath('/config', '/config/my.app/url')).toBe('my/app.url');
@@ -25,7 +25,7 @@ describe('keys', () => {
     expect(keyOfPath('/config', '/config/app/.hidden')).toBeUndefined();
   });
 
-  it('are below each of their folders, and below nothing that only begins like them', () => {
+  it('are below each of their folders, but not below a partial name', () => {
     const part = fc.stringMatching(/^[a-z,-]{1,3}$/);
     const parts = fc.array(part, { minLength: 1, maxLength: 5 });
     fc.assert(

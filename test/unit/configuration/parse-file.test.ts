@@ -1,4 +1,4 @@
-/** Each format by its own rules, and Spring's forms as Spring means them. */
+/** Tests that each format is read by its own rules, and Spring's syntax as Spring reads it. */
 import { expect, it } from 'vitest';
 import { chooseInterpretation, parseFile } from '../../../src/configuration/index.js';
 
@@ -56,7 +56,7 @@ it.each([
   ['a.yml', 'm:\n  [a.b]: secret'],
   ['a.yml', 'a: 1\n---\nspring.profiles: "!x"'],
   ['a.yml', 'a: 1\n---\nspring.config.activate.on-cloud-platform: kubernetes'],
-])('%s: %j is refused with its line, and without the value', async (name, content) => {
+])('%s: %j is rejected with its line, and without the value', async (name, content) => {
   await expect(read(name, content)).rejects.toThrow(`${name} is not valid\n  line 2: `);
   await expect(read(name, content)).rejects.not.toThrow('secret');
 });

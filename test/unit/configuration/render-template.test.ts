@@ -48,7 +48,7 @@ describe('a template', () => {
     ['{{#if (get "app/none" default=0)}}yes{{else}}no{{/if}} {{json (get "app/none" default=80)}}', 'no 80'],
     ['{{base64 (get "app/db.user")}}', 'am9l'],
     ['{{#if nothing}}yes{{else}}no{{/if}} \\{{get "left as it is"}}', 'no {{get "left as it is"}}'],
-  ])('makes of %j what is asked for', async (template, expected) => {
+  ])('renders %j', async (template, expected) => {
     expect(await rendered(template)).toBe(expected);
   });
 
@@ -123,7 +123,7 @@ describe('a template', () => {
     ['{{#if 1}}\n{{/each}}', 'usage', "Line 1 of the template: if doesn't match each"],
     ['{{> other}}', 'usage', 'Templates cannot include other templates'],
     ['{{#*inline "a"}}{{> a}}{{/inline}}{{> a}}', 'usage', 'The template is nested too deeply'],
-  ])('is refused where it says %j', async (template, code, message) => {
+  ])('is rejected if it contains %j', async (template, code, message) => {
     await expect(rendered(template)).rejects.toMatchObject({ code, message });
   });
 
@@ -138,7 +138,7 @@ describe('a template', () => {
     '{{#each (ls "app")}}{{get value}}{{/each}}',
     '{{#with (tree "app")}}{{lookup this ref}}{{/with}}',
     '{{lookup (tree "app") (parse (get "app/pin"))}}',
-  ])('keeps values out of what it says of %j', async (template) => {
+  ])('keeps values out of the error for %j', async (template) => {
     const failure = await rendered(template, {
       keys: { 'app/key': Buffer.from('hunter2\xff', 'latin1'), 'app/ref': 'hunter2', 'app/pin': '4711' },
     }).catch((error: unknown) => error);
@@ -146,7 +146,7 @@ describe('a template', () => {
     expect(JSON.stringify([failure, (failure as Error).message, (failure as Error).cause])).not.toMatch(/hunter2|4711/);
   });
 
-  it('is refused where it makes more text than a file may have', async () => {
+  it('is rejected if its output exceeds the size limit', async () => {
     for (const times of [70, 600]) {
       await expect(
         rendered('{{get "app/large"}}'.repeat(times), { keys: { 'app/large': 'x'.repeat(1e6) } }),
@@ -157,7 +157,7 @@ describe('a template', () => {
     }
   });
 
-  it('says the line of a name that it does not say', async () => {
+  it('reports the line of a failed lookup whose name is hidden', async () => {
     await expect(rendered('\n{{get (get "app/db.user")}}')).rejects.toMatchObject({
       code: 'not-found',
       message: 'Line 2 of the template: get did not find the given name, which is not shown because it may be secret',
@@ -173,7 +173,7 @@ describe('a template', () => {
     '{{ls "app"}}',
     '{{tree "app/secret.key"}}',
     '{{ls}}',
-  ])('does not take for missing what may not be read: %s', async (template) => {
+  ])('does not treat an unreadable key as missing: %s', async (template) => {
     const denied = { keys: { 'app/a': '1' }, denied: ['/config/app/secret'] };
     await expect(rendered(template, denied)).rejects.toMatchObject({
       code: 'denied',
@@ -182,7 +182,7 @@ describe('a template', () => {
   });
 
   it.each(['/docker', '/docker/web', '/docker/web/web-3'])(
-    'does not leave out instances that may not be read: %s',
+    'does not leave out unreadable instances: %s',
     async (path) => {
       const world = { ...WORLD, denied: [path] };
       await expect(rendered('{{#each (services "web" min=0)}}{{id}}{{/each}}', world)).rejects.toMatchObject({
@@ -198,7 +198,7 @@ describe('a template', () => {
     },
   );
 
-  it('has the lists of a file as lists', async () => {
+  it('sees numbered keys as lists', async () => {
     const hosts = Object.fromEntries(Array.from({ length: 11 }, (_, index) => [`app/hosts[${index}]`, String(index)]));
     const keys = {
       ...hosts,
@@ -212,7 +212,7 @@ describe('a template', () => {
     ).toBe('0,1,2,3,4,5,6,7,8,9,10 ab [["x","y"]]');
   });
 
-  it('refuses a tree where a value has others below it', async () => {
+  it('rejects a tree in which a value has keys below it', async () => {
     const keys = { 'app/db': 'x', 'app/db.url': 'y' };
     await expect(rendered('{{json (tree "app")}}', { keys })).rejects.toMatchObject({
       code: 'usage',
@@ -223,14 +223,14 @@ describe('a template', () => {
 });
 
 describe('bytes', () => {
-  it('come through as they are, a million of them', async () => {
+  it('pass through a template unchanged, even a million of them', async () => {
     const value = Buffer.concat([randomBytes(1_000_000), Buffer.from('\0"\'\n\r\n{{get "x"}}\\ \u{1f600}')]);
     const template = Buffer.from('\xe4\xa0{{~get "app/v"}}\n\xff', 'latin1');
     const result = await renderTemplate(template, sourcesOf({ keys: { 'app/v': value } }));
     expect(result.equals(Buffer.concat([Buffer.from([0xe4, 0xa0]), value, Buffer.from([0x0a, 0xff])]))).toBe(true);
   });
 
-  it('of any kind come through, beside any text', () => {
+  it('of any kind pass through a template next to any text', () => {
     const bytes = fc.oneof(
       fc.uint8Array(),
       fc.string({ unit: fc.constantFrom('a', 'é', '\u{1f600}', '\0', '\ufeff') }).map((text) => Buffer.from(text)),
@@ -244,7 +244,7 @@ describe('bytes', () => {
   });
 });
 
-describe('what a template needs', () => {
+describe('the data that a template needs', () => {
   it.each([
     ['no keys', { prefix: null, hasServices: false }],
     ['{{get "app/db.url"}}', { prefix: 'app/db.url', hasServices: false }],
@@ -255,7 +255,7 @@ describe('what a template needs', () => {
     ['{{#each (services "web")}}{{get (lookup metadata "key")}}{{/each}}', { prefix: undefined, hasServices: true }],
     ['{{json (tree)}}', { prefix: undefined, hasServices: false }],
     ['{{#each (services "web")}}{{/each}}', { prefix: null, hasServices: true }],
-  ])('is known from %j', async (template, needs) => {
+  ])('is derived from %j', async (template, needs) => {
     expect(await findTemplateNeeds([template])).toEqual(needs);
   });
 });

@@ -17,17 +17,17 @@ const target = (name: string, isHealthy = true, progress: RolloutTarget['progres
 const names = (targets: readonly Stop[]): string => targets.map(({ name }) => name).join(' ');
 
 describe('a rolling delivery', () => {
-  it('begins with those that are not well, which have nothing to lose', () => {
+  it('starts with the unhealthy containers', () => {
     const targets = [target('a'), target('b', false), target('c')];
     expect(names(nextTargets(targets, 1))).toBe('b');
     expect(names(nextTargets(targets, 2))).toBe('b a');
   });
 
-  it('goes no further after the first that fails, whatever is under way', () => {
+  it('starts no more containers after a failure, whatever is in flight', () => {
     expect(nextTargets([target('a', true, 'failed'), target('b', true, 'in-flight'), target('c')], 3)).toEqual([]);
   });
 
-  it('comes to every container, and never has more of them down than allowed', () => {
+  it('reaches every container, and never makes more unavailable than allowed', () => {
     fc.assert(
       fc.property(
         fc.array(fc.boolean(), { maxLength: 12 }),
@@ -41,7 +41,7 @@ describe('a rolling delivery', () => {
             const down = targets.filter(
               ({ isHealthy, progress }) => progress === 'in-flight' || (progress === 'waiting' && !isHealthy),
             );
-            // What was down before is none of its doing.
+            // Containers that were already unhealthy do not count.
             expect(underWay().length).toBeLessThanOrEqual(most);
             if (underWay().some(({ isHealthy }) => isHealthy)) expect(down.length).toBeLessThanOrEqual(most);
             const ended = underWay()[(luck.next().value ?? 0) % underWay().length];
@@ -53,7 +53,7 @@ describe('a rolling delivery', () => {
     );
   });
 
-  it('takes a number of containers, or a part of them, one at least', async () => {
+  it('accepts a number or a percentage of containers, and updates at least one', async () => {
     expect(resolveMaxUnavailable(parseMaxUnavailable('3'), 10)).toBe(3);
     expect([1, 3, 4, 10].map((total) => resolveMaxUnavailable(parseMaxUnavailable('25%'), total))).toEqual([
       1, 1, 1, 2,

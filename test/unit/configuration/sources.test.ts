@@ -15,7 +15,10 @@ let sessions: ZooKeeperSession[];
 let over: AbortController;
 let connections: boolean[];
 beforeEach(() => {
-  [server, sessions, over, connections] = [new FakeZooKeeper(), [], new AbortController(), []];
+  server = new FakeZooKeeper();
+  sessions = [];
+  over = new AbortController();
+  connections = [];
   server.put('/config/app/a', { data: 'one' });
   register('web-1');
 });
@@ -27,7 +30,7 @@ function register(id: string): void {
   });
 }
 
-/** What is there at each step: values, and ids of instances. */
+/** Follows the sources, and returns the values and the instance ids of each update. */
 function follow(templates: SourcesRequest['templates'], settleMs = 10) {
   const open = async (): Promise<ZooKeeperSession> => {
     const session = await openFakeSession(server);
@@ -47,8 +50,8 @@ function follow(templates: SourcesRequest['templates'], settleMs = 10) {
   return { next: async () => words((await followed.next()).value), end: () => followed.return(undefined as never) };
 }
 
-describe('what templates are made with', () => {
-  it('is there whole at the start, and again after each change of either', async () => {
+describe('the data for templates', () => {
+  it('is yielded at the start, and again after each change of keys or services', async () => {
     const { next, end } = follow([KEYS, SERVICES]);
     expect(await next()).toBe('one | web-1');
     register('web-2');
@@ -59,7 +62,7 @@ describe('what templates are made with', () => {
     expect(server.clients).toEqual([]);
   });
 
-  it('has each text of a record on one line, since anybody may write there', async () => {
+  it('has the line breaks of registrations escaped, because anyone can write them', async () => {
     const record = { host: '10.0.0.1', port: 80, labels: { team: 'a\nlisten admin' } };
     server.put('/docker/web/web-1', { data: JSON.stringify(record) });
     const request = { templates: [SERVICES], root: '/config', registry: '/docker', env: {} };
@@ -67,7 +70,7 @@ describe('what templates are made with', () => {
     expect(services.get('web')).toMatchObject([{ metadata: { team: 'a\\u000alisten admin' } }]);
   });
 
-  it('has what may not be read of the registry, for as long as that is so', async () => {
+  it('lists the unreadable parts of the registry while they are unreadable', async () => {
     const acl = [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] as const;
     server.put('/docker/web/web-2', { acl });
     const context = { open: () => openFakeSession(server), signal: over.signal };
@@ -80,14 +83,14 @@ describe('what templates are made with', () => {
     expect((await followed.next()).value.registry).toEqual({ root: '/docker', denied: [] });
   });
 
-  it('is there once for many instances that come together', async () => {
+  it('is yielded once for many instances that register together', async () => {
     const { next } = follow([SERVICES], 300);
     expect(await next()).toBe(' | web-1');
     for (let index = 0; index < 100; index++) register(`x-${index}`);
     expect((await next()).split(',')).toHaveLength(101);
   });
 
-  it('stays what it is while nobody answers, and has then what happened meanwhile', async () => {
+  it('stays valid during an outage, and then includes what changed meanwhile', async () => {
     const { next } = follow([KEYS, SERVICES]);
     expect(await next()).toBe('one | web-1');
     server.unreachable = 'nobody there';
@@ -97,20 +100,20 @@ describe('what templates are made with', () => {
     const first = next();
     await expect.poll(() => connections).toEqual([false]);
     server.unreachable = undefined;
-    // One of both is the first to be back.
+    // Either of the two watches may reconnect first.
     const seen = await first;
     expect(seen === 'two | web-1,web-2' ? seen : await next()).toBe('two | web-1,web-2');
     expect(connections).toEqual([false, true]);
   });
 
-  it('is a failure where nobody answers at the start, or a template is none', async () => {
+  it('fails if ZooKeeper is unavailable at the start, or a template is invalid', async () => {
     server.unreachable = 'nobody there';
     await expect(follow([SERVICES]).next()).rejects.toMatchObject({ code: 'zookeeper-unavailable' });
     await expect(follow([KEYS]).next()).rejects.toMatchObject({ code: 'zookeeper-unavailable' });
     await expect(follow(['{{#if']).next()).rejects.toMatchObject({ code: 'usage' });
   });
 
-  it('ends with the reason of its signal', async () => {
+  it("fails with the signal's reason after an abort", async () => {
     const { next } = follow(['no keys at all']);
     expect(await next()).toBe(' | ');
     const last = next();

@@ -18,7 +18,7 @@ const text = () => readFile(path, 'utf8');
 const modeOf = async (file: string) => (await stat(file)).mode & 0o7777;
 
 describe('a file', () => {
-  it('is for its owner only, and replaced with the permissions it has by then', async () => {
+  it('is readable only by its owner at first, and keeps its permissions when it is replaced', async () => {
     expect(await place('one')).toBe(true);
     expect(await modeOf(path)).toBe(0o600);
     await chmod(path, 0o604);
@@ -26,7 +26,7 @@ describe('a file', () => {
     expect([await text(), await modeOf(path), await readdir(folder)]).toEqual(['two', 0o604, ['app.conf']]);
   });
 
-  it('is another one only where it was not as wanted', async () => {
+  it('is replaced only if it differs', async () => {
     await place('one', { mode: 0o640 });
     const { ino } = await stat(path);
     expect(await place('one', { mode: 0o640 })).toBe(false);
@@ -36,8 +36,8 @@ describe('a file', () => {
     expect(await modeOf(path)).toBe(0o600);
   });
 
-  it('gets the owner that is asked for, and keeps it', async () => {
-    // Only root can give a file away.
+  it('gets the requested owner, and keeps it', async () => {
+    // Only root can change the owner of a file.
     const [uid, gid] =
       process.getuid?.() === 0 ? [12345, 54321] : [Number(process.getuid?.()), Number(process.getgid?.())];
     const owner = await resolveOwner(`${uid}:${gid}`);
@@ -47,7 +47,7 @@ describe('a file', () => {
     expect(await stat(path)).toMatchObject({ uid, gid });
   });
 
-  it('is replaced where a link leads to', async () => {
+  it('is replaced at the target of a symbolic link', async () => {
     await mkdir(join(folder, 'real'));
     await symlink('real/it', path);
     await writeFile(join(folder, 'real/it'), 'one');
@@ -55,7 +55,7 @@ describe('a file', () => {
     expect([await readlink(path), await readFile(join(folder, 'real/it'), 'utf8')]).toEqual(['real/it', 'two']);
   });
 
-  it('is seen whole by whoever looks at the new one, and stays the old one where that is refused', async () => {
+  it('is complete when it is checked, and is not replaced if the check fails', async () => {
     await place('one');
     const seen: string[] = [];
     const check = async (staged: string) => {
@@ -69,21 +69,21 @@ describe('a file', () => {
   it.each([
     ['a folder', 'usage', () => mkdir(path)],
     ['in no folder', 'failure', () => rm(folder, { recursive: true }).then(() => writeFile(folder, ''))],
-  ])('is refused where it is %s', async (_, code, prepare) => {
+  ])('is rejected if it is %s', async (_, code, prepare) => {
     await prepare();
     await expect(place('one')).rejects.toMatchObject({ code, message: expect.stringContaining(path) as string });
   });
 });
 
-describe('taking a file up', () => {
-  it('happens once for each new file', async () => {
+describe('the reload hook', () => {
+  it('runs once for each new file', async () => {
     let count = 0;
     const reload = async () => void (count += 1);
     for (const content of ['one', 'one', 'two', 'two']) await place(content, { reload });
     expect([count, await readdir(folder)]).toEqual([2, ['app.conf']]);
   });
 
-  it('is made up for where it failed, though the file is right by then', async () => {
+  it('runs again after a failure, even if the file is up to date', async () => {
     const reloaded: string[] = [];
     const reload = async () => void reloaded.push(await text());
     await expect(place('one', { reload: () => Promise.reject(new Error('no')) })).rejects.toThrow('no');
@@ -101,11 +101,11 @@ describe('an owner', () => {
     ['root', { uid: 0, gid: 0 }],
     ['root:root', { uid: 0, gid: 0 }],
     ['7:root', { uid: 7, gid: 0 }],
-  ])('is found as %s', async (name, owner) => {
+  ])('is resolved from %s', async (name, owner) => {
     expect(await resolveOwner(name)).toEqual(owner);
   });
 
-  it.each(['', ':', 'a:b:c', 'no-such-user', 'root:no-such-group'])('is refused as %j', async (name) => {
+  it.each(['', ':', 'a:b:c', 'no-such-user', 'root:no-such-group'])('is rejected as %j', async (name) => {
     await expect(resolveOwner(name)).rejects.toMatchObject({ code: 'usage' });
   });
 });

@@ -15,7 +15,7 @@ describe('keys as variables', () => {
     ['app', false, { db_url: '1', a_b_c: '2', _0: '3' }],
     ['app', true, { DB_URL: '1', A_B_C: '2', _0: '3' }],
     ['app/db', false, undefined],
-  ])('are named by what is below %j', (prefix, upcase, expected) => {
+  ])('are named relative to the prefix %j', (prefix, upcase, expected) => {
     const keys: Keys =
       prefix === 'app' ? { 'app/db.url': '1', 'app/a-b.c': '2', 'app/0': '3' } : { 'app/db.url': '1', 'app/db': '2' };
     expect(textOf(variables(keys, prefix, upcase))).toEqual(expected ?? { url: '1', db: '2' });
@@ -41,11 +41,11 @@ describe('keys as variables', () => {
       'usage',
       'The value of "app/a" cannot be used as a variable: it has 131070 bytes, but the limit is 131069',
     ],
-  ])('are refused where %s', (_, keys, code, message) => {
+  ])('are rejected if %s', (_, keys, code, message) => {
     expect(() => variables(keys)).toThrow(expect.objectContaining({ code, message }) as Error);
   });
 
-  it('are refused where they are too much together, by what they take', () => {
+  it('are rejected if their total encoded size is too large', () => {
     const of = (count: number, byte: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, index) => [`app/k${index}`, Buffer.alloc(100_000, byte)]));
     expect(variables(of(15, 0x78)).size).toBe(15);
@@ -57,14 +57,14 @@ describe('keys as variables', () => {
       expect(() => variables(of(count, byte))).toThrow('too large for the environment of one command');
   });
 
-  it('are refused where one may not be read', () => {
+  it('are rejected if one is not readable', () => {
     const { configuration } = sourcesOf({ keys: { 'app/a': '1' }, denied: ['/config/app/b'] });
     expect(() => variablesOf(configuration, { prefix: 'app', upcase: false })).toThrow(
       'No permission to read "/config/app/b"',
     );
   });
 
-  it('are the same where all names and values are', () => {
+  it('are equal if all names and values are equal', () => {
     const one = variables({ 'app/a': '1', 'app/b': '2' });
     expect(areSameVariables(one, variables({ 'app/b': '2', 'app/a': '1' }))).toBe(true);
     expect(areSameVariables(one, variables({ 'app/a': '1', 'app/b': '3' }))).toBe(false);
@@ -91,14 +91,14 @@ describe('a command', () => {
   };
   const text = Buffer.from(`a "b" 'c'\n\\n $HOME \`x\` ü\n\n`);
 
-  it('can be started with as much as is allowed', () => {
+  it('can be started with the maximum size of variables', () => {
     const values = (count: number, byte: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, index) => [`app/k${index}`, Buffer.alloc(100_000, byte)]));
     expect(Object.keys(read(values(15, 0x78), {}))).toHaveLength(15);
     expect(Object.keys(read(values(3, 0xff), {}))).toHaveLength(3);
   });
 
-  it('has the values beside what is there, and before it', () => {
+  it('gets the keys in addition to its environment, which they override', () => {
     expect(read({ 'app/a': text, 'app/b': '' }, { a: 'old', c: 'kept' })).toEqual({
       a: text,
       b: Buffer.alloc(0),
@@ -106,7 +106,7 @@ describe('a command', () => {
     });
   });
 
-  it.each(['/bin/sh', '/bin/bash'])('has any bytes but zero as they are, by way of %s', (shell) => {
+  it.each(['/bin/sh', '/bin/bash'])('receives all bytes except zero unchanged through %s', (shell) => {
     const all = Buffer.from(Array.from({ length: 255 }, (_, index) => index + 1));
     const large = Buffer.from(randomBytes(131_000).map((byte) => byte || 0xff));
     const found = read(
@@ -114,7 +114,7 @@ describe('a command', () => {
       { c: 'kept', LC_ALL: 'C.UTF-8' },
       shell,
     );
-    // bash adds what it always adds.
+    // bash always adds some variables of its own.
     const rest = Object.fromEntries(
       Object.entries(found).filter(([name]) => shell !== '/bin/bash' || !['_', 'SHLVL'].includes(name)),
     );

@@ -17,41 +17,41 @@ const check = (second: number, hasPassed = true): ContainerDetails['lastHealthCh
   startedAt: `2026-12-17T10:00:0${second}.000000000Z`,
   hasPassed,
 });
-/** Notified of the file between the first second's check and the second one's. */
+/** The notification happens between the health checks of the first and the second second. */
 const notifiedAt = Date.parse('2026-12-17T10:00:01.500Z');
 const told = (before: Facts, now: Facts | undefined, elapsedMs = 5000, wasRestarted = false): HealthResult =>
   evaluateHealth({ container: container(before), wasRestarted }, now && container(now), { elapsedMs, notifiedAt });
 
 describe('a container that was notified of a new file', () => {
-  it('without a health check does well once it has run on for a second', () => {
+  it('is healthy after running for a second if it has no health check', () => {
     expect(told({}, {}, 999)).toBe('not-yet');
     expect(told({}, {}, 1000)).toBe('healthy');
   });
 
-  it('with one does well after a new check that succeeds: the health of before says nothing', () => {
+  it('is healthy only after a new health check succeeds', () => {
     const before: Facts = { health: 'healthy', lastHealthCheck: check(1) };
     expect(told(before, before)).toBe('not-yet');
-    // Under way when the file came.
+    // This check was already running when the file arrived.
     expect(told({ health: 'healthy', lastHealthCheck: check(0) }, before)).toBe('not-yet');
-    // The engine calls it healthy until several have failed.
+    // The engine reports the container as healthy until several checks have failed.
     expect(told(before, { health: 'healthy', lastHealthCheck: check(2, false) })).toBe('not-yet');
     expect(told(before, { health: 'healthy', lastHealthCheck: check(2) })).toBe('healthy');
     expect(told(before, { health: 'starting', lastHealthCheck: check(2) })).toBe('not-yet');
     expect(told(before, { health: 'healthy', lastHealthCheck: check(1) }, 0, true)).toBe('healthy');
   });
 
-  it('does not do well where its checks fail now; where they did before it has time', () => {
+  it('fails if it becomes unhealthy, but gets more time if it was unhealthy before', () => {
     const now: Facts = { health: 'unhealthy', lastHealthCheck: check(3, false) };
     expect(told({ health: 'healthy', lastHealthCheck: check(1) }, now)).toEqual({ problem: 'its health check failed' });
     expect(told({ health: 'unhealthy', lastHealthCheck: check(1, false) }, now)).toBe('not-yet');
   });
 
-  it('does not do well where it ends, crashes or is gone', () => {
+  it('fails if it exits, crashes or is removed', () => {
     expect(told({}, { state: 'exited', exitCode: 3 })).toEqual({ problem: 'its state is "exited" (exit code 3)' });
     expect(told({ restarts: 2 }, { restarts: 2 })).toBe('healthy');
     const crashes = { problem: 'it crashed and was restarted by its restart policy' };
     expect(told({ restarts: 2 }, { restarts: 3 })).toEqual(crashes);
-    // A restart by hand starts counting again.
+    // A manual restart resets the restart count.
     expect(told({ restarts: 2 }, { restarts: 1 }, 5000, true)).toEqual(crashes);
     expect(told({}, { state: 'restarting', exitCode: 1 })).toEqual(crashes);
     expect(told({}, undefined)).toEqual({ problem: 'it no longer exists' });

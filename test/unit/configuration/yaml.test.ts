@@ -10,7 +10,7 @@ const textsOf = async (yaml: string): Promise<Record<string, string | null>> => 
   return Object.fromEntries(Array.from(values, ([key, value]) => [key, value && value.toString()]));
 };
 
-/** Each level stands for nine of the one before. */
+/** Each level of aliases expands to nine copies of the previous one. */
 const aliasesOfAliases = (first: string): string =>
   [`x0: &a0 ${first}`, ...Array.from({ length: 9 }, (_, n) => `x${n + 1}: &a${n + 1} [${`*a${n}, `.repeat(9)}]`)].join(
     '\n',
@@ -29,7 +29,7 @@ describe('a file', () => {
     });
   });
 
-  it('says text as it is written, and bytes in base64', async () => {
+  it('keeps text as it is written, and reads bytes from base64', async () => {
     const yaml =
       'a:\n  zip: 010\n  on: yes\n  rate: 1.10\n  time: 12:30\n  empty: ""\n  lines: |\n    one\n    two\n  quoted: "~"\n';
     expect(await textsOf(yaml)).toEqual({
@@ -45,7 +45,7 @@ describe('a file', () => {
     expect(values.get('a/logo')).toEqual(Buffer.from([0xff, 0x00]));
   });
 
-  it('has lists as Spring reads them, anchors and merged keys', async () => {
+  it('supports lists as Spring reads them, anchors and merge keys', async () => {
     const yaml = 'base: &base {size: 1, at: x}\nshop: {<<: *base, size: 2, hosts: [a, {name: b}]}';
     expect(await textsOf(yaml)).toEqual({
       'base/size': '1',
@@ -57,7 +57,7 @@ describe('a file', () => {
     });
   });
 
-  it('speaks for the applications it names, also for one without keys', async () => {
+  it('covers the applications that it names, including one without keys', async () => {
     const { apps, values } = await parseYaml(Buffer.from('shop: {a: !secret }\nold: {}\n'), 'x');
     expect([...apps]).toEqual(['shop', 'old']);
     expect([...values]).toEqual([['shop/a', null]]);
@@ -77,7 +77,7 @@ describe('a file', () => {
     ['- a\n- b', 'a mapping of applications'],
     ['just text', 'a mapping of applications'],
     ['', 'a mapping of applications'],
-  ])('is refused as %j with the place and what is wrong', async (yaml, says) => {
+  ])('is rejected as %j with the location and the problem', async (yaml, says) => {
     const error = await failureOf(parseYaml(Buffer.from(yaml), 'config.yaml'));
     expect(error.code).toBe('usage');
     expect(error.message).toContain('config.yaml is not valid');
@@ -98,23 +98,23 @@ describe('a file', () => {
       `a: &a ${'x'.repeat(1e6)}\nb: [${'*a, '.repeat(70)}]`,
       'it has more than 100000 keys or 64 MB of values',
     ],
-  ])('is refused with more %s than it may have', async (_, yaml, says) => {
+  ])('is rejected if it has too many %s', async (_, yaml, says) => {
     const { code, details } = await failureOf(parseYaml(Buffer.from(yaml), 'x'));
     expect([code, details['problems']]).toEqual(['usage', [expect.stringContaining(says) as string]]);
   });
 
-  it('may use an anchor as often as it has aliases', async () => {
+  it('can have any number of aliases for one anchor', async () => {
     const { values } = await parseYaml(Buffer.from(`a: &a {b: 1}\nc: [${'*a, '.repeat(5000)}]`), 'x');
     expect(values.size).toBe(5001);
   });
 
-  it('has no more than twenty mistakes told, and how many there are', async () => {
+  it('has at most twenty problems listed, followed by the number of the others', async () => {
     const { message } = await failureOf(parseYaml(Buffer.from(`a: {${'b: , '.repeat(50)}}`), 'x'));
     expect(message.split('\n')).toHaveLength(22);
     expect(message).toMatch(/and \d+ more$/);
   });
 
-  it('is refused where it is not text', async () => {
+  it('is rejected if it is not text', async () => {
     expect((await failureOf(parseYaml(Buffer.from('a: {b: \u00fc}', 'latin1'), 'x'))).message).toContain(
       'it is neither UTF-8 nor UTF-16 text',
     );
@@ -132,14 +132,14 @@ describe('a file', () => {
     'a: {b: !!binary hidden.}',
     'a: !hidden x',
     '%hidden\n---\na: 1',
-  ])('never has its text in a complaint: %j', async (yaml) => {
+  ])('is never quoted in an error: %j', async (yaml) => {
     const error = await failureOf(parseYaml(Buffer.from(yaml), 'x'));
     expect(JSON.stringify([error.message, error.details, error.suggestions])).not.toContain('hidden');
   });
 });
 
-describe('what is exported', () => {
-  it('is nested, and numbers look like numbers', async () => {
+describe('an exported file', () => {
+  it('is nested, and has numbers without quotes', async () => {
     const values = {
       'shop/db.url': 'x',
       'shop/db.port': '5432',
@@ -153,12 +153,12 @@ describe('what is exported', () => {
     );
   });
 
-  it('has no characters that other readers take for line ends', async () => {
+  it('has no characters that other parsers treat as line breaks', async () => {
     for (const end of ['\u0085', '\u2028', '\u2029'])
       expect(await formatYaml(new Map([['shop/a', Buffer.from(`x${end}y`)]]))).toContain('!!binary');
   });
 
-  it('is read back as it was, whatever keys and values hold', async () => {
+  it('is read back unchanged, whatever its keys and values contain', async () => {
     const name = fc.string({ minLength: 1, unit: fc.constantFrom(...Array.from('ab01-_:#&*!%@`{}[],"\' ~yn<ü日')) });
     const key = fc
       .array(name, { minLength: 1, maxLength: 4 })

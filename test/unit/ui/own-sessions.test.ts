@@ -4,7 +4,7 @@ import type { ConnectedSession } from '../../../src/connection/index.js';
 import { trackSessions } from '../../../src/ui/own-sessions.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 
-it("a session counts as the page's own while it is opened, and after its end", async () => {
+it("a session counts as the web UI's own while it is being opened, and after it has ended", async () => {
   const world = await createConfigurationWorld();
   const { connect, listOwnSessions } = trackSessions({
     connect: () => setImmediate().then(async () => ({ session: await world.open() }) as ConnectedSession),

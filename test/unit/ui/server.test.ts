@@ -83,7 +83,7 @@ describe('the token check', () => {
     expect(await createZnode({ authorization })).toEqual(DENIED);
   });
 
-  it('serves the page without a token, but no other file of its folder', async () => {
+  it('serves index.html without a token, but not other files of its folder', async () => {
     const headers = { host: HOST };
     expect(await send({ method: 'GET', url: '/', headers })).toMatchObject({ status: 200 });
     expect(await send({ method: 'GET', url: '/main.tsx', headers })).toMatchObject({ status: 403 });
@@ -96,24 +96,24 @@ describe('the host check', () => {
   });
 
   it.each([undefined, 'example.test', 'localhost.example.test', 'not-localhost', '127.0.0.2:8000', '[::1]:8000'])(
-    'refuses %s',
+    'rejects %s',
     async (host) => {
       expect(await createZnode({ host })).toEqual(REFUSED);
     },
   );
 
-  it('also applies to the page', async () => {
+  it('also applies to static files', async () => {
     expect(await send({ method: 'GET', url: '/', headers: { host: 'example.test' } })).toMatchObject({ status: 403 });
   });
 });
 
 describe('the origin check', () => {
-  it('accepts the origin of the page', async () => {
+  it('accepts the origin of the web UI', async () => {
     expect(await createZnode({ origin: `http://${HOST}` })).toEqual(ACCEPTED);
   });
 
   it.each(['http://example.test', 'http://127.0.0.1:8001', `http://${HOST}0`, `https://${HOST}`, 'null', ''])(
-    'refuses "%s"',
+    'rejects "%s"',
     async (origin) => {
       expect(await createZnode({ origin })).toEqual(REFUSED);
     },
