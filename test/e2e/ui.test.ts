@@ -99,7 +99,7 @@ const read = async (path: string) => session.sync('/').then(async () => (await s
 it('rejects a missing token, another site, a large request, and writes without --write', async () => {
   const address = await serve(READING);
   const own = { authorization: address.hash.replace('#token=', 'Bearer ') };
-  const ask = async (call: string, headers: Record<string, string>, body = ''): Promise<number | undefined> => {
+  const send = async (call: string, headers: Record<string, string>, body = ''): Promise<number | undefined> => {
     const [answer] = (await once(
       request(new URL(`/api/${call}`, address), { method: 'POST', headers }).end(body),
       'response',
@@ -108,18 +108,18 @@ it('rejects a missing token, another site, a large request, and writes without -
     expect(answer.headers['content-security-policy']).toContain("default-src 'none'");
     return answer.statusCode;
   };
-  expect(await ask('tab', own)).toBe(200);
+  expect(await send('tab', own)).toBe(200);
   for (const headers of [
     {},
     { authorization: own.authorization.slice(0, -1) + '!' },
     { ...own, host: 'example.test' },
     { ...own, origin: 'http://127.0.0.1:1' },
   ])
-    expect(await ask('tab', headers)).toBe(403);
-  expect(await ask('set', { ...own, 'content-length': '5000000' })).toBe(413);
+    expect(await send('tab', headers)).toBe(403);
+  expect(await send('set', { ...own, 'content-length': '5000000' })).toBe(413);
   await put('/kept', 'old');
   const body = JSON.stringify({ path: '/kept', text: 'new', ...(await session.exists('/kept')) });
-  for (const call of ['create', 'set', 'remove']) expect(await ask(call, own, body)).toBe(403);
+  for (const call of ['create', 'set', 'remove']) expect(await send(call, own, body)).toBe(403);
   expect(await read('/kept')).toBe('old');
 });
 

@@ -6,8 +6,8 @@ import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../supp
 import { httpServerImage } from '../support/http-server.js';
 import { docker } from '../support/story.js';
 
-const here = useBalancedServices();
-const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = createDeliveryHelpers(here);
+const services = useBalancedServices();
+const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = createDeliveryHelpers(services);
 
 it('updates containers without a shell one by one, as their health checks pass', async () => {
   const image = await httpServerImage('checked');
@@ -34,7 +34,7 @@ it('stops if the ensemble is lost during the delivery, and resumes when it is av
   const names = [await startShell(), await startShell()];
   const targets = names.map((name) => `${name}:/tmp/lost.env`);
   await set('trouble/x', 'lost');
-  const member = `zkd-${here.cluster.name}-1`;
+  const member = `zkd-${services.cluster.name}-1`;
   const delivering = deliver({ after: BLOCKING_COMMAND }, ...targets);
   await awaitFile(at(names, 0), '/tmp/begun');
   await docker('pause', member);
@@ -45,8 +45,8 @@ it('stops if the ensemble is lost during the delivery, and resumes when it is av
     { status: 'fulfilled', value: [expect.stringMatching(/^failed: Cannot set znode/) as string, 'waiting'] },
   ]);
   // The earlier session has expired, too.
-  const session = await openSession({ servers: parseConnectString(here.cluster.connect).servers });
-  here.ensembles.later(() => session.close());
+  const session = await openSession({ servers: parseConnectString(services.cluster.connect).servers });
+  services.ensembles.later(() => session.close());
   const again = await deliverIn(session, {}, targets);
   // A paused member may still have executed an earlier request.
   expect(again).toEqual([expect.stringMatching(/^(delivered|unchanged)$/) as string, 'delivered']);

@@ -11,34 +11,34 @@ import { followZkd } from '../support/zkd.js';
 
 const SERVER = fileURLToPath(new URL('../../docs/examples/shop/server.mjs', import.meta.url));
 const image = useZkdImage();
-const here = useBalancedServices();
+const services = useBalancedServices();
 
 it('no request fails while a file is delivered, also if zkd is interrupted or killed', async () => {
-  const service = `${here.cluster.name}-restarted`;
+  const service = `${services.cluster.name}-restarted`;
   const port = await freePort();
   const names = [1, 2, 3].map((number) => `${service}-${number}`);
   const sync = ['config', 'sync', 'shop', '--service', service, '--path', '/tmp/shop.json', '--format', 'json'];
-  const greet = (greeting: string) => succeed(['config', 'set', 'shop/greeting', greeting], here.only);
-  followZkd(['containers', 'agent', '--explicit'], here.only);
+  const greet = (greeting: string) => succeed(['config', 'set', 'shop/greeting', greeting], services.only);
+  followZkd(['containers', 'agent', '--explicit'], services.only);
   for (const name of names) {
     const labels = ['--label', `zkd.service=${service}`, '--label', 'zkd.port=3000'];
-    const network = `zkd-${here.cluster.name}`;
+    const network = `zkd-${services.cluster.name}`;
     await docker('create', '--name', name, '--network', network, ...labels, '--entrypoint', 'node', image, '/a.mjs');
     await docker('cp', SERVER, `${name}:/a.mjs`);
     await docker('start', name);
-    await succeed(['containers', 'undrain', name], here.only);
+    await succeed(['containers', 'undrain', name], services.only);
   }
   await greet('Hello');
-  await succeed(sync, here.only);
-  await here.up(service, here.balancerName(), '--publish', String(port), '--check-path', '/');
-  for (const name of names) await succeed(['containers', 'undrain', name], here.only);
+  await succeed(sync, services.only);
+  await services.up(service, services.balancerName(), '--publish', String(port), '--check-path', '/');
+  for (const name of names) await succeed(['containers', 'undrain', name], services.only);
 
   const load = startLoad(port);
   for (const signal of [undefined, 'SIGINT', 'SIGKILL'] as const) {
     await greet(`After ${signal ?? 'nothing'}`);
-    if (signal) await here.endAt(/\/restart/, [...sync, '--restart'], signal);
-    await succeed([...sync, '--restart'], here.only);
-    expect(await succeed(['containers', 'ls', service], here.only)).toMatchObject({
+    if (signal) await services.endAt(/\/restart/, [...sync, '--restart'], signal);
+    await succeed([...sync, '--restart'], services.only);
+    expect(await succeed(['containers', 'ls', service], services.only)).toMatchObject({
       containers: names.map(() => ({ usable: true })),
     });
   }

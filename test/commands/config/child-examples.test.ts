@@ -42,16 +42,16 @@ it.each(examples)('config %s: %s', async (id, text) => {
   const world = createZnodeWorld('config');
   world.znodes.put('/config/shop/db/url', { data: 'jdbc:shop' });
   // The group and the program that the examples name do not exist here, and their output would clutter the results.
-  const here = text
+  const adapted = text
     .replace(/ env$/, ' true')
     .replace('root:shop', `${process.getuid?.()}:${process.getgid?.()}`)
     .replace('--signal HUP', '--signal WINCH');
   await writeFile('shop.pid', String(process.pid));
-  const typed = execFileSync('sh', [
+  const expanded = execFileSync('sh', [
     '-c',
-    `set -- ${here.replace('<%= config.bin %>', 'zkd')}; shift 3; printf '%s\\0' "$@"`,
+    `set -- ${adapted.replace('<%= config.bin %>', 'zkd')}; shift 3; printf '%s\\0' "$@"`,
   ]);
-  const argv = typed.toString().split('\0').slice(0, -1);
+  const argv = expanded.toString().split('\0').slice(0, -1);
   const { exitCode, stderr } = await world.run(id, argv, argv.includes('--watch') ? { readerLeavesAfter: 0 } : {});
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
 });

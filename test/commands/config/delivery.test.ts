@@ -138,9 +138,9 @@ describe('config sync', () => {
   });
 
   it('notifies the program once if an earlier delivery did not', async () => {
-    const told: string[] = [];
+    const notified: string[] = [];
     world.engine.onExec = (_, { command }) => {
-      if (command[0] === 'sh') told.push(command.at(-1) ?? '');
+      if (command[0] === 'sh') notified.push(command.at(-1) ?? '');
       return {};
     };
     const outcomes: string[] = [];
@@ -155,7 +155,7 @@ describe('config sync', () => {
       const { document } = await syncJson(['app', '--target', `web-1:${PATH}`, ...after]);
       outcomes.push((document['containers'] as { outcome: string }[]).map(({ outcome }) => outcome).join());
     }
-    expect(told).toEqual(['reload', 'check']);
+    expect(notified).toEqual(['reload', 'check']);
     expect(outcomes).toEqual(['delivered', 'delivered', 'unchanged', 'unchanged', 'unchanged', 'delivered']);
   });
 
@@ -220,7 +220,7 @@ describe('config sync', () => {
     expect(await targetsNow(alice)).toMatchObject({ exitCode: 0, targets: [{ inStep: true }] });
     const others = await runCommand('config:status', [], worldOf(), env());
     expect(others.exitCode).toBe(9);
-    expect(others.stderr).toContain(`no permission to read the record of "web-1:${PATH}": it is not shown`);
+    expect(others.stderr).toContain(`No permission to read the record of "web-1:${PATH}"`);
     // Without credentials, the record cannot be protected and the keys cannot be read.
     expect((await sync(['app', '--target', `web-1:${PATH}`])).exitCode).toBe(11);
   });
@@ -439,8 +439,8 @@ describe('every example of these commands', () => {
       await world.engine.writeFiles(name, folders);
     }
     for (const [id, text] of (await Promise.all(examples)).flat()) {
-      const typed: readonly string[] = text.replace(/ \| .*$/, '').match(/'[^']*'|[^ ]+/g) ?? [];
-      const argv = typed.slice(typed.indexOf('config') + 2).map((word) => word.replaceAll("'", ''));
+      const words: readonly string[] = text.replace(/ \| .*$/, '').match(/'[^']*'|[^ ]+/g) ?? [];
+      const argv = words.slice(words.indexOf('config') + 2).map((word) => word.replaceAll("'", ''));
       const { exitCode, stderr } = await runCommand(
         `config:${id}`,
         argv,

@@ -35,12 +35,12 @@ const examples = commands.flatMap(({ id, examples: list }) =>
 
 it.each(examples)('config %s: %s', async (id, text) => {
   // Take the last command of a pipe, or the one in a command substitution.
-  const typed =
+  const commandLine =
     text
       .split('<%= config.bin %> config ')
       .at(-1)
       ?.split(/ [|>] |\)/)[0] ?? '';
-  const argv = typed.split(' ').slice(1);
+  const argv = commandLine.split(' ').slice(1);
   const change =
     id === 'watch' ? setTimeout(() => world.znodes.put('/config/shop/db/url', { data: 'x' }), 500) : undefined;
   const input = argv.includes('-') ? { input: (await world.run('export', [])).stdout } : {};

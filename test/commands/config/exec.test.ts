@@ -96,10 +96,10 @@ describe('config exec', () => {
 });
 
 describe('a command whose keys change', () => {
-  const UNTIL_TOLD = 'while :; do sleep 0.02; done 2>/dev/null';
+  const UNTIL_SIGNALLED = 'while :; do sleep 0.02; done 2>/dev/null';
 
   it('is restarted once for many changes, after it and its children have exited', async () => {
-    const script = `trap 'sleep 0.1; echo ended >>${log}; exit' TERM; echo "$db_url" >>${log}; test "$db_url" = three && exit 7; ${UNTIL_TOLD}`;
+    const script = `trap 'sleep 0.1; echo ended >>${log}; exit' TERM; echo "$db_url" >>${log}; test "$db_url" = three && exit 7; ${UNTIL_SIGNALLED}`;
     const running = exec(['--result', join(folder, 'result')], `(${script}) & wait $!; exit $?`);
     await logs('pg://db\n');
     for (const value of ['one', 'two']) put('app/db/url', value);
@@ -116,7 +116,7 @@ describe('a command whose keys change', () => {
   });
 
   it('is killed if it does not exit in time', async () => {
-    const script = `trap '' TERM; echo "$db_url" >>${log}; test "$db_url" = two && exit 3; ${UNTIL_TOLD}`;
+    const script = `trap '' TERM; echo "$db_url" >>${log}; test "$db_url" = two && exit 3; ${UNTIL_SIGNALLED}`;
     const running = exec(['--grace', '100ms'], script);
     await logs('pg://db\n');
     put('app/db/url', 'two');
@@ -126,7 +126,7 @@ describe('a command whose keys change', () => {
   it('receives a signal with --on-change SIGNAL', async () => {
     const running = exec(
       ['--on-change', 'usr1'],
-      `trap 'echo "$db_url" >>${log}; exit 5' USR1; echo >>${log}; ${UNTIL_TOLD}`,
+      `trap 'echo "$db_url" >>${log}; exit 5' USR1; echo >>${log}; ${UNTIL_SIGNALLED}`,
     );
     await logs('\n');
     put('app/db/url', 'two');
@@ -147,7 +147,7 @@ describe('a command whose keys change', () => {
 
   it('keeps running if the new keys are unusable, and is restarted for the next ones', async () => {
     const goesOn = stepByStep(() => put('app/db/url', 'three'));
-    const running = exec([], `echo "$db_url" >>${log}; test "$db_url" = three && exit 3; ${UNTIL_TOLD}`, goesOn);
+    const running = exec([], `echo "$db_url" >>${log}; test "$db_url" = three && exit 3; ${UNTIL_SIGNALLED}`, goesOn);
     await logs('pg://db\n');
     put('app/db/url', 'two\0');
     const { exitCode, stderr } = await running;
@@ -161,7 +161,7 @@ describe('a command whose keys change', () => {
     const signal = signalsFromNow();
     const running = exec(
       [],
-      `trap 'echo hup >>${log}' HUP; trap 'sleep 0.2; exit 9' TERM; echo >>${log}; ${UNTIL_TOLD}`,
+      `trap 'echo hup >>${log}' HUP; trap 'sleep 0.2; exit 9' TERM; echo >>${log}; ${UNTIL_SIGNALLED}`,
     );
     await logs('\n');
     signal('SIGHUP');
@@ -173,7 +173,7 @@ describe('a command whose keys change', () => {
 
   it('is killed at the third signal', async () => {
     const signal = signalsFromNow();
-    const running = exec([], `trap '' TERM; echo >>${log}; ${UNTIL_TOLD}`);
+    const running = exec([], `trap '' TERM; echo >>${log}; ${UNTIL_SIGNALLED}`);
     await logs('\n');
     for (let time = 0; time < 3; time++) signal('SIGTERM');
     expect(await running).toMatchObject({ exitCode: 137 });

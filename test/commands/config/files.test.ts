@@ -6,7 +6,7 @@ import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const ALICE = { env: { ZKD_AUTH: 'digest:alice:pass' } };
-const CLOSED = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
+const RESTRICTED_ACL = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
 /** A znode that is readable although its parent is restricted, because ZooKeeper does not inherit ACLs. */
 const OPEN_BELOW = { data: 'leaked' };
 
@@ -24,13 +24,13 @@ beforeEach(() => {
 });
 
 function addSecrets(): void {
-  world.znodes.put('/config/shop/secret', { acl: CLOSED });
-  world.znodes.put('/config/shop/secret/token', { data: 'hidden', acl: CLOSED });
+  world.znodes.put('/config/shop/secret', { acl: RESTRICTED_ACL });
+  world.znodes.put('/config/shop/secret/token', { data: 'hidden', acl: RESTRICTED_ACL });
   world.znodes.put('/config/shop/secret/open', OPEN_BELOW);
 }
 
 const keysNow = async (): Promise<unknown> => (await world.json('export', [], ALICE)).document['keys'];
-const says = (text: string): string => expect.stringContaining(text) as string;
+const containing = (text: string): string => expect.stringContaining(text) as string;
 
 describe('config export', () => {
   it('writes a file that apply and diff accept', async () => {
@@ -56,9 +56,9 @@ describe('config export', () => {
     expect(await world.run('export', ['shop.secret', '--show-secrets'], ALICE)).toMatchObject({
       stdout: 'shop:\n  secret:\n    open: leaked\n    token: hidden\n',
     });
-    const whole = await world.run('export', [], ALICE);
+    const withSecrets = await world.run('export', [], ALICE);
     const before = await keysNow();
-    const { document } = await world.json('apply', ['-', '--prune'], { ...ALICE, input: whole.stdout });
+    const { document } = await world.json('apply', ['-', '--prune'], { ...ALICE, input: withSecrets.stdout });
     expect(document).toMatchObject({ changed: [] });
     expect(await keysNow()).toEqual(before);
   });
@@ -83,7 +83,7 @@ describe('config diff', () => {
     const input = 'shop:\n  color: blue\n';
     expect(await world.run('diff', ['-'], { input })).toMatchObject({
       exitCode: 10,
-      stderr: says('The only differences are keys that are not in the file; use --ignore-extra to ignore them'),
+      stderr: containing('The only differences are keys that are not in the file; use --ignore-extra to ignore them'),
     });
     expect(await world.run('diff', ['-', '--ignore-extra'], { input })).toMatchObject({ exitCode: 0, stdout: '' });
   });
@@ -115,7 +115,7 @@ describe('config diff', () => {
   it('reports a partial result if keys are not readable', async () => {
     addSecrets();
     const run = await world.run('diff', ['-'], { input: 'shop: {color: blue, db.url: "jdbc:shop", secret.token: x}' });
-    expect(run).toMatchObject({ exitCode: 9, stdout: '', stderr: says('"/config/shop/secret" cannot be read') });
+    expect(run).toMatchObject({ exitCode: 9, stdout: '', stderr: containing('"/config/shop/secret" cannot be read') });
   });
 });
 
@@ -123,11 +123,11 @@ describe('config apply', () => {
   const input = 'shop:\n  color: green\n  size: 3\n';
 
   it('shows the differences, and writes them after confirmation', async () => {
-    expect(await world.run('apply', ['-'], { input })).toMatchObject({ exitCode: 2, stderr: says('--yes') });
+    expect(await world.run('apply', ['-'], { input })).toMatchObject({ exitCode: 2, stderr: containing('--yes') });
     const { exitCode, stdout, stderr } = await world.run('apply', ['-', '--yes'], { input });
     expect({ exitCode, stdout }).toEqual({
       exitCode: 0,
-      stdout: says('~ shop/color  "blue" -> "green"\n+ shop/size  "3"\n2 keys changed, revision '),
+      stdout: containing('~ shop/color  "blue" -> "green"\n+ shop/size  "3"\n2 keys changed, revision '),
     });
     expect(stderr).toContain('1 key not in the file; use --prune to remove them');
     expect(await keysNow()).toMatchObject([
@@ -144,7 +144,9 @@ describe('config apply', () => {
 
   it('puts the keys of Spring’s application.yml below --app, and warns without it', async () => {
     const input = 'server:\n  port: 8080\nspring:\n  application:\n    name: shop\n';
-    expect(await world.run('apply', ['-', '--dry-run'], { input })).toMatchObject({ stderr: says('use --app shop') });
+    expect(await world.run('apply', ['-', '--dry-run'], { input })).toMatchObject({
+      stderr: containing('use --app shop'),
+    });
     const { stdout, stderr } = await world.run('apply', ['-', '--yes', '--app', 'shop'], { input });
     expect(stdout).toContain('+ shop/server.port  "8080"\n+ shop/spring.application.name  "shop"\n');
     expect(stderr).not.toContain('Warning');
@@ -203,7 +205,7 @@ describe('config apply', () => {
         return true;
       };
       const { exitCode, stderr } = await world.run('apply', ['-', '--yes'], { input: file, onWrite });
-      expect({ exitCode, stderr }, path).toMatchObject({ exitCode: 4, stderr: says('Error: ') });
+      expect({ exitCode, stderr }, path).toMatchObject({ exitCode: 4, stderr: containing('Error: ') });
       expect(world.znodes.text(path)).toBe('mine');
     }
   });
@@ -228,11 +230,11 @@ describe('config apply', () => {
     await writeFile(file, 'shop:\n  color:\n');
     expect(await world.run('apply', [file])).toMatchObject({
       exitCode: 2,
-      stderr: says(`${file} is not valid\n  line 2: `),
+      stderr: containing(`${file} is not valid\n  line 2: `),
     });
     expect(await world.run('apply', [join(folder, 'none')])).toMatchObject({
       exitCode: 2,
-      stderr: says('cannot be read'),
+      stderr: containing('cannot be read'),
     });
   });
 
@@ -243,6 +245,6 @@ describe('config apply', () => {
     [['set', 'shop/color', '--file', '/dev/zero'], 'The data cannot be read: more than 64 MB'],
     [['ls', '--auth-file', '/dev/zero'], 'The credentials cannot be read: more than 64 KB'],
   ])('stops reading an endless file: %j', async ([command = '', ...argv], message) => {
-    expect(await world.run(command, argv)).toMatchObject({ exitCode: 2, stdout: '', stderr: says(message) });
+    expect(await world.run(command, argv)).toMatchObject({ exitCode: 2, stdout: '', stderr: containing(message) });
   });
 });

@@ -6,7 +6,7 @@ import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const ALICE = { env: { ZKD_AUTH: 'digest:alice:pass' } };
-const CLOSED = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
+const RESTRICTED_ACL = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
 
 let world: ZnodeWorld;
 let folder: string;
@@ -18,13 +18,13 @@ beforeEach(() => {
   world = createZnodeWorld('config');
   world.znodes.put('/config/shop/db/url', { data: 'jdbc:shop' });
   world.znodes.put('/config/shop/color', { data: 'blue' });
-  world.znodes.put('/config/shop/secret', { acl: CLOSED });
-  world.znodes.put('/config/shop/secret/token', { data: 'hidden', acl: CLOSED });
+  world.znodes.put('/config/shop/secret', { acl: RESTRICTED_ACL });
+  world.znodes.put('/config/shop/secret/token', { data: 'hidden', acl: RESTRICTED_ACL });
   world.znodes.put('/config/orders/color', { data: 'red' });
 });
 
 const textOf = (path: string): string | undefined => world.znodes.text(path);
-const says = (text: string): string => expect.stringContaining(text) as string;
+const containing = (text: string): string => expect.stringContaining(text) as string;
 
 describe('config get', () => {
   it('prints only the value, for every spelling of the key', async () => {
@@ -60,7 +60,10 @@ describe('config get', () => {
       document: { error: { code: 'denied' } },
     });
     expect(await world.run('get', ['shop/secret.token'], ALICE)).toMatchObject({ exitCode: 0, stdout: 'hidden' });
-    expect(await world.run('get', ['shop/'])).toMatchObject({ exitCode: 2, stderr: says('Invalid key "shop/": ') });
+    expect(await world.run('get', ['shop/'])).toMatchObject({
+      exitCode: 2,
+      stderr: containing('Invalid key "shop/": '),
+    });
   });
 
   it('reads below another root with --root', async () => {
@@ -100,7 +103,7 @@ describe('config set', () => {
     expect(textOf('/config/shop/text')).toBe('"two\nlines"\n');
     expect(await world.run('set', ['shop/text'])).toMatchObject({
       exitCode: 2,
-      stderr: says('No value was specified'),
+      stderr: containing('No value was specified'),
     });
   });
 
@@ -131,9 +134,9 @@ describe('config set', () => {
   });
 
   it('recognizes secrets with dots in znode names, below a restricted root, and in an open znode below a restricted one', async () => {
-    world.znodes.put('/config/shop/db.hidden', { acl: CLOSED });
+    world.znodes.put('/config/shop/db.hidden', { acl: RESTRICTED_ACL });
     world.znodes.put('/config/shop/secret/open', { data: 'x' });
-    world.znodes.put('/closed', { acl: [...CLOSED, ...parseAcl('world:anyone:cdwa')] });
+    world.znodes.put('/closed', { acl: [...RESTRICTED_ACL, ...parseAcl('world:anyone:cdwa')] });
     for (const argv of [['shop/db.hidden.key'], ['shop/secret.open'], ['shop/color', '--root', '/closed']]) {
       expect(await world.run('set', [...argv, 'value'], ALICE), argv[0]).toMatchObject({ exitCode: 12, stdout: '' });
     }
@@ -164,7 +167,10 @@ describe('config set', () => {
 
 describe('config ls', () => {
   it('lists keys, not folders, below a prefix', async () => {
-    expect(await world.run('ls', ['shop'], ALICE)).toMatchObject({ exitCode: 0, stdout: says('shop/secret.token') });
+    expect(await world.run('ls', ['shop'], ALICE)).toMatchObject({
+      exitCode: 0,
+      stdout: containing('shop/secret.token'),
+    });
     expect(await world.run('ls', ['orders', '--output', 'name'])).toMatchObject({
       exitCode: 0,
       stdout: 'orders/color\n',

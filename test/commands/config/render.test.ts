@@ -124,11 +124,11 @@ describe('config render', () => {
   it('sends a signal to the process in --pid-file', async () => {
     const pidFile = join(folder, 'pid');
     const script = `trap 'exit 42' USR2; echo $$ >"$0"; while :; do sleep 0.01; done`;
-    const told = execa('bash', ['-c', script, pidFile], { reject: false });
+    const signalled = execa('bash', ['-c', script, pidFile], { reject: false });
     await expect.poll(() => readFile(pidFile, 'utf8').catch(() => ''), { timeout: 10_000 }).toMatch(/^\d+\n$/);
     const signal = ['--signal', 'USR2', '--pid-file', pidFile];
     expect(await render('--out', out, ...signal)).toMatchObject({ exitCode: 0 });
-    expect((await told).exitCode).toBe(42);
+    expect((await signalled).exitCode).toBe(42);
     await writeFile(pidFile, '-1');
     put('app/db/url', 'other');
     expect(await render('--out', out, ...signal)).toMatchObject({

@@ -27,12 +27,12 @@ const SESSION_MS = 4000;
 const ensembles = useEnsembles();
 let cluster: Cluster;
 let folder: string;
-let only: Required<Pick<ZkdOptions, 'env'>>;
+let connectOptions: Required<Pick<ZkdOptions, 'env'>>;
 let session: ZooKeeperSession;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-apply-'));
   ({ cluster } = await ensembles.share());
-  only = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
   session = await openSession({
     servers: parseConnectString(cluster.connect).servers,
     auth: [{ scheme: 'digest', credential: 'alice:pass' }],
@@ -62,7 +62,7 @@ async function valuesOf(app: string): Promise<string[]> {
 }
 
 /** Waits until a change is staged, or decided but not written yet. */
-async function moment(which: 'staged' | 'decided'): Promise<void> {
+async function waitForPhase(which: 'staged' | 'decided'): Promise<void> {
   for (;;) {
     if (which === 'staged' && (await session.exists(STAGED)) && (await session.children(STAGED)).children.length > 0)
       return;
@@ -77,7 +77,7 @@ async function isPending(): Promise<boolean> {
 }
 
 const apply = (file: string) =>
-  startZkd(['config', 'apply', file, '--yes', '--json', '--session-timeout', `${SESSION_MS}ms`], only);
+  startZkd(['config', 'apply', file, '--yes', '--json', '--session-timeout', `${SESSION_MS}ms`], connectOptions);
 
 describe('an apply', () => {
   it(
@@ -85,13 +85,13 @@ describe('an apply', () => {
     { tags: ['kazoo'] },
     async () => {
       const acl = `digest:${digestId('alice:pass')}:cdrwa`;
-      expect((await zkd(['znode', 'create', '/config/killed/secret', '--parents', '--acl', acl], only)).exitCode).toBe(
-        0,
-      );
+      expect(
+        (await zkd(['znode', 'create', '/config/killed/secret', '--parents', '--acl', acl], connectOptions)).exitCode,
+      ).toBe(0);
       expect(endOf(await apply(await fileOf('killed', 'first'))).exitCode).toBe(0);
 
       const early = apply(await fileOf('killed', 'second'));
-      await moment('staged');
+      await waitForPhase('staged');
       early.kill('SIGKILL');
       await early;
       expect(await valuesOf('killed')).toHaveLength(1);
@@ -102,26 +102,26 @@ describe('an apply', () => {
         expect(round, 'was never hit in the middle').toBeLessThan(10);
         value = `late-${round}`;
         const late = apply(await fileOf('killed', value));
-        await moment('decided');
+        await waitForPhase('decided');
         late.kill('SIGKILL');
         await late;
       }
       expect(await valuesOf('killed')).toEqual([value]);
       // Staged values do not reveal secrets either.
-      const everybody = { env: { ...only.env, ZKD_AUTH: '' } };
+      const everybody = { env: { ...connectOptions.env, ZKD_AUTH: '' } };
       const seen = await zkd(['znode', 'export', '/zkd'], everybody);
       expect(seen.exitCode).toBe(9);
       expect(seen.stdout).toContain('killed/key-1');
       expect(seen.stdout).not.toContain('killed/secret');
 
-      expect(await succeed(['config', 'apply', await fileOf('killed', value), '--yes'], only)).toMatchObject({
+      expect(await succeed(['config', 'apply', await fileOf('killed', value), '--yes'], connectOptions)).toMatchObject({
         changed: [],
       });
       expect(await isPending()).toBe(false);
       // A killed process could still decide its staged change while its session lives. The first change after the
       // session has expired removes it.
       const isSwept = async (): Promise<true | undefined> => {
-        await succeed(['config', 'apply', await fileOf('killed', value), '--yes'], only);
+        await succeed(['config', 'apply', await fileOf('killed', value), '--yes'], connectOptions);
         return (await session.children(STAGED)).children.length === 0 || undefined;
       };
       expect(await retryUntil(isSwept, { timeoutMs: 3 * SESSION_MS, intervalMs: 500 })).toBe(true);
@@ -149,16 +149,16 @@ describe('an apply', () => {
     const [{ container } = { container: '' }] = cluster.members;
     const hit = startZkd(
       ['config', 'apply', file, '--yes', '--json', '--timeout', '3s', '--session-timeout', '4s'],
-      only,
+      connectOptions,
     );
-    await moment('staged');
+    await waitForPhase('staged');
     // Otherwise the apply would finish before a slow engine has killed the server.
     hit.kill('SIGSTOP');
     await docker('kill', container).finally(() => hit.kill('SIGCONT'));
     const { exitCode, stdout } = endOf(await hit);
     await docker('start', container);
     expect(exitCode, stdout).toBe(6);
-    expect(await succeed(['config', 'apply', file, '--yes', '--timeout', '60s'], only)).toMatchObject({
+    expect(await succeed(['config', 'apply', file, '--yes', '--timeout', '60s'], connectOptions)).toMatchObject({
       dryRun: false,
     });
     expect(await valuesOf('lost')).toEqual(['value']);
@@ -170,39 +170,39 @@ describe('a value', () => {
   it('of a megabyte of binary data comes back byte for byte, also through a file', async () => {
     const bytes = Buffer.concat([Buffer.from('"\n\'\\ $(x)\r\n\0'), randomBytes(1_000_000 - 14), Buffer.from('\n')]);
     await writeFile(join(folder, 'bytes'), bytes);
-    await succeed(['config', 'set', 'big/value', '--file', join(folder, 'bytes')], only);
+    await succeed(['config', 'set', 'big/value', '--file', join(folder, 'bytes')], connectOptions);
     const get = () =>
       execa(process.execPath, [join(ROOT, 'bin/run.js'), 'config', 'get', 'big/value'], {
-        env: only.env,
+        env: connectOptions.env,
         encoding: 'buffer',
         stripFinalNewline: false,
       });
     expect(Buffer.from((await get()).stdout).equals(bytes)).toBe(true);
-    const { stdout: yaml } = await zkd(['config', 'export', 'big'], only);
+    const { stdout: yaml } = await zkd(['config', 'export', 'big'], connectOptions);
     await writeFile(join(folder, 'big.yaml'), `${yaml}\n`);
-    await succeed(['config', 'rm', 'big/value'], only);
-    await succeed(['config', 'apply', join(folder, 'big.yaml'), '--yes'], only);
+    await succeed(['config', 'rm', 'big/value'], connectOptions);
+    await succeed(['config', 'apply', join(folder, 'big.yaml'), '--yes'], connectOptions);
     expect(Buffer.from((await get()).stdout).equals(bytes)).toBe(true);
     expect(await readFile(join(folder, 'big.yaml'), 'utf8')).toContain('!!binary');
   });
 
   it('cannot be changed with --version after another client has changed it', async () => {
-    await succeed(['config', 'set', 'race/color', 'blue'], only);
-    await succeed(['config', 'set', 'race/color', 'green', '--version', '0'], only);
+    await succeed(['config', 'set', 'race/color', 'blue'], connectOptions);
+    await succeed(['config', 'set', 'race/color', 'green', '--version', '0'], connectOptions);
     await expectFailure(
       ['config', 'set', 'race/color', 'red', '--version', '0'],
       { exitCode: 4, code: 'conflict', says: ['race/color'] },
-      only,
+      connectOptions,
     );
   });
 });
 
 describe('other clients', () => {
   it('write keys that zkd reports, and read the keys that zkd writes', { tags: ['kazoo'] }, async () => {
-    await succeed(['config', 'set', 'foreign/zkd.key', 'old'], only);
-    const watch = startZkd(['config', 'watch', 'foreign', '--json'], only);
-    let told = '';
-    watch.stdout.on('data', (chunk) => (told += String(chunk)));
+    await succeed(['config', 'set', 'foreign/zkd.key', 'old'], connectOptions);
+    const watch = startZkd(['config', 'watch', 'foreign', '--json'], connectOptions);
+    let output = '';
+    watch.stdout.on('data', (chunk) => (output += String(chunk)));
     await new Promise<void>((resolve) => watch.stderr.once('data', () => resolve()));
     const [{ container, internalAddress: address } = { container: '', internalAddress: '' }] = cluster.members;
     const kazoo = await openKazoo(cluster.connect, ALICE);
@@ -215,21 +215,21 @@ describe('other clients', () => {
     });
     await kazoo.create([node('/config/foreign/kazoo.key', 'by kazoo')]);
     await zkCli.create([node('/config/foreign/zkcli', ''), node('/config/foreign/zkcli/key', 'by zkCli')]);
-    expect((await zkd(['config', 'get', 'foreign.kazoo.key'], only)).stdout).toBe('by kazoo');
-    expect((await zkd(['config', 'get', 'foreign.zkcli.key'], only)).stdout).toBe('by zkCli');
+    expect((await zkd(['config', 'get', 'foreign.kazoo.key'], connectOptions)).stdout).toBe('by kazoo');
+    expect((await zkd(['config', 'get', 'foreign.zkcli.key'], connectOptions)).stdout).toBe('by zkCli');
     // zkd writes to the znode that the other client created.
-    await succeed(['config', 'set', 'foreign/kazoo.key', 'by zkd'], only);
-    await succeed(['config', 'set', 'foreign/zkd.key', 'new'], only);
+    await succeed(['config', 'set', 'foreign/kazoo.key', 'by zkd'], connectOptions);
+    await succeed(['config', 'set', 'foreign/zkd.key', 'new'], connectOptions);
     for (const client of [kazoo, zkCli]) {
       const read = await client.read(['/config/foreign/kazoo.key', '/config/foreign/zkd/key']);
       expect(read.map(({ data }) => data?.toString())).toEqual(['by zkd', 'new']);
       await client.end();
     }
-    const isTold = async (): Promise<true | undefined> => told.includes('"foreign/zkd.key"') || undefined;
-    expect(await retryUntil(isTold, { timeoutMs: 60_000, intervalMs: 20 }), told).toBe(true);
+    const isReported = async (): Promise<true | undefined> => output.includes('"foreign/zkd.key"') || undefined;
+    expect(await retryUntil(isReported, { timeoutMs: 60_000, intervalMs: 20 }), output).toBe(true);
     watch.kill('SIGINT');
     await watch;
-    const events = told
+    const events = output
       .split('\n')
       .filter(Boolean)
       .map((line) => JSON.parse(line) as { readonly type: string; readonly key: string });

@@ -19,34 +19,34 @@ import { PROXY_FILE, proxyTemplate, reloadsOf, startProxy } from '../../support/
 import { docker } from '../../support/story.js';
 import { endOf, startZkd } from '../../support/zkd.js';
 
-const here = useBalancedServices();
-const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = createDeliveryHelpers(here);
+const services = useBalancedServices();
+const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = createDeliveryHelpers(services);
 
 it('keeps an HAProxy up to date under load: no request fails, and a thousand changes cause one reload', async () => {
   const name = containerName();
   const port = await freePort();
-  const servers = await here.serve('shop', 2);
+  const servers = await services.serve('shop', 2);
   await set('proxy/color', 'blue');
   await set('proxy/maxconn', '500');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-proxy-'));
-  here.ensembles.later(() => rm(folder, { recursive: true }));
+  services.ensembles.later(() => rm(folder, { recursive: true }));
   const template = join(folder, 'haproxy.cfg.hbs');
   await writeFile(template, proxyTemplate('shop'));
-  await startProxy(name, `zkd-${here.cluster.name}`, port);
+  await startProxy(name, `zkd-${services.cluster.name}`, port);
   const argv = ['config', 'sync', '--template', template, '--target', `${name}:${PROXY_FILE}`, '--signal', 'USR2'];
-  const watch = startZkd([...argv, '--watch', '--settle', '1s', '--session-timeout', '4s'], here.only);
-  here.ensembles.later(async () => watch.kill('SIGKILL'));
+  const watch = startZkd([...argv, '--watch', '--settle', '1s', '--session-timeout', '4s'], services.only);
+  services.ensembles.later(async () => watch.kill('SIGKILL'));
   const color = async (): Promise<string | null> =>
     fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(1000) }).then(
       ({ headers, ok }) => (ok ? headers.get('x-color') : null),
       () => null,
     );
-  const awaitColor = async (wanted: string): Promise<void> => {
-    const isThere = await retryUntil(async () => ((await color()) === wanted ? true : undefined), {
+  const awaitColor = async (expected: string): Promise<void> => {
+    const isThere = await retryUntil(async () => ((await color()) === expected ? true : undefined), {
       timeoutMs: 60_000,
       intervalMs: 100,
     });
-    expect(isThere, `no server answers in ${wanted}`).toBe(true);
+    expect(isThere, `no server answers in ${expected}`).toBe(true);
   };
   await awaitColor('blue');
   const load = startLoad(port);
@@ -55,8 +55,8 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   await set('proxy/color', 'red');
   await awaitColor('red');
   const first = at(servers, 0);
-  const third = at(await here.serve('shop', 1), 0);
-  await here.forget('shop', first);
+  const third = at(await services.serve('shop', 1), 0);
+  await services.forget('shop', first);
   await load.hears([third.name]);
   const isInStep = async () => ((await statusOf(name))?.inStep ? true : undefined);
   expect(await retryUntil(isInStep, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
@@ -65,9 +65,9 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   const before = await reloadsOf(name);
   // Write as a client that does not use zkd's transactions, so that each write is a separate change.
   const many = Array.from({ length: 1000 }, (_, index) =>
-    here.session.create(`/config/proxy/many.k${index}`, Buffer.from('x')),
+    services.session.create(`/config/proxy/many.k${index}`, Buffer.from('x')),
   );
-  await Promise.all([...many, here.session.set('/config/proxy/color', Buffer.from('green'))]);
+  await Promise.all([...many, services.session.set('/config/proxy/color', Buffer.from('green'))]);
   await awaitColor('green');
   expect(await retryUntil(isInStep, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
   await load.round();
@@ -94,7 +94,7 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   const source = templateSource(Buffer.from(proxyTemplate('shop')));
   const after = { kind: 'command', line: `haproxy -c -f ${PROXY_FILE} && kill -USR2 1` } as const;
   expect(await deliver({ source, after }, `${name}:${PROXY_FILE}`)).toEqual([
-    expect.stringMatching(/^failed: .* ended with exit code 1: .*; the old file was restored$/) as string,
+    expect.stringMatching(/^failed: .* exited with code 1: .*; the old file was restored$/) as string,
   ]);
   expect(await fileIn(name, PROXY_FILE)).toContain('maxconn 500');
   expect(await color()).toBe(isSoak ? 'white' : 'green');
@@ -105,13 +105,13 @@ it('reports why a file cannot be written, and leaves the container unchanged', a
   await set('trouble/x', '1');
   const closed = await startShell(containerName(), '--read-only');
   const mounted = await startShell(containerName(), '--volume', '/etc/hostname:/etc/app.env');
-  const said = [
+  const outcomes = [
     `${closed}:/etc/app.env`,
     `${mounted}:/etc/app.env`,
     `${mounted}:/usr`,
     `${mounted}:/nowhere/app.env`,
   ].map((target) => deliver({}, target));
-  expect((await Promise.all(said)).flat()).toEqual([
+  expect((await Promise.all(outcomes)).flat()).toEqual([
     'failed: the file system at that path is read-only: mount a writable volume',
     'failed: the file is a mount point and cannot be replaced: mount its folder instead',
     'failed: a folder with that name exists',
@@ -136,7 +136,7 @@ it('delivers to a container that is replaced during the delivery, and finishes a
   await set('trouble/x', 'second');
   const killed = startZkd(
     ['config', 'sync', 'trouble', '--target', target, '--exec', 'touch /tmp/second; sleep 600'],
-    here.only,
+    services.only,
   );
   await awaitFile(name, '/tmp/second');
   expect(await has()).toBe('X=second\n');

@@ -11,11 +11,11 @@ import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 const ensembles = useEnsembles();
 let cluster: Cluster;
 let folder: string;
-let only: ZkdOptions;
+let options: ZkdOptions;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-follow-'));
   ({ cluster } = await ensembles.share());
-  only = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: '4s', DOCKER_HOST: 'tcp://127.0.0.1:1' } };
+  options = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: '4s', DOCKER_HOST: 'tcp://127.0.0.1:1' } };
 });
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -26,7 +26,7 @@ const reads = (name: string, text: string) =>
 
 async function apply(yaml: string): Promise<void> {
   await writeFile(at('keys.yaml'), yaml);
-  await succeed(['config', 'apply', at('keys.yaml'), '--yes'], only);
+  await succeed(['config', 'apply', at('keys.yaml'), '--yes'], options);
 }
 
 async function template(name: string, text: string): Promise<string> {
@@ -38,12 +38,12 @@ describe('a binary value', () => {
   it('of a megabyte passes through a template unchanged, and is rejected as a variable', async () => {
     const value = Buffer.concat([randomBytes(999_000), Buffer.from('\0\r\n"\'{{x}}\n')]);
     await writeFile(at('value'), value);
-    await succeed(['config', 'set', 'blob/value', '--file', at('value')], only);
+    await succeed(['config', 'set', 'blob/value', '--file', at('value')], options);
     const file = await template('blob.hbs', '{{get "blob/value"}}');
-    expect(await zkd(['config', 'render', file, '--out', at('blob')], only)).toMatchObject({ exitCode: 0 });
+    expect(await zkd(['config', 'render', file, '--out', at('blob')], options)).toMatchObject({ exitCode: 0 });
     expect((await readFile(at('blob'))).equals(value)).toBe(true);
     const says = ['The value of "blob/value" cannot be used as a variable: it contains null bytes'];
-    await expectFailure(['config', 'exec', 'blob', '--', 'true'], { exitCode: 2, code: 'usage', says }, only);
+    await expectFailure(['config', 'exec', 'blob', '--', 'true'], { exitCode: 2, code: 'usage', says }, options);
   });
 
   it('becomes a variable unchanged if it fits', async () => {
@@ -52,9 +52,9 @@ describe('a binary value', () => {
       Buffer.from('\r\n"\'$x\n\n'),
     ]);
     await writeFile(at('raw-value'), value);
-    await succeed(['config', 'set', 'raw/value', '--file', at('raw-value')], only);
+    await succeed(['config', 'set', 'raw/value', '--file', at('raw-value')], options);
     expect(
-      await zkd(['config', 'exec', 'raw', '--', 'sh', '-c', `printf %s "$value" >${at('raw')}`], only),
+      await zkd(['config', 'exec', 'raw', '--', 'sh', '-c', `printf %s "$value" >${at('raw')}`], options),
     ).toMatchObject({ exitCode: 0 });
     expect((await readFile(at('raw'))).equals(value)).toBe(true);
   });
@@ -64,9 +64,9 @@ describe('a template that never finishes', () => {
   it('fails after --timeout, and stops at once on a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);
     const file = await template('loop.hbs', `${'{{#each (ls "loop")}}'.repeat(4)}x${'{{/each}}'.repeat(4)}`);
-    const refusal = { exitCode: 2, code: 'usage', says: ['The template takes longer than 4 s'] };
-    expectJsonFailure(await zkd(['config', 'render', file, '--timeout', '4s', '--json'], only), refusal);
-    const rendering = startZkd(['config', 'render', file, '--timeout', '1h'], only);
+    const timeoutFailure = { exitCode: 2, code: 'usage', says: ['The template takes longer than 4 s'] };
+    expectJsonFailure(await zkd(['config', 'render', file, '--timeout', '4s', '--json'], options), timeoutFailure);
+    const rendering = startZkd(['config', 'render', file, '--timeout', '1h'], options);
     // This is CPU time in hundredths of a second. Reaching the template takes less than half of it.
     const hasWorked = async (): Promise<number> =>
       Number((await readFile(`/proc/${rendering.pid}/stat`, 'utf8')).split(' ')[13]);
@@ -79,16 +79,16 @@ describe('a template that never finishes', () => {
 describe('many keys that change at once', () => {
   it.each(['zkd', 'another client'])('cause one reload and one restart when %s changes them', async (who) => {
     const app = who === 'zkd' ? 'own' : 'foreign';
-    await succeed(['config', 'set', `${app}/first`, '1'], only);
+    await succeed(['config', 'set', `${app}/first`, '1'], options);
     const file = await template(`${app}.hbs`, `{{#each (ls "${app}")}}{{value}}{{/each}}`);
     // Longer than a busy machine may pause between two of the changes.
     const settling = ['--settle', '1s'];
     const rendering = startZkd(
       ['config', 'render', file, '--out', at(app), '--watch', ...settling, '--exec', `echo >>${at(`${app}-reloads`)}`],
-      only,
+      options,
     );
     const script = `echo >>${at(`${app}-starts`)}; exec sleep 600`;
-    const running = startZkd(['config', 'exec', app, ...settling, '--', 'sh', '-c', script], only);
+    const running = startZkd(['config', 'exec', app, ...settling, '--', 'sh', '-c', script], options);
     await Promise.all([reads(`${app}-reloads`, '\n'), reads(`${app}-starts`, '\n')]);
     const names = Array.from({ length: 300 }, (_, index) => `key-${index}`);
     if (who === 'zkd') await apply(`own:\n  first: 1\n${names.map((name) => `  ${name}: x\n`).join('')}`);
@@ -110,7 +110,7 @@ describe('many keys that change at once', () => {
 
 describe('a lost ensemble', () => {
   it('changes nothing, and changes made during the outage are applied once', async () => {
-    await succeed(['config', 'set', 'lost/value', 'one'], only);
+    await succeed(['config', 'set', 'lost/value', 'one'], options);
     const file = await template('lost.hbs', '{{get "lost/value"}}\n');
     const log = at('lost-log');
     const rendering = startZkd(
@@ -124,30 +124,30 @@ describe('a lost ensemble', () => {
         '--exec',
         `cat "$ZKD_RENDERED" >>${at('lost-reloads')}`,
       ],
-      only,
+      options,
     );
     const running = startZkd(
       ['config', 'exec', 'lost', '--', 'sh', '-c', `echo "$value" >>${log}; exec sleep 600`],
-      only,
+      options,
     );
-    const told = new Map([rendering, running].map((child) => [child, '']));
-    for (const child of told.keys())
-      child.stderr.on('data', (text: Buffer) => told.set(child, `${told.get(child)}${text.toString()}`));
+    const outputs = new Map([rendering, running].map((child) => [child, '']));
+    for (const child of outputs.keys())
+      child.stderr.on('data', (text: Buffer) => outputs.set(child, `${outputs.get(child)}${text.toString()}`));
     await Promise.all([reads('lost-reloads', 'one\n'), reads('lost-log', 'one\n')]);
 
     await docker('stop', `zkd-${cluster.name}-1`);
-    const isTold = () => [...told.values()].every((text) => text.includes('The connection is lost'));
-    await expect.poll(isTold, { timeout: 30_000 }).toBe(true);
+    const haveReportedLoss = () => [...outputs.values()].every((text) => text.includes('was lost'));
+    await expect.poll(haveReportedLoss, { timeout: 30_000 }).toBe(true);
     expect([await read('lost'), await read('lost-log')]).toEqual(['one\n', 'one\n']);
 
     // The commands receive no events until all changes are made.
-    for (const child of told.keys()) child.kill('SIGSTOP');
+    for (const child of outputs.keys()) child.kill('SIGSTOP');
     await succeed(['cluster', 'start', cluster.name]);
-    for (const value of ['two', 'three']) await succeed(['config', 'set', 'lost/value', value], only);
-    for (const child of told.keys()) child.kill('SIGCONT');
+    for (const value of ['two', 'three']) await succeed(['config', 'set', 'lost/value', value], options);
+    for (const child of outputs.keys()) child.kill('SIGCONT');
     await Promise.all([reads('lost-reloads', 'one\nthree\n'), reads('lost-log', 'one\nthree\n')]);
 
-    for (const child of told.keys()) child.kill('SIGTERM');
+    for (const child of outputs.keys()) child.kill('SIGTERM');
     expect([endOf(await rendering).exitCode, endOf(await running).exitCode]).toEqual([143, 143]);
     expect(await read('lost')).toBe('three\n');
   });

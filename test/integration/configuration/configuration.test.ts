@@ -22,7 +22,7 @@ import { openServerProxy } from '../zookeeper/proxy.js';
 
 const KEYS = ['app/a', 'app/b.c', 'app/b.d', 'other/a'] as const;
 const ALICE = { scheme: 'digest', credential: 'alice:wonder' };
-const HERS: AclEntry[] = [
+const ALICE_ACL: AclEntry[] = [
   { scheme: 'digest', id: digestId(ALICE.credential), permissions: OPEN_ACL[0]?.permissions ?? [] },
 ];
 
@@ -128,7 +128,7 @@ describe('the configuration', () => {
     const alice = await open({ auth: [ALICE] });
     const bob = await open();
     await alice.create(root, Buffer.alloc(0));
-    await alice.create(`${root}/secret`, Buffer.alloc(0), { acl: HERS });
+    await alice.create(`${root}/secret`, Buffer.alloc(0), { acl: ALICE_ACL });
     const bytes = Buffer.alloc(1_047_000, Buffer.from(Array.from({ length: 256 }, (_, index) => index)));
     const values = new Map([
       ['app/bytes', bytes],
@@ -140,7 +140,9 @@ describe('the configuration', () => {
     const { keys } = await readConfiguration(alice, { root });
     for (const [key, value] of values) expect(keys.get(key)?.value.equals(value), key).toBe(true);
     for (const key of ['one', 'two']) {
-      expect((await alice.getAcl(`${root}/secret/${key}`)).acl.map(formatAclEntry)).toEqual(HERS.map(formatAclEntry));
+      expect((await alice.getAcl(`${root}/secret/${key}`)).acl.map(formatAclEntry)).toEqual(
+        ALICE_ACL.map(formatAclEntry),
+      );
     }
     const seen = await readConfiguration(bob, { root });
     expect([[...seen.keys.keys()], seen.denied]).toEqual([['app/bytes', 'app/text'], [`${root}/secret`]]);

@@ -28,8 +28,8 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
   /** Returns a new name for a container that is removed after the test. */
   const containerName = (): string => `${services.cluster.name}-conf-${(count += 1)}`;
   /**
-   * Delivers, and returns the outcome for each container: `delivered`, `unchanged`, `waiting`, or `failed: ...`. It runs
-   * in this process, because starting zkd for each delivery would take most of the time.
+   * Delivers, and returns the outcome for each container: `delivered`, `unchanged`, `waiting`, or `failed: ...`.
+   * It runs in this process, because starting zkd for each delivery would take most of the time.
    */
   const deliverIn = async (
     session: ZooKeeperSession,

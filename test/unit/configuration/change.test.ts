@@ -15,7 +15,7 @@ useQuickTime();
 
 const STATE = '/zkd/config/roots/config';
 const ALICE = { scheme: 'digest', credential: 'alice:wonder' };
-const HERS: AclEntry[] = [
+const ALICE_ACL: AclEntry[] = [
   { scheme: 'digest', id: digestId(ALICE.credential), permissions: OPEN_ACL[0]?.permissions ?? [] },
 ];
 /** Three of them are too large for one transaction. */
@@ -292,7 +292,7 @@ describe('a change too large for one transaction', () => {
     const { server, open, read, leftovers } = await createConfigurationWorld();
     server.put('/config/app/a', {
       data: 'fixed',
-      acl: [...HERS, { scheme: 'world', id: 'anyone', permissions: ['read', 'admin'] }],
+      acl: [...ALICE_ACL, { scheme: 'world', id: 'anyone', permissions: ['read', 'admin'] }],
     });
     const bob = await open();
     expect(await failureOf(changeText(bob, LARGE))).toMatchObject({
@@ -307,7 +307,7 @@ describe('a change too large for one transaction', () => {
 describe('secrets', () => {
   const closedWorld = async () => {
     const world = await createConfigurationWorld();
-    world.server.put('/config/app/secret', { acl: HERS });
+    world.server.put('/config/app/secret', { acl: ALICE_ACL });
     return { ...world, alice: await world.open({ auth: [ALICE] }) };
   };
 
@@ -316,7 +316,7 @@ describe('secrets', () => {
     await changeText(alice, { 'app/secret.db.password': 'p', 'app/open': '1' });
     expect(await read()).toEqual({ 'app/open': '1' });
     expect((await readConfiguration(session, { root: ROOT })).denied).toEqual(['/config/app/secret']);
-    expect((await alice.getAcl('/config/app/secret/db/password')).acl).toEqual(HERS);
+    expect((await alice.getAcl('/config/app/secret/db/password')).acl).toEqual(ALICE_ACL);
     await changeText(alice, { 'app/secret.db.password': null });
     expect(await readText(alice)).toEqual({ 'app/open': '1' });
     expect(server.tree.stat('/config/app/secret')).not.toBeNull();
@@ -330,7 +330,7 @@ describe('secrets', () => {
     server.onRequest = () => {
       for (const path of server.tree.paths) {
         if (!path.startsWith('/zkd/config/staged/') || !server.text(path)?.includes('sssss')) continue;
-        expect(server.tree.acl(path, { sessionId: '', identities: [], isSuper: true })).toEqual(HERS);
+        expect(server.tree.acl(path, { sessionId: '', identities: [], isSuper: true })).toEqual(ALICE_ACL);
         seen.push(path);
       }
     };
@@ -371,7 +371,7 @@ describe('secrets', () => {
   it('are not written if the ACL that they would get is masked', async () => {
     const { server, session } = await closedWorld();
     const all = OPEN_ACL[0]?.permissions.filter((permission) => permission !== 'admin') ?? [];
-    server.put('/config/app/half', { acl: [...HERS, { scheme: 'world', id: 'anyone', permissions: all }] });
+    server.put('/config/app/half', { acl: [...ALICE_ACL, { scheme: 'world', id: 'anyone', permissions: all }] });
     expect(await failureOf(changeText(session, { 'app/half.a': '1' }))).toMatchObject({ code: 'denied' });
   });
 });

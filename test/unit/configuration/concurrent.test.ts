@@ -96,14 +96,14 @@ describe('concurrent writers and readers', () => {
   it('let a read of many keys finish, however often one of them changes', async () => {
     const { server, open, read } = await createConfigurationWorld();
     for (let index = 0; index < 500; index++) server.put(`/config/app/k${index}`, { data: 'x' });
-    const over = new AbortController();
+    const controller = new AbortController();
     const changing = (async () => {
       const session = await open();
-      for (let round = 0; !over.signal.aborted; round++)
+      for (let round = 0; !controller.signal.aborted; round++)
         await changeText(session, { 'app/k7': String(round), [`app/new${round % 3}`]: String(round) });
     })();
     const found = await read();
-    over.abort();
+    controller.abort();
     await changing;
     expect(found['app/k7']).toBe(
       Math.max(...['new0', 'new1', 'new2'].map((name) => Number(found[`app/${name}`] ?? -1))).toString(),
@@ -125,9 +125,9 @@ describe('a change', () => {
       fc.asyncProperty(before, fc.array(values, { minLength: 1, maxLength: 3 }), async (nodes, changes) => {
         const { server, change, read } = await createConfigurationWorld();
         for (const [at, data] of Object.entries(nodes)) server.put(at, { data });
-        for (const wanted of changes) {
+        for (const requested of changes) {
           const inOneForm: Values = Object.fromEntries(
-            Object.entries(wanted).map(([name, value]) => [name.replace('.', '/'), value]),
+            Object.entries(requested).map(([name, value]) => [name.replace('.', '/'), value]),
           );
           const expected = { ...(await read()), ...inOneForm };
           await change(inOneForm);

@@ -11,9 +11,9 @@ import { useQuickTime } from '../../support/run/quick-time.js';
 
 useQuickTime();
 
-const over: AbortController[] = [];
+const controllers: AbortController[] = [];
 afterEach(() => {
-  for (const one of over.splice(0)) one.abort(new Error('over'));
+  for (const one of controllers.splice(0)) one.abort(new Error('over'));
 });
 
 /** Follows a configuration on an in-memory ZooKeeper, and records every update. */
@@ -22,7 +22,7 @@ const createFollower = async (request: Partial<FollowRequest> = {}) => {
   const sessions: ZooKeeperSession[] = [];
   const connection: boolean[] = [];
   const end = new AbortController();
-  over.push(end);
+  controllers.push(end);
   const open = async (): Promise<ZooKeeperSession> => {
     const session = await world.open();
     sessions.push(session);
@@ -89,8 +89,8 @@ describe('following the configuration', () => {
       server.put(`/config/app/k${index}`, { data: 'new' });
       if (index % 100 === 0) await sleep(1);
     }
-    const told = next(following);
-    expect(new Set(Object.values(await told))).toEqual(new Set(['new']));
+    const yielded = next(following);
+    expect(new Set(Object.values(await yielded))).toEqual(new Set(['new']));
     server.put('/config/app/k1', { data: 'new' });
     await sleep(150);
     await change({ 'app/k2': 'newer' });
@@ -101,12 +101,12 @@ describe('following the configuration', () => {
     const { server, follow, next } = await createFollower({ settleMs: 50 });
     const following = follow();
     await next(following);
-    const told = next(following);
+    const yielded = next(following);
     for (let index = 0; index < 300; index++) {
       server.put(`/config/app/k${index}`, { data: 'x' });
       await sleep(2);
     }
-    expect(Object.keys(await told)).toHaveLength(300);
+    expect(Object.keys(await yielded)).toHaveLength(300);
   });
 
   it('reads only what has changed, and sends no requests while nothing changes', async () => {
@@ -128,10 +128,10 @@ describe('following the configuration', () => {
     const { change, follow, next } = await createFollower({ settleMs: 0 });
     const following = follow();
     await next(following);
-    const told: WeakRef<object>[] = [];
+    const yielded: WeakRef<object>[] = [];
     for (let round = 0; round < 5; round++) {
       await change({ 'app/a': `${round}` });
-      told.push(new WeakRef((await following.next()).value));
+      yielded.push(new WeakRef((await following.next()).value));
     }
     await change({ 'app/a': 'last' });
     await next(following);
@@ -140,7 +140,7 @@ describe('following the configuration', () => {
     await expect
       .poll(() => {
         collect();
-        return told.filter((one) => one.deref() !== undefined).length;
+        return yielded.filter((one) => one.deref() !== undefined).length;
       })
       .toBeLessThan(2);
   });
@@ -149,11 +149,11 @@ describe('following the configuration', () => {
     const { server, change, sessions, connection, follow, next } = await createFollower();
     const following = follow();
     await next(following);
-    const told = next(following);
+    const yielded = next(following);
     for (const session of sessions) server.disconnect(session);
     await change({ 'app/a': '1' });
     for (const session of sessions) server.reconnect(session);
-    expect(await told).toEqual({ 'app/a': '1' });
+    expect(await yielded).toEqual({ 'app/a': '1' });
     const again = next(following);
     server.unreachable = 'Nobody is there';
     for (const session of sessions.slice()) server.expire(session);

@@ -41,7 +41,7 @@ const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = en
     ...delivery,
   });
 
-const there = (path = PATH) => engine.container('app').files.get(path);
+const fileAt = (path = PATH) => engine.container('app').files.get(path);
 const commands = (): string[] =>
   engine.calls.flatMap(({ method, args }) =>
     method === 'attachExec' ? [(args[1] as AttachedExecOptions).command.join(' ')] : [],
@@ -50,17 +50,17 @@ const commands = (): string[] =>
 describe('a file for a container', () => {
   it("keeps the mode and owner of the old file, and otherwise belongs to the container's user", async () => {
     await deliver({ after: { kind: 'nothing' } });
-    expect(there()).toEqual({ content: Buffer.from('new'), mode: 0o644, uid: 1000, gid: 1000 });
+    expect(fileAt()).toEqual({ content: Buffer.from('new'), mode: 0o644, uid: 1000, gid: 1000 });
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
     await deliver({ after: { kind: 'nothing' } });
-    expect(there()).toMatchObject({ content: Buffer.from('new'), mode: 0o600, uid: 7, gid: 8 });
+    expect(fileAt()).toMatchObject({ content: Buffer.from('new'), mode: 0o600, uid: 7, gid: 8 });
     await deliver({ after: { kind: 'nothing' }, owner: { mode: 0o400, uid: 3 } });
-    expect(there()).toMatchObject({ mode: 0o400, uid: 3, gid: 8 });
+    expect(fileAt()).toMatchObject({ mode: 0o400, uid: 3, gid: 8 });
   });
 
   it('causes one notification for several paths, and none if it was already applied', async () => {
     expect(await deliver({ paths: [PATH, '/etc/other'] })).toMatchObject({ isChanged: true });
-    expect(there('/etc/other')?.content?.toString()).toBe('new');
+    expect(fileAt('/etc/other')?.content?.toString()).toBe('new');
     expect(commands()).toEqual(['sh -c kill -s HUP 1']);
     expect(await deliver({ hasApplied: () => true })).toMatchObject({ isChanged: false });
     expect(commands()).toHaveLength(1);
@@ -80,7 +80,7 @@ describe('a file for a container', () => {
     expect(failure.message).toBe(
       '"app --reload" exited with code 1: line 3: no such word "hunter2"; the old file was restored',
     );
-    expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
+    expect(fileAt()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
     const secret = await failureOf(deliver({ after: { kind: 'command', line }, isSecret: true }));
     expect(JSON.stringify([secret.message, secret.details, secret.cause])).not.toContain('hunter2');
 
@@ -92,7 +92,7 @@ describe('a file for a container', () => {
     expect((await failureOf(deliver())).message).toBe(
       'it crashed and was restarted by its restart policy; the old file was restored',
     );
-    expect(there()?.content?.toString()).toBe('old');
+    expect(fileAt()?.content?.toString()).toBe('old');
 
     // A file that did not exist before has to be removed with "rm" inside the container.
     engine.onExec = ({ files }, { command }) => {
@@ -102,7 +102,7 @@ describe('a file for a container', () => {
     };
     const other = deliver({ paths: ['/etc/other'], after: { kind: 'command', line } });
     expect((await failureOf(other)).message).toBe('"app --reload" exited with code 1; the new file was removed');
-    expect(there('/etc/other')).toBeUndefined();
+    expect(fileAt('/etc/other')).toBeUndefined();
   });
 
   it('is rolled back if the command fails after Ctrl-C', async () => {
@@ -116,12 +116,12 @@ describe('a file for a container', () => {
       deliver({ after: { kind: 'command', line: 'check' }, signal: interruption.signal }),
     );
     expect(failure.message).toBe('"check" exited with code 1; the old file was restored');
-    expect(there()?.content?.toString()).toBe('old');
+    expect(fileAt()?.content?.toString()).toBe('old');
   });
 
   it('is rolled back by the next delivery if zkd was killed before it was verified', async () => {
     await engine.writeFiles('app', [{ ...file, content: 'old' }]);
-    const beside = '/etc/.app.conf.zkd-before';
+    const backupPath = '/etc/.app.conf.zkd-before';
     const paths = [PATH, '/etc/first'];
     const after = { kind: 'command', line: 'check' } as const;
     const killed = interceptEngine(engine, ({ method }) => {
@@ -131,22 +131,22 @@ describe('a file for a container', () => {
     await failureOf(deliver({ paths, after }, killed));
     // The next delivery has different content, and is killed as well.
     await failureOf(deliver({ paths, after, content: Buffer.from('newer') }, killed));
-    expect(there()?.content?.toString()).toBe('newer');
-    expect(there(beside)).toMatchObject({ mode: 0o600, uid: 0 });
+    expect(fileAt()?.content?.toString()).toBe('newer');
+    expect(fileAt(backupPath)).toMatchObject({ mode: 0o600, uid: 0 });
     engine.onExec = (_, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
     const failure = await failureOf(deliver({ paths, after, content: Buffer.from('newer'), hasApplied: () => true }));
     expect(failure.message).toBe('"check" exited with code 1; the old file was restored');
-    expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
-    expect([there('/etc/first'), there(beside)]).toEqual([undefined, undefined]);
+    expect(fileAt()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
+    expect([fileAt('/etc/first'), fileAt(backupPath)]).toEqual([undefined, undefined]);
 
     // A file that was edited by hand since then does not count as the delivered one.
     await failureOf(deliver({ after }, killed));
     await engine.writeFiles('app', [{ ...file, content: 'by hand' }]);
     await failureOf(deliver({ after }));
-    expect(there()?.content?.toString()).toBe('by hand');
+    expect(fileAt()?.content?.toString()).toBe('by hand');
     engine.onExec = undefined;
     await deliver({ after });
-    expect([there()?.content?.toString(), there(beside)]).toEqual(['new', undefined]);
+    expect([fileAt()?.content?.toString(), fileAt(backupPath)]).toEqual(['new', undefined]);
   });
 
   it('is rolled back if the container cannot start with it, and the container is started again', async () => {
@@ -175,7 +175,7 @@ describe('a file for a container', () => {
     const { containerId } = await deliver({ after: { kind: 'command', line: 'reload' } });
     expect(containerId).not.toBe(before);
     expect(containerId).toBe(engine.container('app').id);
-    expect(there()?.content?.toString()).toBe('new');
+    expect(fileAt()?.content?.toString()).toBe('new');
   });
 
   it('reaches the replacement if the delivery fails because the container is being removed', async () => {
@@ -188,7 +188,7 @@ describe('a file for a container', () => {
     };
     const { containerId } = await deliver({ after: { kind: 'command', line: 'app --reload' }, timeoutMs: 5000 });
     expect(containerId).not.toBe(first);
-    expect(there()?.content?.toString()).toBe('new');
+    expect(fileAt()?.content?.toString()).toBe('new');
   });
 
   it('fails after the timeout if the container does not start again', async () => {
@@ -236,14 +236,14 @@ describe('a file for a container', () => {
       throw new ZkdError('failure', 'no space left on device');
     });
     expect((await failureOf(deliver({}, full))).message).toBe('no space left on device');
-    expect(there()?.content?.toString()).toBe('old');
+    expect(fileAt()?.content?.toString()).toBe('old');
   });
 });
 
 describe('a rollback that fails', () => {
   const BACKUP = '/etc/.app.conf.zkd-before';
   const after = { kind: 'command', line: 'reload' } as const;
-  const content = (): string | undefined => there()?.content?.toString();
+  const content = (): string | undefined => fileAt()?.content?.toString();
   beforeEach(() => engine.writeFiles('app', [{ ...file, content: 'old' }]));
 
   /** Returns an engine whose disk fills up during the first write. `left` is what remains of the file. */
@@ -277,7 +277,7 @@ describe('a rollback that fails', () => {
 
     engine.onExec = (_container, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
     expect((await failureOf(deliver({ after }))).message).toContain('the old file was restored');
-    expect([content(), there(BACKUP)]).toEqual(['old', undefined]);
+    expect([content(), fileAt(BACKUP)]).toEqual(['old', undefined]);
   });
 
   it('is reported if the program cannot be notified again, and the next delivery notifies it', async () => {
@@ -295,7 +295,7 @@ describe('a rollback that fails', () => {
     const rerun = await deliver({ after, content: Buffer.from('old'), hasApplied: () => true });
     expect(rerun.isChanged).toBe(true);
     expect(commands()).toHaveLength(3);
-    expect(there(BACKUP)).toBeUndefined();
+    expect(fileAt(BACKUP)).toBeUndefined();
   });
 
   it('is reported if a new file cannot be removed, although another one is restored', async () => {

@@ -56,8 +56,8 @@ describe('keys as a file', () => {
     try {
       writeFileSync(join(folder, 'env'), await format(keys, 'dotenv'));
       const script = `. ./env; printf '%s\\0' ${values.map((_, index) => `"$V${index}"`).join(' ')}`;
-      const said = execFileSync('sh', ['-c', script], { cwd: folder });
-      expect(said).toEqual(Buffer.concat(values.flatMap((value) => [Buffer.from(value), Buffer.alloc(1)])));
+      const output = execFileSync('sh', ['-c', script], { cwd: folder });
+      expect(output).toEqual(Buffer.concat(values.flatMap((value) => [Buffer.from(value), Buffer.alloc(1)])));
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -8,13 +8,17 @@ import {
 } from '../../../src/configuration/delivery/rolling.js';
 import { failureOf } from '../../support/failure-of.js';
 
-type Stop = { -readonly [K in keyof RolloutTarget]: RolloutTarget[K] } & { readonly name: string };
-const target = (name: string, isHealthy = true, progress: RolloutTarget['progress'] = 'waiting'): Stop => ({
+type NamedRolloutTarget = { -readonly [K in keyof RolloutTarget]: RolloutTarget[K] } & { readonly name: string };
+const target = (
+  name: string,
+  isHealthy = true,
+  progress: RolloutTarget['progress'] = 'waiting',
+): NamedRolloutTarget => ({
   name,
   isHealthy,
   progress,
 });
-const names = (targets: readonly Stop[]): string => targets.map(({ name }) => name).join(' ');
+const names = (targets: readonly NamedRolloutTarget[]): string => targets.map(({ name }) => name).join(' ');
 
 describe('a rolling delivery', () => {
   it('starts with the unhealthy containers', () => {
@@ -33,17 +37,17 @@ describe('a rolling delivery', () => {
         fc.array(fc.boolean(), { maxLength: 12 }),
         fc.integer({ min: 1, max: 5 }),
         fc.infiniteStream(fc.nat()),
-        (well, most, luck) => {
-          const targets = well.map((isHealthy, index) => target(String(index), isHealthy));
-          const underWay = (): Stop[] => targets.filter(({ progress }) => progress === 'in-flight');
+        (healthy, limit, luck) => {
+          const targets = healthy.map((isHealthy, index) => target(String(index), isHealthy));
+          const underWay = (): NamedRolloutTarget[] => targets.filter(({ progress }) => progress === 'in-flight');
           for (let round = 0; round < targets.length; round += 1) {
-            for (const next of nextTargets(targets, most)) next.progress = 'in-flight';
+            for (const next of nextTargets(targets, limit)) next.progress = 'in-flight';
             const down = targets.filter(
               ({ isHealthy, progress }) => progress === 'in-flight' || (progress === 'waiting' && !isHealthy),
             );
             // Containers that were already unhealthy do not count.
-            expect(underWay().length).toBeLessThanOrEqual(most);
-            if (underWay().some(({ isHealthy }) => isHealthy)) expect(down.length).toBeLessThanOrEqual(most);
+            expect(underWay().length).toBeLessThanOrEqual(limit);
+            if (underWay().some(({ isHealthy }) => isHealthy)) expect(down.length).toBeLessThanOrEqual(limit);
             const ended = underWay()[(luck.next().value ?? 0) % underWay().length];
             if (ended) ended.progress = 'done';
           }

@@ -12,17 +12,17 @@ const SERVICES = '{{#each (services "web")}}{{id}}{{/each}}';
 
 let server: FakeZooKeeper;
 let sessions: ZooKeeperSession[];
-let over: AbortController;
+let controller: AbortController;
 let connections: boolean[];
 beforeEach(() => {
   server = new FakeZooKeeper();
   sessions = [];
-  over = new AbortController();
+  controller = new AbortController();
   connections = [];
   server.put('/config/app/a', { data: 'one' });
   register('web-1');
 });
-afterEach(() => over.abort());
+afterEach(() => controller.abort());
 
 function register(id: string): void {
   server.put(`/docker/web/${id}`, {
@@ -38,7 +38,7 @@ function follow(templates: SourcesRequest['templates'], settleMs = 10) {
     return session;
   };
   const onConnection = (isThere: boolean): void => void connections.push(isThere);
-  const context = { open, signal: over.signal, onConnection };
+  const context = { open, signal: controller.signal, onConnection };
   const followed = followSources(context, { templates, root: '/config', registry: '/docker', env: {}, settleMs });
   const words = ({ configuration, services }: Sources): string =>
     [
@@ -73,7 +73,7 @@ describe('the data for templates', () => {
   it('lists the unreadable parts of the registry while they are unreadable', async () => {
     const acl = [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] as const;
     server.put('/docker/web/web-2', { acl });
-    const context = { open: () => openFakeSession(server), signal: over.signal };
+    const context = { open: () => openFakeSession(server), signal: controller.signal };
     const request = { templates: [SERVICES], root: '/config', registry: '/docker', env: {} };
     const denied = { root: '/docker', denied: ['/docker/web/web-2'] };
     expect((await readSources(await context.open(), request)).registry).toEqual(denied);
@@ -117,7 +117,7 @@ describe('the data for templates', () => {
     const { next } = follow(['no keys at all']);
     expect(await next()).toBe(' | ');
     const last = next();
-    over.abort(new Error('enough'));
+    controller.abort(new Error('enough'));
     await expect(last).rejects.toThrow('enough');
   });
 });

@@ -13,26 +13,26 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-const place = (text: string, rest: Omit<OutputFile, 'path'> = {}) => updateFile(Buffer.from(text), { path, ...rest });
+const update = (text: string, rest: Omit<OutputFile, 'path'> = {}) => updateFile(Buffer.from(text), { path, ...rest });
 const text = () => readFile(path, 'utf8');
 const modeOf = async (file: string) => (await stat(file)).mode & 0o7777;
 
 describe('a file', () => {
   it('is readable only by its owner at first, and keeps its permissions when it is replaced', async () => {
-    expect(await place('one')).toBe(true);
+    expect(await update('one')).toBe(true);
     expect(await modeOf(path)).toBe(0o600);
     await chmod(path, 0o604);
-    expect(await place('two')).toBe(true);
+    expect(await update('two')).toBe(true);
     expect([await text(), await modeOf(path), await readdir(folder)]).toEqual(['two', 0o604, ['app.conf']]);
   });
 
   it('is replaced only if it differs', async () => {
-    await place('one', { mode: 0o640 });
+    await update('one', { mode: 0o640 });
     const { ino } = await stat(path);
-    expect(await place('one', { mode: 0o640 })).toBe(false);
-    expect(await place('one')).toBe(false);
+    expect(await update('one', { mode: 0o640 })).toBe(false);
+    expect(await update('one')).toBe(false);
     expect((await stat(path)).ino).toBe(ino);
-    expect(await place('one', { mode: 0o600 })).toBe(true);
+    expect(await update('one', { mode: 0o600 })).toBe(true);
     expect(await modeOf(path)).toBe(0o600);
   });
 
@@ -41,9 +41,9 @@ describe('a file', () => {
     const [uid, gid] =
       process.getuid?.() === 0 ? [12345, 54321] : [Number(process.getuid?.()), Number(process.getgid?.())];
     const owner = await resolveOwner(`${uid}:${gid}`);
-    expect(await place('one', { owner })).toBe(true);
-    expect(await place('one', { owner })).toBe(false);
-    expect(await place('two')).toBe(true);
+    expect(await update('one', { owner })).toBe(true);
+    expect(await update('one', { owner })).toBe(false);
+    expect(await update('two')).toBe(true);
     expect(await stat(path)).toMatchObject({ uid, gid });
   });
 
@@ -51,18 +51,18 @@ describe('a file', () => {
     await mkdir(join(folder, 'real'));
     await symlink('real/it', path);
     await writeFile(join(folder, 'real/it'), 'one');
-    expect(await place('two')).toBe(true);
+    expect(await update('two')).toBe(true);
     expect([await readlink(path), await readFile(join(folder, 'real/it'), 'utf8')]).toEqual(['real/it', 'two']);
   });
 
   it('is complete when it is checked, and is not replaced if the check fails', async () => {
-    await place('one');
+    await update('one');
     const seen: string[] = [];
     const check = async (staged: string) => {
       seen.push(await readFile(staged, 'utf8'), await text());
       throw new Error('no');
     };
-    await expect(place('two', { check })).rejects.toThrow('no');
+    await expect(update('two', { check })).rejects.toThrow('no');
     expect([seen, await text(), await readdir(folder)]).toEqual([['two', 'one'], 'one', ['app.conf']]);
   });
 
@@ -71,7 +71,7 @@ describe('a file', () => {
     ['in no folder', 'failure', () => rm(folder, { recursive: true }).then(() => writeFile(folder, ''))],
   ])('is rejected if it is %s', async (_, code, prepare) => {
     await prepare();
-    await expect(place('one')).rejects.toMatchObject({ code, message: expect.stringContaining(path) as string });
+    await expect(update('one')).rejects.toMatchObject({ code, message: expect.stringContaining(path) as string });
   });
 });
 
@@ -79,17 +79,17 @@ describe('the reload hook', () => {
   it('runs once for each new file', async () => {
     let count = 0;
     const reload = async () => void (count += 1);
-    for (const content of ['one', 'one', 'two', 'two']) await place(content, { reload });
+    for (const content of ['one', 'one', 'two', 'two']) await update(content, { reload });
     expect([count, await readdir(folder)]).toEqual([2, ['app.conf']]);
   });
 
   it('runs again after a failure, even if the file is up to date', async () => {
     const reloaded: string[] = [];
     const reload = async () => void reloaded.push(await text());
-    await expect(place('one', { reload: () => Promise.reject(new Error('no')) })).rejects.toThrow('no');
+    await expect(update('one', { reload: () => Promise.reject(new Error('no')) })).rejects.toThrow('no');
     expect(await text()).toBe('one');
-    expect(await place('one', { reload })).toBe(false);
-    expect(await place('one', { reload })).toBe(false);
+    expect(await update('one', { reload })).toBe(false);
+    expect(await update('one', { reload })).toBe(false);
     expect([reloaded, await readdir(folder)]).toEqual([['one'], ['app.conf']]);
   });
 });

@@ -74,10 +74,10 @@ describe('keys as variables', () => {
 
 describe('a command', () => {
   const read = (keys: Keys, env: NodeJS.ProcessEnv, shell?: string): Record<string, Buffer> => {
-    const { command, env: whole } = withVariables(variables(keys), { command: ['/usr/bin/env', '-0'], env });
+    const { command, env: fullEnv } = withVariables(variables(keys), { command: ['/usr/bin/env', '-0'], env });
     const [file, ...rest] = command;
     const { stdout } = spawnSync(shell !== undefined && file === '/bin/sh' ? shell : file, rest, {
-      env: whole,
+      env: fullEnv,
       argv0: file,
       maxBuffer: 2 ** 24,
     });

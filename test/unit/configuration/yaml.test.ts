@@ -77,11 +77,11 @@ describe('a file', () => {
     ['- a\n- b', 'a mapping of applications'],
     ['just text', 'a mapping of applications'],
     ['', 'a mapping of applications'],
-  ])('is rejected as %j with the location and the problem', async (yaml, says) => {
+  ])('is rejected as %j with the location and the problem', async (yaml, problem) => {
     const error = await failureOf(parseYaml(Buffer.from(yaml), 'config.yaml'));
     expect(error.code).toBe('usage');
     expect(error.message).toContain('config.yaml is not valid');
-    expect(error.message).toContain(says);
+    expect(error.message).toContain(problem);
   });
 
   it.each([
@@ -98,9 +98,9 @@ describe('a file', () => {
       `a: &a ${'x'.repeat(1e6)}\nb: [${'*a, '.repeat(70)}]`,
       'it has more than 100000 keys or 64 MB of values',
     ],
-  ])('is rejected if it has too many %s', async (_, yaml, says) => {
+  ])('is rejected if it has too many %s', async (_, yaml, problem) => {
     const { code, details } = await failureOf(parseYaml(Buffer.from(yaml), 'x'));
-    expect([code, details['problems']]).toEqual(['usage', [expect.stringContaining(says) as string]]);
+    expect([code, details['problems']]).toEqual(['usage', [expect.stringContaining(problem) as string]]);
   });
 
   it('can have any number of aliases for one anchor', async () => {
