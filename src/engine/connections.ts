@@ -1,6 +1,7 @@
 /** The open TCP connections of a container. HAProxy's own figures leave out those of workers from before a reload. */
 import { SocketAddress } from 'node:net';
 import type { Engine } from './engine.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface OpenConnection {
   readonly localPort: number;
@@ -15,7 +16,7 @@ const LISTENING = '0A';
 export async function readConnections(engine: Engine, containerId: string): Promise<OpenConnection[] | undefined> {
   const result = await engine
     .exec(containerId, { command: ['cat', '/proc/net/tcp', '/proc/net/tcp6'] })
-    .catch(() => undefined);
+    .catch(ignoreError('The connections are reported as unknown'));
   const table = result?.stdout.toString() ?? '';
   if (!table.includes('local_address')) return undefined;
   const rows = table.matchAll(/^ *\d+: \w+:(\w{4}) ([\dA-F]{8}|[\dA-F]{32}):(\w{4}) (\w\w)(?: +\S+){5} +(\d+)/gm);
@@ -30,5 +31,6 @@ export async function readConnections(engine: Engine, containerId: string): Prom
 function parseAddress(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32();
   if (bytes.length === 4) return bytes.join('.');
-  return new SocketAddress({ family: 'ipv6', address: bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:') }).address;
+  const expanded = bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:');
+  return new SocketAddress({ family: 'ipv6', address: expanded }).address;
 }

@@ -157,44 +157,58 @@ function fromUrl(text: string, source: string, tls: TlsMaterial | undefined, ver
     if (!path.startsWith('/')) throw invalidUrlError(source, 'the socket path is not absolute');
     return unixConnection(path, source, text);
   }
-  if (!/^(?:tcp|http|https|ssh):\/\//.test(text) || !URL.canParse(text))
-    throw invalidUrlError(source, 'it is not a URL that zkd supports');
-  // The URL parser applies only generic rules to port and host of tcp: and ssh: URLs. Parsed as an http: URL, they are
-  // checked strictly enough.
-  const scheme = text.slice(0, text.indexOf(':'));
+  const address = parseRemoteUrl(text, source);
+  const remoteHost = remoteHostOf(address.host);
+  const transport =
+    address.scheme === 'ssh' ? toSshTransport(address, source) : toTcpTransport(address, source, tls, verifyByDefault);
+  return { endpoint: { kind: transport.kind, url: text, remoteHost, source }, transport };
+}
+
+interface RemoteAddress {
+  readonly scheme: string;
+  readonly host: string;
+  readonly port: number | undefined;
+  /** The same URL with the scheme `http`. */
+  readonly url: URL;
+}
+
+function parseRemoteUrl(text: string, source: string): RemoteAddress {
+  // The URL parser applies only generic rules to the host and port of tcp: and ssh: URLs. It checks them strictly
+  // enough in an http: URL.
   const httpText = text.replace(/^[a-z]+:/, 'http:');
-  if (!URL.canParse(httpText)) throw invalidUrlError(source, 'it is not a URL that zkd supports');
+  if (!/^(?:tcp|http|https|ssh):\/\//.test(text) || !URL.canParse(text) || !URL.canParse(httpText))
+    throw invalidUrlError(source, 'it is not a URL that zkd supports');
   const url = new URL(httpText);
   if (url.password !== '') throw invalidUrlError(source, 'a password in it is not supported');
   if (url.search !== '' || url.hash !== '') throw invalidUrlError(source, 'it has a query or a fragment');
+  const scheme = text.slice(0, text.indexOf(':'));
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
-  // The parser drops a port that is http's default.
+  // The port is read from the text, because the parser drops port 80.
   const portText = /:(\d+)(?:\/|$)/.exec(text.slice(text.indexOf('//') + 2))?.[1];
-  const port = portText === undefined ? undefined : Number(portText);
-  const remoteHost = remoteHostOf(host);
+  return { scheme, host, port: portText === undefined ? undefined : Number(portText), url };
+}
 
-  if (scheme === 'ssh') {
-    const user = decodeURIComponent(url.username);
-    // ssh(1) would interpret a leading dash as an option.
-    if (host.startsWith('-') || user.startsWith('-'))
-      throw invalidUrlError(source, 'host and user must not start with a dash');
-    const socketPath = url.pathname === '/' ? undefined : url.pathname;
-    const transport = {
-      kind: 'ssh',
-      host,
-      ...(port && { port }),
-      ...(user && { user }),
-      ...(socketPath && { socketPath }),
-    } as const;
-    return { endpoint: { kind: 'ssh', url: text, remoteHost, source }, transport };
-  }
+function toSshTransport({ host, port, url }: RemoteAddress, source: string): EngineTransport {
+  const user = decodeURIComponent(url.username);
+  // ssh(1) would interpret a leading dash as an option.
+  if (host.startsWith('-') || user.startsWith('-'))
+    throw invalidUrlError(source, 'host and user must not start with a dash');
+  const socketPath = url.pathname === '/' ? undefined : url.pathname;
+  return { kind: 'ssh', host, ...(port && { port }), ...(user && { user }), ...(socketPath && { socketPath }) };
+}
+
+function toTcpTransport(
+  { scheme, host, port, url }: RemoteAddress,
+  source: string,
+  configuredTls: TlsMaterial | undefined,
+  verifyByDefault: boolean,
+): EngineTransport {
   if (url.username !== '') throw invalidUrlError(source, 'a user in it is not supported');
   if (url.pathname !== '/') throw invalidUrlError(source, 'it has a path');
-  const material =
-    scheme === 'http' ? undefined : (tls ?? (scheme === 'https' ? { verify: verifyByDefault } : undefined));
-  const effectivePort = port ?? (material === undefined ? 2375 : 2376);
-  const transport = { kind: 'tcp', host, port: effectivePort, ...(material && { tls: material }) } as const;
-  return { endpoint: { kind: 'tcp', url: text, remoteHost, source }, transport };
+  const defaultTls = scheme === 'https' ? { verify: verifyByDefault } : undefined;
+  const tls = scheme === 'http' ? undefined : (configuredTls ?? defaultTls);
+  const defaultPort = tls === undefined ? 2375 : 2376;
+  return { kind: 'tcp', host, port: port ?? defaultPort, ...(tls && { tls }) };
 }
 
 function unixConnection(socketPath: string, source: string, url = `unix://${socketPath}`): EngineConnection {

@@ -7,6 +7,7 @@ import { homedir } from 'node:os';
 import { remoteHostOf, resolveEndpoint } from './endpoint.js';
 import type { EndpointOptions, EngineConnection, Machine } from './endpoint.js';
 import type { Engine } from './engine.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export type * from './engine.js';
 export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
@@ -32,9 +33,13 @@ export async function openEngine(options: EndpointOptions = {}): Promise<Engine>
 async function openFirstAvailable(choices: readonly EndpointOptions[]): Promise<Engine> {
   const engines = await Promise.all(choices.map(openSingleEngine));
   const probes = engines.map((engine) => engine.swarm.listHosts().then(() => engine));
-  const first = await Promise.any(probes).catch(() => undefined);
+  const first = await Promise.any(probes).catch(ignoreError('The error of the first manager is reported instead'));
   await Promise.all(engines.filter((engine) => engine !== first).map((engine) => engine.close()));
-  return first ?? (await (probes[0] ?? Promise.reject(new TypeError('No engine is named'))));
+  if (first) return first;
+  // All probes have failed, so this rejects with the error of the first one.
+  const [firstProbe] = probes;
+  if (!firstProbe) throw new TypeError('No engine was specified');
+  return await firstProbe;
 }
 
 async function openSingleEngine(options: EndpointOptions): Promise<Engine> {

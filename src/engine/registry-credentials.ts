@@ -73,7 +73,8 @@ function storedCredentials(auths: unknown, key: string): RegistryCredentials | n
   };
   const identitytoken = text('identitytoken');
   if (identitytoken !== undefined) return { serveraddress: key, identitytoken };
-  const [, user, secret] = /^([^:]*):(.*)$/s.exec(Buffer.from(text('auth') ?? '', 'base64').toString('utf8')) ?? [];
+  const decodedAuth = Buffer.from(text('auth') ?? '', 'base64').toString('utf8');
+  const [, user, secret] = /^([^:]*):(.*)$/s.exec(decodedAuth) ?? [];
   const username = user ?? text('username');
   const password = secret?.replace(/\0+$/, '') ?? text('password');
   return username === undefined || password === undefined ? null : { serveraddress: key, username, password };

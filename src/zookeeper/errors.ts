@@ -123,10 +123,9 @@ export function sessionError(
   } = {},
 ): ZkdError {
   const { verb, path } = operation;
-  const words = options.explanation ?? EXPLANATIONS[reason] ?? reason;
-  const message =
-    (options.explanation === undefined ? NODE_MESSAGES[reason]?.(operation) : undefined) ??
-    `Cannot ${verb} znode "${path}": ${words}`;
+  const nodeMessage = options.explanation === undefined ? NODE_MESSAGES[reason]?.(operation) : undefined;
+  const explanation = options.explanation ?? EXPLANATIONS[reason] ?? reason;
+  const message = nodeMessage ?? `Cannot ${verb} znode "${path}": ${explanation}`;
   const isUnknown = options.outcome === 'unknown';
   const suggestion = options.suggestion ?? SUGGESTIONS[reason]?.(path);
   const suggestions = suggestion === undefined ? [] : [suggestion];
@@ -138,7 +137,7 @@ export function sessionError(
 }
 
 /** Codes that say more than their reason, or have none here, with what to do about them. */
-const CODE_EXPLANATIONS = new Map<number, readonly [why: string, suggestion: Suggestion]>([
+const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggestion: Suggestion]>([
   [-1, ['the server has an internal error', cmd`zkd cluster logs`]],
   [-3, ['the server finds its data inconsistent', cmd`zkd cluster logs`]],
   [-5, ['the server cannot read the request', cmd`zkd cluster logs`]],
@@ -169,11 +168,11 @@ export function codeError(code: number, operation: ZnodeOperation, outcome?: Out
   const cause = CODE_EXPLANATIONS.get(code);
   if (reason !== undefined)
     return sessionError(reason, operation, { outcome, ...(cause && { explanation: cause[0], suggestion: cause[1] }) });
-  const [why, suggestion] = cause ?? [
+  const [explanation, suggestion] = cause ?? [
     `the server answers with error ${code}, which zkd does not know`,
     cmd`zkd cluster logs`,
   ];
-  return new ZkdError('failure', `Cannot ${operation.verb} znode "${operation.path}": ${why}`, {
+  return new ZkdError('failure', `Cannot ${operation.verb} znode "${operation.path}": ${explanation}`, {
     details: { reason: 'unsupported', path: operation.path, code },
     suggestions: [suggestion],
   });

@@ -64,17 +64,14 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (signal?.aborted) return;
       const tlsFailure = tls && describeTlsFailure(error, tls);
-      if (tlsFailure)
-        return fail(
-          error.code === 'CERT_HAS_EXPIRED' ? 'certificate-expired' : 'tls-failed',
-          `${server} ${tlsFailure}`,
-          error,
-          tlsFailure,
-        );
-      const closed = error.code === 'ECONNRESET' || error.code === 'EPIPE';
-      // Some proxies end a connection with a reset after the whole answer.
-      if (closed && chunks.length > 0) return;
-      fail(closed ? 'closed' : 'port-closed', `${server} cannot be reached: ${error.message}`, error);
+      if (tlsFailure) {
+        const reason = error.code === 'CERT_HAS_EXPIRED' ? 'certificate-expired' : 'tls-failed';
+        return fail(reason, `${server} ${tlsFailure}`, error, tlsFailure);
+      }
+      const isReset = error.code === 'ECONNRESET' || error.code === 'EPIPE';
+      // Some proxies reset the connection after the complete response.
+      if (isReset && chunks.length > 0) return;
+      fail(isReset ? 'closed' : 'port-closed', `${server} cannot be reached: ${error.message}`, error);
     });
     socket.on('close', () => {
       clearTimeout(timer);

@@ -75,18 +75,15 @@ export interface ServerProbe extends FourLetterProbe {
   readonly roundTrip: (address: Address, options: RoundTripOptions) => Promise<RoundTrip>;
 }
 
-export const queryServer: ServerProbe = Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
-  (address, word, options) =>
-    withDebugLog('zookeeper', `${word} ${formatServer(address)}`, sendFourLetterWord(address, word, options)),
-  {
-    roundTrip: async (address, options) =>
-      withDebugLog(
-        'zookeeper',
-        `round trip ${formatServer(address)}`,
-        (await import('./round-trip.js')).roundTrip(address, options),
-      ),
-  },
-);
+const sendLoggedWord: FourLetterProbe = (address, word, options) =>
+  withDebugLog('zookeeper', `${word} ${formatServer(address)}`, sendFourLetterWord(address, word, options));
+
+async function runLoggedRoundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
+  const { roundTrip } = await import('./round-trip.js');
+  return withDebugLog('zookeeper', `round trip ${formatServer(address)}`, roundTrip(address, options));
+}
+
+export const queryServer: ServerProbe = Object.assign(sendLoggedWord, { roundTrip: runLoggedRoundTrip });
 
 /**
  * Opens a session. The client loads at the first call. `ZKD_CLIENT=zookeeper` selects the one of the npm package

@@ -18,7 +18,9 @@ export async function* keepSession<T>(
 ): AsyncGenerator<T, never, undefined> {
   let wasConnected = true;
   const report = (isConnected: boolean): void => {
-    if (isConnected !== wasConnected) onConnection?.((wasConnected = isConnected));
+    if (isConnected === wasConnected) return;
+    wasConnected = isConnected;
+    onConnection?.(isConnected);
   };
   for (;;) {
     const session = await unlessAborted(open(), signal);

@@ -15,12 +15,10 @@ export function checkPath(path: string): string {
   if (path.startsWith('/') && !INVALID.test(path)) return path;
   const problem = findPathProblem(path);
   if (problem === undefined) return path;
+  const isOnlySlashMissing = problem === NOT_ABSOLUTE && path !== '' && findPathProblem(`/${path}`) === undefined;
   throw new ZkdError('usage', `${JSON.stringify(path)} is not a valid znode path: ${problem}`, {
     details: { reason: 'invalid-path', path },
-    suggestions:
-      problem === NOT_ABSOLUTE && path !== '' && findPathProblem(`/${path}`) === undefined
-        ? [`Did you mean "/${path}"?`]
-        : [],
+    suggestions: isOnlySlashMissing ? [`Did you mean "/${path}"?`] : [],
   });
 }
 

@@ -5,6 +5,7 @@
  * Each write waits for the answer to the previous one. A write that arrives during an fsync also waits for the next
  * one, and on a slow disk the leader drops its followers for that delay (`syncLimit`).
  */
+import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { setLoopAwareTimeout } from '../runtime/async/loop-aware-timeout.js';
 import type { Address } from './four-letter-words.js';
@@ -17,6 +18,7 @@ import {
 } from './protocol/jute.js';
 import { PacketSplitter } from './protocol/packet-reader.js';
 import { openSocket } from './server-socket.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export type RoundTrip =
   /** `session` has ended. `zxids` are those of its first and its last answer, if the server has accepted the writes. */
@@ -59,79 +61,114 @@ const CLOSE_XID = 2;
 /** The connection counts against `maxClientCnxns` until the server has closed it. A proxy may not pass that on. */
 const DISCONNECT_TIMEOUT_MS = 500;
 
-/** Rejects only if the signal aborts. */
+/** Opens a session, sends empty transactions, and closes the session. Rejects only if the signal aborts. */
 export function roundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
-  const { timeoutMs, signal, after, writes = 1, isPipelined = false, onGrant } = options;
+  const { signal } = options;
   return new Promise((resolve, reject) => {
-    const splitter = new PacketSplitter();
-    let session: SessionKey | undefined;
-    let firstZxid: bigint | undefined;
-    let writeMs: number | undefined;
-    let grantedAt = 0;
-    let unsent = writes;
-    let pendingReplies = writes;
-    let success: RoundTrip | undefined;
-    let cancelTimeout = (): void => undefined;
-    const end = (failure: RoundTrip): void => {
-      cancelTimeout();
-      socket.destroy();
-      if (signal?.aborted) reject(signal.reason as Error);
-      else resolve(success ?? failure);
-    };
-    const restartTimeout = (ms: number): void => {
-      cancelTimeout();
-      cancelTimeout = setLoopAwareTimeout(ms, () => end({ outcome: 'silent' }));
-    };
-    const succeed = (result: RoundTrip): void => {
-      success = result;
-      socket.end();
-      restartTimeout(DISCONNECT_TIMEOUT_MS);
-    };
-    const sendNext = (): void => {
-      const count = isPipelined ? unsent : Math.min(unsent, 1);
-      unsent -= count;
-      // Opening a session is a write of the quorum, unless sessions are local. A transaction always is one.
-      const write = transactionPacket(WRITE_XID, [{ kind: 'check', path: '/' }]);
-      if (count > 0) socket.write(Buffer.concat(Array.from({ length: count }, () => write)));
-      else if (pendingReplies === 0) socket.write(closePacket(CLOSE_XID));
-      restartTimeout(timeoutMs);
-    };
-    const receive = (packet: Buffer): void => {
-      if (success) return;
-      if (after) succeed({ outcome: 'done', session: after });
-      else if (session) receiveReply(packet, session);
-      else {
-        session = readConnectResponse(packet);
-        grantedAt = performance.now();
-        onGrant?.();
-        sendNext();
-      }
-    };
-    const receiveReply = (packet: Buffer, granted: SessionKey): void => {
-      const zxid = packet.readBigInt64BE(4);
-      const code = packet.readInt32BE(12);
-      if (packet.readInt32BE() === CLOSE_XID || code === NOT_AUTHENTICATED) {
-        const zxids = firstZxid && code === 0 ? { first: firstZxid, last: zxid } : undefined;
-        succeed({ outcome: 'done', session: granted, zxids, writeMs });
-        return;
-      }
-      if (code === 0) firstZxid ??= zxid;
-      writeMs ??= performance.now() - grantedAt;
-      pendingReplies -= 1;
-      sendNext();
-    };
-    const onData = (chunk: Buffer): void => {
-      try {
-        for (const packet of splitter.split(chunk)) receive(packet);
-      } catch (error) {
-        if (!(error instanceof RangeError)) throw error;
-        end({ outcome: 'closed' });
-      }
-    };
-    const request = connectPacket(SESSION_TIMEOUT_MS, 0n, after);
-    const socket = openSocket(address, address.tls, (ready) => ready.write(request), onData);
-    restartTimeout(timeoutMs);
-    socket.on('error', () => undefined).on('close', () => end({ outcome: 'closed' }));
-    if (signal) addAbortSignal(signal, socket);
+    const onEnd = (result: RoundTrip): void => (signal?.aborted ? reject(signal.reason as Error) : resolve(result));
+    const connection = new RoundTripConnection(address, options, onEnd);
+    if (signal) addAbortSignal(signal, connection.socket);
   });
+}
+
+class RoundTripConnection {
+  readonly socket: Socket;
+  readonly #options: RoundTripOptions;
+  readonly #onEnd: (result: RoundTrip) => void;
+  readonly #splitter = new PacketSplitter();
+  #session: SessionKey | undefined;
+  #firstZxid: bigint | undefined;
+  #writeMs: number | undefined;
+  #grantedAt = 0;
+  #unsentWrites: number;
+  #pendingReplies: number;
+  #success: RoundTrip | undefined;
+  #cancelTimeout = (): void => undefined;
+
+  constructor(address: Address, options: RoundTripOptions, onEnd: (result: RoundTrip) => void) {
+    this.#options = options;
+    this.#onEnd = onEnd;
+    this.#unsentWrites = options.writes ?? 1;
+    this.#pendingReplies = this.#unsentWrites;
+    const request = connectPacket(SESSION_TIMEOUT_MS, 0n, options.after);
+    this.socket = openSocket(
+      address,
+      address.tls,
+      (socket) => socket.write(request),
+      (chunk) => this.#receiveChunk(chunk),
+    );
+    this.#restartTimeout(options.timeoutMs);
+    this.socket.on('error', ignoreError('The round trip reports that the connection was closed'));
+    this.socket.on('close', () => this.#end({ outcome: 'closed' }));
+  }
+
+  #receiveChunk(chunk: Buffer): void {
+    try {
+      for (const packet of this.#splitter.split(chunk)) this.#receivePacket(packet);
+    } catch (error) {
+      // A RangeError means that the server does not speak the protocol.
+      if (!(error instanceof RangeError)) throw error;
+      this.#end({ outcome: 'closed' });
+    }
+  }
+
+  #receivePacket(packet: Buffer): void {
+    if (this.#success) return;
+    const { after } = this.#options;
+    if (after) this.#succeed({ outcome: 'done', session: after });
+    else if (this.#session) this.#receiveReply(packet, this.#session);
+    else this.#receiveSession(packet);
+  }
+
+  #receiveSession(packet: Buffer): void {
+    this.#session = readConnectResponse(packet);
+    this.#grantedAt = performance.now();
+    this.#options.onGrant?.();
+    this.#sendNext();
+  }
+
+  #receiveReply(packet: Buffer, session: SessionKey): void {
+    const xid = packet.readInt32BE();
+    const zxid = packet.readBigInt64BE(4);
+    const code = packet.readInt32BE(12);
+    if (xid === CLOSE_XID || code === NOT_AUTHENTICATED) {
+      const zxids = this.#firstZxid && code === 0 ? { first: this.#firstZxid, last: zxid } : undefined;
+      this.#succeed({ outcome: 'done', session, zxids, writeMs: this.#writeMs });
+      return;
+    }
+    if (code === 0) this.#firstZxid ??= zxid;
+    this.#writeMs ??= performance.now() - this.#grantedAt;
+    this.#pendingReplies -= 1;
+    this.#sendNext();
+  }
+
+  /** Sends the next transactions. After the reply to the last one, closes the session. */
+  #sendNext(): void {
+    const count = this.#options.isPipelined ? this.#unsentWrites : Math.min(this.#unsentWrites, 1);
+    this.#unsentWrites -= count;
+    // Opening a session needs no quorum if sessions are local, but a transaction always does.
+    const write = transactionPacket(WRITE_XID, [{ kind: 'check', path: '/' }]);
+    if (count > 0) this.socket.write(Buffer.concat(Array.from({ length: count }, () => write)));
+    else if (this.#pendingReplies === 0) this.socket.write(closePacket(CLOSE_XID));
+    this.#restartTimeout(this.#options.timeoutMs);
+  }
+
+  /** Records the result, and waits for the server to close the connection. */
+  #succeed(result: RoundTrip): void {
+    this.#success = result;
+    this.socket.end();
+    this.#restartTimeout(DISCONNECT_TIMEOUT_MS);
+  }
+
+  #restartTimeout(timeoutMs: number): void {
+    this.#cancelTimeout();
+    this.#cancelTimeout = setLoopAwareTimeout(timeoutMs, () => this.#end({ outcome: 'silent' }));
+  }
+
+  /** Ends the round trip. `failure` is its result unless it has already succeeded. */
+  #end(failure: RoundTrip): void {
+    this.#cancelTimeout();
+    this.socket.destroy();
+    this.#onEnd(this.#success ?? failure);
+  }
 }

@@ -5,6 +5,7 @@
 import { sendFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
 import type { TlsOptions } from './port.js';
 import type { SocketAddress } from './server-socket.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** The minor release of ZooKeeper 3 that introduced each request. */
 const INTRODUCED_IN_MINOR = {
@@ -32,10 +33,11 @@ export function createSupportCheck(
   let minorVersion: Promise<number | undefined> | undefined;
   return async (request) => {
     const options = { timeoutMs: TIMEOUT_MS, signal };
-    const minor = await (minorVersion ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
+    minorVersion ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
       parseMinorVersion,
-      () => undefined,
-    ));
+      ignoreError('The version of the server is treated as unknown'),
+    );
+    const minor = await minorVersion;
     return minor === undefined ? undefined : minor >= INTRODUCED_IN_MINOR[request];
   };
 }

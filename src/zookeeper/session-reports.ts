@@ -73,12 +73,21 @@ export function parseDump(text: string, now = Date.now()): SessionDump {
     const session = /^\s*(0x[0-9a-f]+)(?:\t(\d+)ms)?:?$/i.exec(line);
     const id = parseSessionId(session?.[1] ?? '') ?? '0x0';
     if (section === 'sessions') {
-      expiry = session ? expiry : (parseExpiry(line, now) ?? (line.startsWith('Global Sessions') ? undefined : expiry));
-      if (session) timeouts.set(id, parseInteger(session[2]) ?? timeouts.get(id) ?? null);
-      if (session && expiry !== undefined && session[2] === undefined) expiries.set(id, expiry);
+      if (session) {
+        timeouts.set(id, parseInteger(session[2]) ?? timeouts.get(id) ?? null);
+        if (expiry !== undefined && session[2] === undefined) expiries.set(id, expiry);
+      } else if (line.startsWith('Global Sessions')) {
+        expiry = undefined;
+      } else {
+        expiry = parseExpiry(line, now) ?? expiry;
+      }
     } else if (section === 'ephemerals') {
-      if (session) ephemerals.set(id, (paths = []));
-      else if (line.startsWith('\t')) paths?.push(line.slice(1));
+      if (session) {
+        paths = [];
+        ephemerals.set(id, paths);
+      } else if (line.startsWith('\t')) {
+        paths?.push(line.slice(1));
+      }
     }
   }
   return { timeouts, expiries, ephemerals };

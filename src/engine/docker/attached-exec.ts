@@ -14,6 +14,7 @@ import { createExec, waitForExitCode, runExec, type Exec } from './exec.js';
 import SIGNAL_SCRIPT from './signal-command.sh';
 import { readFrames } from './streams.js';
 import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, TerminalSize } from '../engine.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
  * If a command cannot be started, the engine writes the error to the command's output, and always reports exit code
@@ -48,7 +49,7 @@ export async function startAttachedExec(
   const connection = await exec.start({ Detach: false, Tty: terminal !== undefined, hijack: true });
   const attached = new DockerAttachedExec(docker, exec, connection, { container: id, options, execId, operation });
   // The command may have read the terminal's size before this call, so the size only applies from now on.
-  if (terminal) attached.resize(terminal).catch(() => undefined);
+  if (terminal) attached.resize(terminal).catch(ignoreError('The command also runs with the default terminal size'));
   return attached;
 }
 
@@ -91,7 +92,8 @@ class DockerAttachedExec implements AttachedExec {
 
   resize(size: TerminalSize): Promise<void> {
     // Send the sizes one after the other, so that the last one is final.
-    this.#resizes = this.#resizes.catch(() => undefined).then(() => this.#translateErrors(() => this.#resize(size)));
+    const previous = this.#resizes.catch(ignoreError('The new terminal size replaces the one that failed'));
+    this.#resizes = previous.then(() => this.#translateErrors(() => this.#resize(size)));
     return this.#resizes;
   }
 
@@ -99,11 +101,10 @@ class DockerAttachedExec implements AttachedExec {
     const { container, options, execId } = this.#context;
     const command = ['sh', '-c', SIGNAL_SCRIPT, 'zkd-signal', `${EXEC_ID_VARIABLE}=${execId}`, name];
     return this.#translateErrors(async () => {
-      const found = runExec(this.#docker, container, {
-        command,
-        ...(options.user !== undefined && { user: options.user }),
-      });
-      return (await ignoreApiError(found, /is not running|no such container/i))?.exitCode === 0;
+      const user = options.user === undefined ? {} : { user: options.user };
+      const signalling = runExec(this.#docker, container, { command, ...user });
+      const result = await ignoreApiError(signalling, /is not running|no such container/i);
+      return result?.exitCode === 0;
     });
   }
 

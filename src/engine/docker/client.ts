@@ -43,12 +43,8 @@ export class DockerClient extends Docker {
   }
 
   override getImage(name: string): Docker.Image {
-    return super.getImage(
-      name
-        .split('/')
-        .map((part) => encodePathSegment('image', part))
-        .join('/'),
-    );
+    const segments = name.split('/').map((segment) => encodePathSegment('image', segment));
+    return super.getImage(segments.join('/'));
   }
 
   override getNetwork(id: string): Docker.Network {
@@ -86,16 +82,12 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
   const signal = AbortSignal.timeout(pingTimeoutMs);
   try {
     // dockerode's `ping` does not return the headers.
-    const response = (await createSender(modem)(
-      { method: 'GET', path: '/_ping', isStream: true },
-      signal,
-    )) as IncomingMessage;
+    const send = createSender(modem);
+    const response = (await send({ method: 'GET', path: '/_ping', isStream: true }, signal)) as IncomingMessage;
     await text(response);
-    const { headers } = response;
-    return new DockerClient(
-      createSender(modem, negotiateApiVersion(headers['api-version'])),
-      'libpod-api-version' in headers,
-    );
+    const version = negotiateApiVersion(response.headers['api-version']);
+    const isPodman = 'libpod-api-version' in response.headers;
+    return new DockerClient(createSender(modem, version), isPodman);
   } catch (error) {
     if (error instanceof EngineApiError) return new DockerClient(createSender(modem));
     agent.destroy();

@@ -1,13 +1,14 @@
 /** The calls of a Docker engine for the life of containers. */
-import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
+import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
-import type { ContainerCalls, ContainerDetails } from '../containers.js';
+import type { ContainerCalls, ContainerDetails, RestartPolicy } from '../containers.js';
 import { toCreateBody, toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
 import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
 import { UNSUPPORTED_CALL, prepareContainer } from './podman.js';
 import { toContainerSpec } from './read-spec.js';
 import { formatFilters } from './resources.js';
+import type { DockerClient } from './client.js';
 
 /** How long to wait for a removal that another client has started. */
 const REMOVAL_WAIT = { timeoutMs: 60_000, intervalMs: 100 };
@@ -43,17 +44,9 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
     link.execute(`unpause container "${id}"`, (docker) => docker.getContainer(id).unpause(), /is not paused/i),
 
   removeContainer: (id, { force = false, anonymousVolumes = false } = {}) =>
-    link.execute(`remove container "${id}"`, async (docker) => {
-      try {
-        await docker.getContainer(id).remove({ force, v: anonymousVolumes });
-      } catch (error) {
-        if (isApiError(error, /no such container/i)) return;
-        if (!isApiError(error, /removal .* is already in progress/i)) throw error;
-        const fullId = (await findContainer(link, id))?.id;
-        if (fullId && !(await retryUntil(async () => !(await findContainer(link, fullId)) || undefined, REMOVAL_WAIT)))
-          throw error;
-      }
-    }),
+    link.execute(`remove container "${id}"`, (docker) =>
+      removeContainer(link, docker, id, { force, v: anonymousVolumes }),
+    ),
 
   renameContainer: (id, name) =>
     link.execute(
@@ -63,19 +56,7 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
     ),
 
   setRestartPolicy: (id, policy) =>
-    link.execute(`set the restart policy of container "${id}"`, async (docker) => {
-      try {
-        await retryWhile(
-          isUpdateRace,
-          () => docker.getContainer(id).update({ RestartPolicy: { Name: policy } }),
-          UPDATE_RETRY,
-        );
-      } catch (error) {
-        // The container may have been created with this policy, see `ContainerSpec.deferredRestart`.
-        if (!isApiError(error, UNSUPPORTED_CALL) || (await findContainer(link, id))?.restartPolicy !== policy)
-          throw error;
-      }
-    }),
+    link.execute(`set the restart policy of container "${id}"`, (docker) => setRestartPolicy(link, docker, id, policy)),
 
   readSpec: async (id) =>
     toContainerSpec(await link.attempt(`inspect container "${id}"`, (docker) => docker.getContainer(id).inspect())),
@@ -92,6 +73,42 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
       (await docker.listContainers({ all: true, filters: formatFilters(labels) })).map(toContainerSummary),
     ),
 });
+
+/** Removes a container. If another client is already removing it, waits until it is gone. */
+async function removeContainer(
+  link: DockerLink,
+  docker: DockerClient,
+  id: string,
+  query: { readonly force: boolean; readonly v: boolean },
+): Promise<void> {
+  try {
+    await docker.getContainer(id).remove(query);
+  } catch (error) {
+    if (isApiError(error, /no such container/i)) return;
+    if (!isApiError(error, /removal .* is already in progress/i)) throw error;
+    const container = await findContainer(link, id);
+    if (!container) return;
+    const isRemoved = await waitUntil(async () => !(await findContainer(link, container.id)), REMOVAL_WAIT);
+    if (!isRemoved) throw error;
+  }
+}
+
+async function setRestartPolicy(
+  link: DockerLink,
+  docker: DockerClient,
+  id: string,
+  policy: RestartPolicy,
+): Promise<void> {
+  const update = () => docker.getContainer(id).update({ RestartPolicy: { Name: policy } });
+  try {
+    await retryWhile(isUpdateRace, update, UPDATE_RETRY);
+  } catch (error) {
+    if (!isApiError(error, UNSUPPORTED_CALL)) throw error;
+    // The container may have been created with this policy; see `ContainerSpec.deferredRestart`.
+    const container = await findContainer(link, id);
+    if (container?.restartPolicy !== policy) throw error;
+  }
+}
 
 export async function findContainer(link: DockerLink, idOrName: string): Promise<ContainerDetails | undefined> {
   const found = await link.find(

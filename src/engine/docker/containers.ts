@@ -171,9 +171,9 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
 export function toContainerDetails(inspected: InspectedContainer): ContainerDetails {
   const { State: state, Config: config, HostConfig: host, NetworkSettings: net } = inspected;
   const startedAt = parseTimestamp(state.StartedAt);
-  const word = toContainerState(state.Status);
-  // After a power cut, podman 4 calls containers "created" that were running.
-  const status = word === 'created' && startedAt !== null ? 'exited' : word;
+  const reportedState = toContainerState(state.Status);
+  // After a power failure, podman 4 reports containers that were running as "created".
+  const status = reportedState === 'created' && startedAt !== null ? 'exited' : reportedState;
   return {
     id: inspected.Id,
     name: stripLeadingSlash(inspected.Name),
@@ -247,10 +247,11 @@ function actionOf({ Type, Action, HealthStatus }: EventMessage): string {
  * zone.
  */
 export function toUtc(time: string): string {
-  const zoned = /^(.*?)(\.\d+)?([+-]\d\d:\d\d)$/.exec(time);
-  return zoned === null
-    ? time
-    : `${new Date(`${zoned[1] ?? ''}${zoned[3] ?? ''}`).toISOString().slice(0, 19)}${zoned[2] ?? ''}Z`;
+  const match = /^(.*?)(\.\d+)?([+-]\d\d:\d\d)$/.exec(time);
+  if (match === null) return time;
+  const [, localTime = '', fraction = '', offset = ''] = match;
+  const wholeSeconds = new Date(`${localTime}${offset}`).toISOString().slice(0, 19);
+  return `${wholeSeconds}${fraction}Z`;
 }
 
 /** Converts an environment to `K=V` strings. */

@@ -10,6 +10,7 @@ import { stableEngineId } from './podman.js';
 import { formatFilters } from './resources.js';
 import { readLines, formatTimeQuery } from './streams.js';
 import { volumeCalls } from './volumes.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 /** An engine without what the manager of a swarm adds: see `swarm/swarm-engine.ts`. */
 export type LocalEngine = Omit<Engine, 'swarm'>;
@@ -61,7 +62,7 @@ export const createDockerEngine = (link: DockerLink, findCredentials: FindCreden
     const response = link.attempt(action, (docker) =>
       docker.withSignal(signal).getEvents({ filters: formatFilters(labels), ...period }),
     );
-    response.catch(() => undefined);
+    void markHandled(response);
     async function* read(): AsyncGenerator<EngineEvent, void, undefined> {
       for await (const line of readLines((await response) as AsyncIterable<Buffer>))
         yield toEngineEvent(JSON.parse(line) as EventMessage, line);

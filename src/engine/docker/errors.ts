@@ -147,16 +147,20 @@ export function parsePortConflict(engineMessage: string): { address?: string; po
 }
 
 function fromApiError(error: EngineApiError, operation: EngineOperation): ZkdError {
-  const { action, reason: wanted } = operation;
-  const found = reasonOf(error.engineMessage);
-  const reason = wanted !== undefined && found !== 'disk-full' && found !== 'unreachable' ? wanted : found;
+  const { action } = operation;
+  const detectedReason = reasonOf(error.engineMessage);
+  const isEngineFailure = detectedReason === 'disk-full' || detectedReason === 'unreachable';
+  const reason = isEngineFailure ? detectedReason : (operation.reason ?? detectedReason);
   const details: Record<string, unknown> = { reason, engine: error.engineMessage };
   let message = `Cannot ${action}: ${error.engineMessage}`;
   if (reason === 'port-taken') {
     const { address, port } = parsePortConflict(error.engineMessage);
-    Object.assign(details, { ...(port !== undefined && { port }), ...(address !== undefined && { address }) });
-    if (port !== undefined)
-      message = `Cannot ${action}: port ${address === undefined ? '' : `${address}:`}${port} is taken`;
+    if (port !== undefined) {
+      details['port'] = port;
+      const binding = address === undefined ? port : `${address}:${port}`;
+      message = `Cannot ${action}: port ${binding} is taken`;
+    }
+    if (address !== undefined) details['address'] = address;
   }
   return new ZkdError(EXIT_CODES[reason], withShortIds(message), {
     cause: error,

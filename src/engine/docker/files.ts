@@ -89,7 +89,8 @@ export async function readEntry(
   path: string,
 ): Promise<(FileEntry & ArchivedFile) | undefined> {
   const archive = await readArchive(docker, id, path, isRegular);
-  const file = archive && [...(await unpackArchive(archive)).values()][0];
+  if (archive === undefined) return undefined;
+  const [file] = (await unpackArchive(archive)).values();
   return file && { path, ...file };
 }
 
@@ -99,7 +100,8 @@ export async function readFiles(docker: DockerClient, id: string, path: string):
   if (archive === undefined) return new Map();
   // Names in the archive begin with the last part of the path.
   const parent = posix.dirname(posix.resolve('/', path));
-  return new Map([...(await unpackArchive(archive))].map(([name, { content }]) => [posix.join(parent, name), content]));
+  const files = await unpackArchive(archive);
+  return new Map([...files].map(([name, { content }]) => [posix.join(parent, name), content]));
 }
 
 export async function* streamFiles(docker: DockerClient, id: string, path: string): AsyncGenerator<StreamedFile> {
@@ -115,10 +117,12 @@ export async function* streamFiles(docker: DockerClient, id: string, path: strin
 
 export async function hasFile(docker: DockerClient, id: string, folder: string, prefix: string): Promise<boolean> {
   const response = await openArchive(docker, 'getArchive', id, folder);
-  return (
-    response !== undefined &&
-    (await hasEntry(response, `${posix.basename(folder)}/${prefix}`).finally(() => response.destroy()))
-  );
+  if (response === undefined) return false;
+  try {
+    return await hasEntry(response, `${posix.basename(folder)}/${prefix}`);
+  } finally {
+    response.destroy();
+  }
 }
 
 /** Returns the archive of a path; undefined if the path does not exist or is not wanted. */
@@ -130,8 +134,9 @@ async function readArchive(
 ): Promise<IncomingMessage | undefined> {
   const response = await openArchive(docker, 'getArchive', id, path);
   if (response === undefined) return undefined;
-  if (!shouldRead(pathStat(response))) return void response.destroy();
-  return response;
+  if (shouldRead(pathStat(response))) return response;
+  response.destroy();
+  return undefined;
 }
 
 /** Sends an archive as it arrives. */

@@ -63,6 +63,7 @@ export class DockerLink {
 
   async #connect(): Promise<DockerClient> {
     if (this.#isClosed) throw new Error('The connection was closed before it was made');
-    return negotiateClient((this.#connection = createDockerConnection(this.#transport)));
+    this.#connection = createDockerConnection(this.#transport);
+    return negotiateClient(this.#connection);
   }
 }

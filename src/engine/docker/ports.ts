@@ -17,7 +17,8 @@ export type ListedPorts = Nullable<readonly { IP?: string; PrivatePort: number; 
 export function toPortMap(ports: readonly PortBinding[]): Record<string, { HostIp: string; HostPort: string }[]> {
   const map: Record<string, { HostIp: string; HostPort: string }[]> = {};
   for (const { containerPort, hostAddress, hostPort } of ports) {
-    (map[`${containerPort}/tcp`] ??= []).push({ HostIp: hostAddress, HostPort: String(hostPort) });
+    const key = `${containerPort}/tcp`;
+    map[key] = [...(map[key] ?? []), { HostIp: hostAddress, HostPort: String(hostPort) }];
   }
   return map;
 }
@@ -51,13 +52,12 @@ export function exposedPorts(map: Nullable<Readonly<Record<string, unknown>>>): 
   const exposed = Object.entries(map ?? {}).flatMap(([key, hosts]) => {
     const [port = '', protocol = 'tcp'] = key.split('/');
     if (protocol !== 'tcp' && protocol !== 'udp') return [];
-    const toPortBindings = (Array.isArray(hosts) ? (hosts as { HostIp?: string; HostPort?: string }[]) : []).map(
-      ({ HostIp, HostPort }) => ({
-        hostAddress: HostIp || '0.0.0.0',
-        hostPort: Number(HostPort ?? 0),
-      }),
-    );
-    return [{ port: Number.parseInt(port, 10), protocol, bindings: ipv4Only(toPortBindings) } as const];
+    const hostPorts = Array.isArray(hosts) ? (hosts as { HostIp?: string; HostPort?: string }[]) : [];
+    const bindings = hostPorts.map(({ HostIp, HostPort }) => ({
+      hostAddress: HostIp || '0.0.0.0',
+      hostPort: Number(HostPort ?? 0),
+    }));
+    return [{ port: Number.parseInt(port, 10), protocol, bindings: ipv4Only(bindings) } as const];
   });
   return sortByPort(exposed);
 }
@@ -68,15 +68,15 @@ export function listedPorts(listed: ListedPorts): ExposedPort[] {
   for (const { IP, PrivatePort: port, PublicPort, Type: protocol } of listed ?? []) {
     if (protocol !== 'tcp' && protocol !== 'udp') continue;
     const key = `${port}/${protocol}`;
-    const before = exposed.get(key)?.bindings ?? [];
-    const more = PublicPort !== undefined && IP !== undefined ? [{ hostAddress: IP, hostPort: PublicPort }] : [];
-    exposed.set(key, { port, protocol, bindings: ipv4Only([...before, ...more]) });
+    const known = exposed.get(key)?.bindings ?? [];
+    const added = PublicPort !== undefined && IP !== undefined ? [{ hostAddress: IP, hostPort: PublicPort }] : [];
+    exposed.set(key, { port, protocol, bindings: ipv4Only([...known, ...added]) });
   }
   return sortByPort([...exposed.values()]);
 }
 
-function ipv4Only(toPortBindings: ExposedPort['bindings']): ExposedPort['bindings'] {
-  return toPortBindings.filter(({ hostAddress }) => !hostAddress.includes(':'));
+function ipv4Only(bindings: ExposedPort['bindings']): ExposedPort['bindings'] {
+  return bindings.filter(({ hostAddress }) => !hostAddress.includes(':'));
 }
 
 function sortByPort(exposed: readonly ExposedPort[]): ExposedPort[] {

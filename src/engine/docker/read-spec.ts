@@ -30,11 +30,7 @@ export function toContainerSpec(inspected: Inspection): ContainerSpec {
         hostPort: Number(HostPort ?? 0),
       })),
     ),
-    mounts: inspected.Mounts.map(({ Name, Source, Destination, RW }): VolumeMount => ({
-      target: Destination,
-      readOnly: !RW,
-      ...(Name ? !/^[0-9a-f]{64}$/.test(Name) && { volume: Name } : { hostPath: Source }),
-    })),
+    mounts: inspected.Mounts.map(toVolumeMount),
     restart: restartPolicy as NonNullable<ContainerSpec['restart']>,
     ...(restartRetries ? { restartRetries } : {}),
     ...readLimits(host),
@@ -48,4 +44,11 @@ export function toContainerSpec(inspected: Inspection): ContainerSpec {
       },
     }),
   };
+}
+
+function toVolumeMount({ Name, Source, Destination, RW }: Inspection['Mounts'][number]): VolumeMount {
+  const mount = { target: Destination, readOnly: !RW };
+  if (!Name) return { ...mount, hostPath: Source };
+  const isAnonymous = /^[0-9a-f]{64}$/.test(Name);
+  return isAnonymous ? mount : { ...mount, volume: Name };
 }

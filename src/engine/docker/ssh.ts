@@ -13,6 +13,7 @@ import { getExtraStdio } from '../../runtime/process/extra-stdio.js';
 import { runHelper } from '../../runtime/process/run-helper.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { EngineTransport } from '../endpoint.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 type SshTarget = EngineTransport & { readonly kind: 'ssh' };
 
@@ -87,7 +88,8 @@ class StreamingAgent extends HttpAgent {
   }
 
   override createConnection(_options: unknown, callback?: (error: Error | null, stream: Duplex) => void): undefined {
-    const queueIndex = this.#count++ % MAX_CONCURRENT_LOGINS;
+    const queueIndex = this.#count % MAX_CONCURRENT_LOGINS;
+    this.#count += 1;
     this.#loginQueues[queueIndex] = (this.#loginQueues[queueIndex] ?? Promise.resolve()).then(() => {
       const socket = dial(this.#target);
       callback?.(null, socket);
@@ -119,10 +121,10 @@ async function waitForLogin(socket: ChildSocket): Promise<void> {
   const controller = new AbortController();
   const options = { signal: controller.signal };
   await Promise.race([
-    once(socket, 'answered', options),
+    once(socket, 'response', options),
     once(socket, 'close', options),
     delay(LOGIN_TIMEOUT_MS, undefined, options),
-  ]).catch(() => undefined);
+  ]).catch(ignoreError('The request that uses this connection reports the error'));
   controller.abort();
 }
 
@@ -153,12 +155,16 @@ class ChildSocket extends Duplex {
     this.#child = child;
     let stderr = '';
     let hasOutputEnded = false;
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-2000)));
-    child.stdout.once('data', () => this.emit('answered'));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      stderr = (stderr + text).slice(-2000);
+    });
+    child.stdout.once('data', () => this.emit('response'));
     child.stdout.on('data', (chunk: Buffer) => {
       if (!this.push(chunk)) child.stdout.pause();
     });
-    child.stdout.on('end', () => (hasOutputEnded = true));
+    child.stdout.on('end', () => {
+      hasOutputEnded = true;
+    });
     child.stdin.on('error', () => undefined);
     child.on('error', (error) => this.destroy(error));
     child.on('close', (status) => {

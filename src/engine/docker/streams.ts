@@ -12,6 +12,9 @@ export type Frame = OutputChunk;
 const HEADER_BYTES = 8;
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
+/** The stream types in the first byte of a frame's header. */
+const STDERR_FRAME = 2;
+const ERROR_FRAME = 3;
 /** Longer lines are split, so that a log without line ends does not fill the memory. */
 const MAX_LINE_BYTES = MIB;
 
@@ -46,12 +49,13 @@ async function* framesByChunk(
     while (pending.length >= HEADER_BYTES) {
       const kind = pending[0];
       const end = HEADER_BYTES + pending.readUInt32BE(4);
-      if (pending.length < end && (kind === 3 || end - HEADER_BYTES <= maxBufferedBytes)) break;
+      const mustBeComplete = kind === ERROR_FRAME || end - HEADER_BYTES <= maxBufferedBytes;
+      if (pending.length < end && mustBeComplete) break;
       const data = pending.subarray(HEADER_BYTES, end);
-      if (kind === 3) throw new EngineApiError(500, data.toString('utf8').trim());
+      if (kind === ERROR_FRAME) throw new EngineApiError(500, data.toString('utf8').trim());
       remainingBytes = Math.max(end - pending.length, 0);
       pending = pending.subarray(end);
-      stream = kind === 2 ? 'stderr' : 'stdout';
+      stream = kind === STDERR_FRAME ? 'stderr' : 'stdout';
       yield { stream, data };
     }
   }
@@ -119,7 +123,7 @@ async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterabl
     const first = await iterator.next();
     if (first.done === true) return;
     const chunks = prepend(first.value, iterator);
-    if ((first.value[0] ?? 0) <= 3) yield* framesByChunk(chunks);
+    if ((first.value[0] ?? 0) <= ERROR_FRAME) yield* framesByChunk(chunks);
     else for await (const line of readLines(chunks)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
   } finally {
     await iterator.return?.();
@@ -154,6 +158,10 @@ function logLine(stream: Frame['stream'], { time, parts }: { time: string; parts
 function decodeLine(parts: readonly Buffer[]): string {
   const [first] = parts;
   const bytes = first && parts.length === 1 ? first : Buffer.concat(parts);
-  const lineEnd = bytes.at(-1) === NEWLINE ? (bytes.at(-2) === CARRIAGE_RETURN ? 2 : 1) : 0;
-  return bytes.toString('utf8', 0, bytes.length - lineEnd);
+  return bytes.toString('utf8', 0, bytes.length - lineEndLength(bytes));
+}
+
+function lineEndLength(line: Buffer): number {
+  if (line.at(-1) !== NEWLINE) return 0;
+  return line.at(-2) === CARRIAGE_RETURN ? 2 : 1;
 }

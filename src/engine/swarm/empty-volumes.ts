@@ -7,6 +7,8 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { VolumeLocation } from './swarm-volumes.js';
 import type { Services } from './services.js';
+import type { SwarmHost } from './placement.js';
+import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
 
 type VolumeToEmpty = VolumeLocation & { readonly name: string };
 
@@ -30,38 +32,36 @@ export class VolumeEmptier {
   }
 
   async empty(volume: VolumeToEmpty): Promise<void> {
-    const next = (this.#nextBatch ??= this.#startBatch());
-    next.volumes.push(volume);
-    await (await next.done).get(volume.host);
+    this.#nextBatch ??= this.#startBatch();
+    const batch = this.#nextBatch;
+    batch.volumes.push(volume);
+    const jobsByHost = await batch.done;
+    await jobsByHost.get(volume.host);
   }
 
   #startBatch(): Batch {
     const volumes: VolumeToEmpty[] = [];
-    const begin = async (): Promise<ReadonlyMap<string, Promise<void>>> => {
-      await sleep(BATCH_DELAY_MS);
-      this.#nextBatch = undefined;
-      const hosts = await this.#services.hosts();
-      const jobs = [...new Set(volumes.map(({ host }) => host))].map((id): readonly [string, Promise<void>] => {
-        const host = hosts.find((other) => other.id === id);
-        // With a host that is no longer in the swarm, its data is gone.
-        if (!host) return [id, Promise.resolve()];
-        if (host.unavailableReason !== null)
-          return [id, Promise.reject(hostUnavailableError(host.name, host.unavailableReason))];
-        return [
-          id,
-          this.#emptyOn(
-            id,
-            volumes.filter((volume) => volume.host === id),
-          ),
-        ];
-      });
-      for (const [, job] of jobs) job.catch(() => undefined);
-      return new Map(jobs);
-    };
-    return { volumes, done: begin() };
+    return { volumes, done: this.#startJobs(volumes) };
   }
 
-  async #emptyOn(host: string, volumes: readonly VolumeToEmpty[]): Promise<void> {
+  /** Waits for more volumes to join the batch, and then starts one job on each of their hosts. */
+  async #startJobs(volumes: readonly VolumeToEmpty[]): Promise<ReadonlyMap<string, Promise<void>>> {
+    await sleep(BATCH_DELAY_MS);
+    this.#nextBatch = undefined;
+    const hosts = await this.#services.hosts();
+    const jobs = new Map<string, Promise<void>>();
+    for (const hostId of new Set(volumes.map(({ host }) => host))) {
+      const host = hosts.find(({ id }) => id === hostId);
+      // If a host has left the swarm, its data is gone with it.
+      if (!host) continue;
+      const hostVolumes = volumes.filter((volume) => volume.host === hostId);
+      jobs.set(hostId, markHandled(this.#emptyOn(host, hostVolumes)));
+    }
+    return jobs;
+  }
+
+  async #emptyOn(host: SwarmHost, volumes: readonly VolumeToEmpty[]): Promise<void> {
+    if (host.unavailableReason !== null) throw hostUnavailableError(host.name, host.unavailableReason);
     const [first] = volumes;
     const template = {
       ContainerSpec: {
@@ -73,22 +73,22 @@ export class VolumeEmptier {
           ...(first?.folders ?? []).map((folder) => ({ Type: 'tmpfs', Target: folder })),
         ],
       },
-      Placement: { Constraints: [`node.id==${host}`] },
+      Placement: { Constraints: [`node.id==${host.id}`] },
     };
     const job = { name: 'zkd-remove-data', template, timeoutMs: REMOVAL_TIMEOUT_MS };
-    const work = this.#services.jobs.run(job, { onlyErrors: true });
-    const ended = await work.catch((error: unknown) => {
-      // No container has ever run there, unless its image was removed since.
-      if (hasReason(error, 'no-such-image')) return undefined;
-      throw error;
-    });
-    if (!ended) return;
-    const { exitCode, stderr } = ended;
+    const result = await this.#services.jobs.run(job, { onlyErrors: true }).catch(
+      // This assumes that nobody has removed the image from the host.
+      ignoreError('A host without the image has never run the container, so it has no data', {
+        only: (error) => hasReason(error, 'no-such-image'),
+      }),
+    );
+    if (!result) return;
+    const { exitCode, stderr } = result;
     if (exitCode !== 0) throw new ZkdError('failure', `The data cannot be removed: ${stderr.toString('utf8').trim()}`);
   }
 }
 
-const hostUnavailableError = (name: string, obstacle: string): ZkdError =>
-  new ZkdError('failure', `its data is on host ${name}, which is ${obstacle}`, {
+const hostUnavailableError = (name: string, reason: string): ZkdError =>
+  new ZkdError('failure', `its data is on host ${name}, which is ${reason}`, {
     suggestions: [advice`If the host is gone for good: ${cmd`docker node rm --force ${name}`}`],
   });

@@ -73,11 +73,8 @@ export class Jobs {
       const container = task?.Status.ContainerStatus;
       if (container?.ContainerID) return await work(ID, container);
       const error = await this.#api.toApiError(`run "${name}"`, task?.Status.Err ?? 'no host has run it in time');
-      return await this.#runUntil(
-        { name, timeoutMs, template: await this.#api.fallBackToImageId(template, error) },
-        isReached,
-        work,
-      );
+      const fallbackTemplate = await this.#api.fallBackToImageId(template, error);
+      return await this.#runUntil({ name, timeoutMs, template: fallbackTemplate }, isReached, work);
     } finally {
       await this.#remove(ID);
     }

@@ -3,6 +3,7 @@ import { formatEnv } from '../docker/containers.js';
 import type { ContainerSpec } from '../engine.js';
 import type { SwarmFile, SwarmPlacement } from './placement.js';
 import { MIB } from '../../runtime/bytes.js';
+import type { ServiceSpec } from './swarm-json.js';
 
 /** Labels that the adapter keeps on a service for itself. */
 export const SERVICE_LABEL = {
@@ -41,10 +42,10 @@ const toFileTarget = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, u
 /** The body that creates or changes a service, with as many containers as `replicas` says: one or none. */
 export function toServiceBody(
   spec: SwarmContainerSpec,
-  { sources, configs, secret }: ServiceReferences,
+  references: ServiceReferences,
   { replicas, started }: { readonly replicas: number; readonly started?: string | undefined },
 ): Record<string, unknown> {
-  const { placement, network, networkAliases, user, logRotation } = spec;
+  const { placement, network, networkAliases, logRotation } = spec;
   return {
     Name: spec.name,
     Labels: {
@@ -54,44 +55,7 @@ export function toServiceBody(
       ...(started === undefined ? {} : { [SERVICE_LABEL.started]: started }),
     },
     TaskTemplate: {
-      ContainerSpec: {
-        Image: spec.image,
-        Labels: placement.labels,
-        Command: placement.entrypoint,
-        Args: spec.command,
-        Env: formatEnv(spec.env ?? {}),
-        Hostname: spec.hostname,
-        User: user,
-        CapabilityDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
-        Privileges: { NoNewPrivileges: spec.noNewPrivileges === true },
-        StopGracePeriod: STOP_GRACE_PERIOD_NS,
-        // Names of a task are known only once it is healthy. A check that needs the others would wait for ever.
-        Healthcheck: { Test: ['NONE'] },
-        // Names of hosts that are down are asked of the host's own name server, which may not answer.
-        DNSConfig: { Options: ['timeout:1', 'attempts:1'] },
-        Mounts: [
-          ...(spec.mounts ?? []).map(({ volume = '', target }) => ({
-            Type: 'volume',
-            Source: sources.get(volume),
-            Target: target,
-          })),
-          ...Object.entries(spec.tmpfs ?? {}).map(([target, options]) => ({
-            Type: 'tmpfs',
-            Target: target,
-            TmpfsOptions: tmpfsOptions(options),
-          })),
-        ],
-        Configs: placement.files
-          .filter(({ isSecret }) => !isSecret)
-          .map((file) => ({
-            ConfigID: configs.get(file)?.id,
-            ConfigName: configs.get(file)?.name,
-            File: toFileTarget(file, user),
-          })),
-        Secrets: [[placement.secret, secret] as const, ...[...configs].filter(([{ isSecret }]) => isSecret)].map(
-          ([file, { id, name }]) => ({ SecretID: id, SecretName: name, File: toFileTarget(file, user) }),
-        ),
-      },
+      ContainerSpec: toContainerBody(spec, references),
       Resources: {
         Limits: {
           MemoryBytes: spec.memoryBytes,
@@ -122,6 +86,79 @@ export function toServiceBody(
       })),
     },
   };
+}
+
+function toContainerBody(spec: SwarmContainerSpec, references: ServiceReferences): Record<string, unknown> {
+  return {
+    Image: spec.image,
+    Labels: spec.placement.labels,
+    Command: spec.placement.entrypoint,
+    Args: spec.command,
+    Env: formatEnv(spec.env ?? {}),
+    Hostname: spec.hostname,
+    User: spec.user,
+    CapabilityDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
+    Privileges: { NoNewPrivileges: spec.noNewPrivileges === true },
+    StopGracePeriod: STOP_GRACE_PERIOD_NS,
+    // The DNS names of a task resolve only once it is healthy, so a check that needs other tasks would never pass.
+    Healthcheck: { Test: ['NONE'] },
+    // The name of a task whose host is down is looked up at the host's own name server, which may not respond.
+    DNSConfig: { Options: ['timeout:1', 'attempts:1'] },
+    Mounts: toMounts(spec, references),
+    ...toFileReferences(spec, references),
+  };
+}
+
+function toMounts({ mounts = [], tmpfs = {} }: SwarmContainerSpec, { sources }: ServiceReferences): object[] {
+  const volumeMounts = mounts.map(({ volume = '', target }) => ({
+    Type: 'volume',
+    Source: sources.get(volume),
+    Target: target,
+  }));
+  const tmpfsMounts = Object.entries(tmpfs).map(([target, options]) => ({
+    Type: 'tmpfs',
+    Target: target,
+    TmpfsOptions: tmpfsOptions(options),
+  }));
+  return [...volumeMounts, ...tmpfsMounts];
+}
+
+function toFileReferences(
+  { placement, user }: SwarmContainerSpec,
+  { configs, secret }: ServiceReferences,
+): { Configs: object[]; Secrets: object[] } {
+  const plainFiles = placement.files.filter(({ isSecret }) => !isSecret);
+  const secretFiles = [...configs].filter(([{ isSecret }]) => isSecret);
+  return {
+    Configs: plainFiles.map((file) => ({
+      ConfigID: configs.get(file)?.id,
+      ConfigName: configs.get(file)?.name,
+      File: toFileTarget(file, user),
+    })),
+    Secrets: [[placement.secret, secret] as const, ...secretFiles].map(([file, { id, name }]) => ({
+      SecretID: id,
+      SecretName: name,
+      File: toFileTarget(file, user),
+    })),
+  };
+}
+
+/** Returns the task template of a job that runs a command with the image, host, network and mounts of a service. */
+export function toSidecarTemplate(
+  { TaskTemplate }: ServiceSpec,
+  command: readonly string[],
+  canWrite: boolean,
+): { readonly ContainerSpec: { readonly Image: string } } {
+  const { ContainerSpec, ...rest } = TaskTemplate;
+  // Without these mounts, the engine would create anonymous volumes for the image.
+  const Mounts = (ContainerSpec.Mounts ?? []).map((mount) => ({
+    ...mount,
+    ReadOnly: mount.Type === 'volume' && !canWrite,
+  }));
+  const container = { ...ContainerSpec, Mounts, Hostname: '', Command: command, Args: [] };
+  const networks = (rest.Networks ?? []).map((network) => ({ ...(network as object), Aliases: [] }));
+  const template = { ...rest, Networks: networks, ContainerSpec: container };
+  return template;
 }
 
 /** From the words of `docker run --tmpfs`: `mode=1777,size=64m`. */

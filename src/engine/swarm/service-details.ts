@@ -5,11 +5,11 @@ import { toUtc, parseEnvEntry } from '../docker/containers.js';
 import type { ContainerDetails, ContainerState } from '../engine.js';
 import type { SwarmHost } from './placement.js';
 import { SERVICE_LABEL } from './service-body.js';
-import type { SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
+import type { ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
 
 export function toSwarmHost(
   { ID, Spec, Description, Status, ManagerStatus }: SwarmNode,
-  own: string | undefined,
+  localNodeId: string | undefined,
 ): SwarmHost {
   const managerAddress = ManagerStatus?.Addr?.replace(/:\d+$/, '');
   return {
@@ -18,7 +18,7 @@ export function toSwarmHost(
     address: !Status.Addr || Status.Addr === '0.0.0.0' ? (managerAddress ?? '') : Status.Addr,
     unavailableReason: unavailableReasonOf(Status.State, Spec.Availability),
     isManager: Boolean(ManagerStatus),
-    isLocal: ID === own,
+    isLocal: ID === localNodeId,
     labels: Spec.Labels ?? {},
   };
 }
@@ -43,7 +43,26 @@ export const volumeNameOf = (source: string): string => source.replace(/\.[0-9a-
 
 export const shouldRun = ({ Spec }: SwarmService): boolean => (Spec.Mode?.Replicated?.Replicas ?? 0) > 0;
 
-/** `tasks` are those of the service, `host` is where it is to run. */
+/** Returns the host that a service is pinned to, or undefined if that host has left the swarm. */
+export const findHostOf = ({ Labels }: ServiceSpec, hosts: readonly SwarmHost[]): SwarmHost | undefined =>
+  hosts.find(({ id }) => id === Labels?.[SERVICE_LABEL.host]);
+
+/** The container details that do not apply to a service, or that a manager does not report. */
+const UNREPORTED_DETAILS = {
+  exposedPorts: [],
+  health: null,
+  outOfMemory: false,
+  startError: '',
+  finishedAt: null,
+  tty: false,
+  declaredPorts: [],
+  stopSignal: 'SIGTERM',
+  lastHealthCheck: null,
+  hasOwnPidNamespace: true,
+  networkAliases: {},
+} as const satisfies Partial<ContainerDetails>;
+
+/** Describes a service as a container, given the service's tasks and the host that it is pinned to. */
 export function toServiceDetails(
   service: SwarmService,
   tasks: readonly SwarmTask[],
@@ -51,53 +70,43 @@ export function toServiceDetails(
 ): ContainerDetails {
   const { Spec: spec } = service;
   const { ContainerSpec: container, Resources, RestartPolicy } = spec.TaskTemplate;
-  const own = spec.Labels ?? {};
-  const started = own[SERVICE_LABEL.started] ?? null;
+  const labels = spec.Labels ?? {};
+  const started = labels[SERVICE_LABEL.started] ?? null;
   const [newest, ...older] = [...tasks].sort(compareNewestFirst);
   const failures = tasks.filter((task) => hasFailed(task) && started !== null && task.CreatedAt >= started);
   const state = stateOf(service, newest, failures.length);
   const swarmError = shouldRun(service) ? swarmErrorOf(newest, host) : undefined;
-  const last = [newest, ...older].find((task) => task && !isActive(task));
+  const lastFinished = [newest, ...older].find((task) => task && !isActive(task));
   const mounts = (container.Mounts ?? []).filter(({ Type }) => Type === 'volume');
   const ports = (spec.EndpointSpec?.Ports ?? []).map(({ TargetPort, PublishedPort }) => ({
     containerPort: TargetPort,
     hostAddress: '0.0.0.0',
     hostPort: PublishedPort,
   }));
-  const network = own[SERVICE_LABEL.network] ?? '';
+  const network = labels[SERVICE_LABEL.network] ?? '';
   const isUp = state === 'running';
   return {
+    ...UNREPORTED_DETAILS,
     id: service.ID,
     name: spec.Name,
     image: container.Image,
     imageId: container.Image,
-    labels: Object.fromEntries(Object.entries(own).filter(([key]) => !isInternalLabel(key))),
+    labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !isInternalLabel(key))),
     state,
     createdAt: toUtc(service.CreatedAt),
     ports: isUp ? ports : [],
-    exposedPorts: [],
     networks: [{ name: network, id: '', address: '' }],
     networkMode: network,
     volumes: Object.fromEntries(mounts.map(({ Source = '', Target }) => [Target, volumeNameOf(Source)])),
-    health: null,
     ...(swarmError === undefined ? {} : { swarmError }),
     restarts: failures.length,
-    exitCode: isUp ? null : (last?.Status.ContainerStatus?.ExitCode ?? null),
-    outOfMemory: false,
-    startError: '',
+    exitCode: isUp ? null : (lastFinished?.Status.ContainerStatus?.ExitCode ?? null),
     startedAt: started === null ? null : (newest?.Status.Timestamp ?? started),
-    finishedAt: null,
     restartPolicy: RestartPolicy?.Condition === 'any' ? 'unless-stopped' : 'no',
     env: Object.fromEntries((container.Env ?? []).map(parseEnvEntry)),
     hostname: container.Hostname ?? '',
     user: container.User ?? '',
     memoryBytes: Resources?.Limits?.MemoryBytes ?? 0,
-    tty: false,
-    declaredPorts: [],
-    stopSignal: 'SIGTERM',
-    lastHealthCheck: null,
-    hasOwnPidNamespace: true,
-    networkAliases: {},
     command: container.Args ?? [],
     configuredPorts: ports,
   };

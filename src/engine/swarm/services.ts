@@ -4,7 +4,7 @@
  */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
-import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
+import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import type { ContainerSpec } from '../containers.js';
 import type { FindCredentials } from '../docker/images.js';
 import type { SidecarExecOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
@@ -13,12 +13,12 @@ import { compare } from '../../runtime/compare.js';
 import { SwarmVolumes } from './swarm-volumes.js';
 import { SwarmFiles } from './swarm-files.js';
 import { isHostUnavailable, type SwarmHost } from './placement.js';
-import { SERVICE_LABEL, toServiceBody, type SwarmContainerSpec } from './service-body.js';
+import { SERVICE_LABEL, toServiceBody, toSidecarTemplate, type SwarmContainerSpec } from './service-body.js';
 import {
-  compareNewestFirst,
   isActive,
   isRunning,
   shouldRun,
+  findHostOf,
   onAnotherHostError,
   toServiceDetails,
   toSwarmHost,
@@ -26,14 +26,10 @@ import {
 import { readServiceLog } from './service-log.js';
 import { SwarmApi, type CallEngine } from './swarm-api.js';
 import type { LocalNodeInfo, ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
+import { POLL_INTERVAL_MS, TASK_TIMEOUT_MS, waitForNewTask } from './wait-for-task.js';
 
-const POLL_INTERVAL_MS = 50;
-/** How long a host may take to start or end a container before others judge what is wrong with it. */
-const TASK_TIMEOUT_MS = 30_000;
-/** A manager forgets an ended container within a second. */
+/** A manager normally deletes a finished task within a second. */
 const TASK_CLEANUP_TIMEOUT_MS = 5000;
-/** A port may still be taken for a moment by the container before. */
-const MAX_PENDING_MS = 5000;
 
 export class Services {
   readonly volumes: SwarmVolumes;
@@ -43,8 +39,8 @@ export class Services {
   readonly #localNode = new Lazy<LocalNodeInfo | undefined>();
   #isNotManager = false;
 
-  constructor(attempt: CallEngine, answerMs?: number, findCredentials?: FindCredentials) {
-    this.api = new SwarmApi(attempt, answerMs, findCredentials);
+  constructor(attempt: CallEngine, timeoutMs?: number, findCredentials?: FindCredentials) {
+    this.api = new SwarmApi(attempt, timeoutMs, findCredentials);
     this.volumes = new SwarmVolumes(this.api);
     this.jobs = new Jobs(this.api);
     this.#files = new SwarmFiles(this.api);
@@ -64,13 +60,13 @@ export class Services {
 
   async hosts(): Promise<SwarmHost[]> {
     const action = 'list the hosts of the swarm';
-    const [nodes, own] = await Promise.all([
+    const [nodes, localNode] = await Promise.all([
       this.api
         .request(action, (docker) => docker.listNodes() as Promise<SwarmNode[]>)
         .catch((error: unknown) => this.#rethrowWithManagers(error)),
       this.#localNode.get(() => this.#findLocalNode()),
     ]);
-    return nodes.map((node) => toSwarmHost(node, own?.NodeID)).sort((a, b) => compare(a.name, b.name));
+    return nodes.map((node) => toSwarmHost(node, localNode?.NodeID)).sort((a, b) => compare(a.name, b.name));
   }
 
   async #findLocalNode(): Promise<LocalNodeInfo | undefined> {
@@ -137,19 +133,19 @@ export class Services {
       Labels: { ...Spec.Labels, [SERVICE_LABEL.started]: started },
       Mode: { Replicated: { Replicas: 1 } },
     }));
-    await this.#awaitTask(service, [], signal);
+    await this.#waitForStart(service, [], signal);
   }
 
   async stop(id: string): Promise<void> {
     await this.#update(id, ({ Spec }) => ({ ...Spec, Mode: { Replicated: { Replicas: 0 } } }));
     const hosts = await this.hosts();
-    // It is unknown what runs on a host that is away.
-    const present = new Set(hosts.filter((host) => !isHostUnavailable(host)).map((host) => host.id));
-    const hasEnded = async (): Promise<true | undefined> => {
+    // The manager does not know what runs on an unavailable host.
+    const availableHosts = new Set(hosts.filter((host) => !isHostUnavailable(host)).map((host) => host.id));
+    const hasStopped = async (): Promise<boolean> => {
       const tasks = await this.api.tasks([id]);
-      return tasks.some((task) => isActive(task) && present.has(task.NodeID ?? '')) ? undefined : true;
+      return !tasks.some((task) => isActive(task) && availableHosts.has(task.NodeID ?? ''));
     };
-    await retryUntil(hasEnded, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
+    await waitUntil(hasStopped, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
   }
 
   async restart(id: string): Promise<void> {
@@ -166,24 +162,24 @@ export class Services {
         `remove container "${service.Spec.Name}"`,
         'You cannot remove a running container',
       );
-    await this.#awaitForgotten(id);
+    await this.#waitForTaskCleanup(id);
     await this.api.remove(`remove service "${service.Spec.Name}"`, 'Service', id);
     await this.jobs.removeAbandoned();
     await this.#files.remove(service.Spec);
   }
 
-  /** Managers can crash if a service is removed at the moment at which they forget an ended container of it. */
-  async #awaitForgotten(id: string): Promise<void> {
-    const isForgotten = async (): Promise<true | undefined> => {
+  /** Waits until the finished tasks are deleted. Managers can crash if the service is removed at the same time. */
+  async #waitForTaskCleanup(id: string): Promise<void> {
+    const isCleanedUp = async (): Promise<boolean> => {
       const tasks = await this.api.tasks([id]);
-      return tasks.some((task) => task.DesiredState === 'remove' && !isActive(task)) ? undefined : true;
+      return !tasks.some((task) => task.DesiredState === 'remove' && !isActive(task));
     };
-    await retryUntil(isForgotten, { timeoutMs: TASK_CLEANUP_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
+    await waitUntil(isCleanedUp, { timeoutMs: TASK_CLEANUP_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
   }
 
   async *logs(id: string, options: LogOptions): AsyncGenerator<LogLine, void, undefined> {
     const [service, hosts] = await Promise.all([this.#get(id), this.hosts()]);
-    const host = hosts.find((one) => one.id === service.Spec.Labels?.[SERVICE_LABEL.host]);
+    const host = findHostOf(service.Spec, hosts);
     if (options.follow || (host && !isHostUnavailable(host))) yield* readServiceLog(this.api, id, options);
   }
 
@@ -192,18 +188,18 @@ export class Services {
     const { Spec } = await this.#get(id);
     const [tasks, hosts] = await Promise.all([this.api.tasks([id]), this.hosts()]);
     const task = tasks.find(isRunning);
-    const host = hosts.find((one) => one.id === (task?.NodeID ?? Spec.Labels?.[SERVICE_LABEL.host]));
-    const container = task?.Status.ContainerStatus?.ContainerID;
-    if (host?.isLocal && container) return container;
-    throw host?.isLocal
-      ? await this.api.toApiError(`look into container "${Spec.Name}"`, 'it is not running')
-      : onAnotherHostError(Spec.Name, host);
+    const hostId = task?.NodeID ?? Spec.Labels?.[SERVICE_LABEL.host];
+    const host = hosts.find((candidate) => candidate.id === hostId);
+    if (!host?.isLocal) throw onAnotherHostError(Spec.Name, host);
+    const containerId = task?.Status.ContainerStatus?.ContainerID;
+    if (!containerId) throw await this.api.toApiError(`look into container "${Spec.Name}"`, 'it is not running');
+    return containerId;
   }
 
   /** A container of this engine with the image and the volumes of one that is placed on its host. */
   async describeVolumeHelper(id: string): Promise<ContainerSpec> {
     const [{ Spec }, hosts] = await Promise.all([this.#get(id), this.hosts()]);
-    const host = hosts.find((one) => one.id === Spec.Labels?.[SERVICE_LABEL.host]);
+    const host = findHostOf(Spec, hosts);
     if (!host?.isLocal) throw onAnotherHostError(Spec.Name, host);
     const { Image: image, Mounts } = Spec.TaskTemplate.ContainerSpec;
     const mounts = (Mounts ?? []).flatMap(({ Source, Target }) => (Source ? [{ volume: Source, target: Target }] : []));
@@ -216,15 +212,7 @@ export class Services {
     { command, canWrite = false, timeoutMs = TASK_TIMEOUT_MS }: SidecarExecOptions,
   ): Promise<ExecResult> {
     const { Spec } = await this.#get(id);
-    const { ContainerSpec, ...rest } = Spec.TaskTemplate;
-    // With its volumes, so that the image makes none.
-    const Mounts = (ContainerSpec.Mounts ?? []).map((mount) => ({
-      ...mount,
-      ReadOnly: mount.Type === 'volume' && !canWrite,
-    }));
-    const container = { ...ContainerSpec, Mounts, Hostname: '', Command: command, Args: [] };
-    const networks = (rest.Networks ?? []).map((network) => ({ ...(network as object), Aliases: [] }));
-    const template = { ...rest, Networks: networks, ContainerSpec: container };
+    const template = toSidecarTemplate(Spec, command, canWrite);
     return this.jobs.run({ name: `${Spec.Name}-job`, template, timeoutMs });
   }
 
@@ -237,49 +225,26 @@ export class Services {
       const ForceUpdate = (current.Spec.TaskTemplate.ForceUpdate ?? 0) + 1;
       return shouldRun(current) ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } } : spec;
     });
-    const host = (await this.hosts()).find(({ id: one }) => one === service.Spec.Labels?.[SERVICE_LABEL.host]);
-    // A host that is away makes it when it is back.
-    if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#awaitTask(service, before, signal);
+    const host = findHostOf(service.Spec, await this.hosts());
+    // An unavailable host starts the new container when it comes back.
+    if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#waitForStart(service, before, signal);
   }
 
-  /** Waits until a new container runs. One that ends at once is judged by those who watch it. */
-  async #awaitTask({ ID, Spec }: SwarmService, before: readonly SwarmTask[], signal?: AbortSignal): Promise<void> {
-    const old = new Set(before.map((task) => task.ID));
-    let isPulling = false;
-    let since = performance.now();
-    const look = async (): Promise<SwarmTask | undefined> => {
-      const tasks = await this.api.tasks([ID]);
-      const [newest] = tasks.filter((task) => !old.has(task.ID)).sort(compareNewestFirst);
-      isPulling = newest !== undefined && isPullingImage(newest);
-      if (!newest) return undefined;
-      if (isPulling && signal?.aborted) return newest;
-      const { State, Err } = newest.Status;
-      const isAlone = tasks.every((task) => task === newest || !isActive(task));
-      if (!isAlone) since = performance.now();
-      // A port that a program of the host has, for example.
-      const hasNotStarted =
-        State === 'rejected' || (State === 'failed' && /^starting container failed/.test(Err ?? ''));
-      const isHopeless = hasNotStarted || (State === 'pending' && performance.now() - since > MAX_PENDING_MS);
-      if (Err && isHopeless) {
-        const host = (await this.hosts()).find(({ id }) => id === Spec.Labels?.[SERVICE_LABEL.host]);
-        throw await this.api.toApiError(
-          `start container "${Spec.Name}" on ${host?.name ?? 'a host that has left the swarm'}`,
-          Err,
-        );
-      }
-      return isRunning(newest) || !isActive(newest) ? newest : undefined;
-    };
-    const wait = async (): Promise<void> => {
-      // A pull has no time limit, provided that the caller can end the wait.
-      do await retryUntil(look, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
-      while (isPulling && signal?.aborted === false);
-    };
-    await wait().catch(async (error: unknown) => {
-      const TaskTemplate = await this.api.fallBackToImageId((await this.#get(ID)).Spec.TaskTemplate, error);
-      // Failures count from the last start.
+  /** Waits until a new container runs. If the host cannot pull the image, starts it again with the image's id. */
+  async #waitForStart(service: SwarmService, oldTasks: readonly SwarmTask[], signal?: AbortSignal): Promise<void> {
+    try {
+      await waitForNewTask(this, service, oldTasks, signal);
+    } catch (error) {
+      const current = await this.#get(service.ID);
+      const TaskTemplate = await this.api.fallBackToImageId(current.Spec.TaskTemplate, error);
+      // Failures are counted from the last start, so this also resets their count.
       const started = { [SERVICE_LABEL.started]: new Date().toISOString() };
-      await this.#replace(ID, (now) => ({ ...now.Spec, Labels: { ...now.Spec.Labels, ...started }, TaskTemplate }));
-    });
+      await this.#replace(service.ID, ({ Spec }) => ({
+        ...Spec,
+        Labels: { ...Spec.Labels, ...started },
+        TaskTemplate,
+      }));
+    }
   }
 
   /** Other clients, and the swarm itself, may change a service at the same time. */
@@ -310,15 +275,11 @@ export class Services {
 /** Ids of services have another form than those of containers. */
 export const isServiceId = (id: string): boolean => /^[0-9a-z]{25}$/.test(id);
 
-/** A host pulls while it prepares the task. It cannot pull an image that is named by its id. */
-const isPullingImage = ({ Status, DesiredState, Spec }: SwarmTask): boolean =>
-  Status.State === 'preparing' && DesiredState === 'running' && !Spec?.ContainerSpec?.Image.startsWith('sha256:');
-
 const isContainer = ({ Spec }: SwarmService): boolean => Spec.Labels?.[SERVICE_LABEL.host] !== undefined;
 
 const detailsOf = (service: SwarmService, tasks: readonly SwarmTask[], hosts: readonly SwarmHost[]): ContainerDetails =>
   toServiceDetails(
     service,
     tasks.filter((task) => task.ServiceID === service.ID),
-    hosts.find(({ id }) => id === service.Spec.Labels?.[SERVICE_LABEL.host]),
+    findHostOf(service.Spec, hosts),
   );

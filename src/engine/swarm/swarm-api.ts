@@ -9,6 +9,7 @@ import { type DockerRequest } from '../docker/link.js';
 import { UNSUPPORTED_CALL } from '../docker/podman.js';
 import { formatFilters } from '../docker/resources.js';
 import type { ServiceSpec, SwarmService, SwarmTask } from './swarm-json.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export type CallEngine = DockerLink['attempt'];
 
@@ -23,11 +24,11 @@ export class SwarmApi {
 
   constructor(
     attempt: CallEngine,
-    answerMs = MAX_TIMEOUT_MS,
+    timeoutMs = MAX_TIMEOUT_MS,
     private readonly findCredentials?: FindCredentials,
   ) {
     this.attempt = attempt;
-    this.#timeoutMs = Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, answerMs));
+    this.#timeoutMs = Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, timeoutMs));
   }
 
   tasks(service: readonly string[]): Promise<SwarmTask[]> {
@@ -46,8 +47,10 @@ export class SwarmApi {
   async createService(body: Record<string, unknown>): Promise<string> {
     const spec = body as unknown as ServiceSpec;
     const credentials = (await this.#credentialsFor(spec)) ?? NO_CREDENTIALS;
-    return (await this.request(`create service "${spec.Name}"`, (docker) => docker.createService(credentials, body)))
-      .id;
+    const service = await this.request(`create service "${spec.Name}"`, (docker) =>
+      docker.createService(credentials, body),
+    );
+    return service.id;
   }
 
   /** Without credentials of this user, the service keeps those that it has. */
@@ -64,12 +67,11 @@ export class SwarmApi {
   }
 
   /** The swarm keeps them with the service, and hosts pull with them. */
-  async #credentialsFor({
-    TaskTemplate: {
-      ContainerSpec: { Image },
-    },
-  }: ServiceSpec): Promise<object | undefined> {
-    return Image.startsWith('sha256:') ? undefined : ((await this.findCredentials?.(Image))?.credentials ?? undefined);
+  async #credentialsFor({ TaskTemplate }: ServiceSpec): Promise<object | undefined> {
+    const { Image } = TaskTemplate.ContainerSpec;
+    if (Image.startsWith('sha256:')) return undefined;
+    const lookup = await this.findCredentials?.(Image);
+    return lookup?.credentials ?? undefined;
   }
 
   /**
@@ -83,7 +85,7 @@ export class SwarmApi {
     const { Image } = template.ContainerSpec;
     if (!hasReason(error, 'no-such-image') || !Image.includes('@')) throw error;
     const found = await this.request('find the image', (docker) => docker.getImage(Image).inspect()).catch(
-      () => undefined,
+      ignoreError('The error of the failed pull is reported instead'),
     );
     if (!found) throw error;
     return { ...template, ContainerSpec: { ...template.ContainerSpec, Image: found.Id } };
@@ -112,9 +114,9 @@ export class SwarmApi {
           `the managers of the swarm do not answer within ${this.#timeoutMs / 1000} s`,
           error,
         );
-      throw /swarm does not have a leader/i.test(messageOf(error))
-        ? noQuorumError(action, 'the managers of the swarm have no leader', error)
-        : error;
+      if (/swarm does not have a leader/i.test(messageOf(error)))
+        throw noQuorumError(action, 'the managers of the swarm have no leader', error);
+      throw error;
     }
   }
 }

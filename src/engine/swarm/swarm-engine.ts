@@ -3,7 +3,7 @@
  * know which containers, networks and volumes are on a swarm.
  */
 import { hasReason } from '../../errors.js';
-import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
+import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import type { ContainerSpec } from '../containers.js';
 import { createDockerEngine, type LocalEngine } from '../docker/engine.js';
 import type { FindCredentials } from '../docker/images.js';
@@ -14,6 +14,7 @@ import { VolumeEmptier } from './empty-volumes.js';
 import { secretCalls } from './secrets.js';
 import type { SwarmContainerSpec } from './service-body.js';
 import { isServiceId, Services } from './services.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** An overlay network is gone some seconds after it was removed. Until then its name is taken. */
 const NETWORK_REMOVAL_WAIT = { timeoutMs: 20_000, intervalMs: 200 };
@@ -22,11 +23,11 @@ const NETWORK_REMOVAL_WAIT = { timeoutMs: 20_000, intervalMs: 200 };
 export function createSwarmEngine(
   connection: EngineConnection,
   findCredentials: FindCredentials,
-  answerMs?: number,
+  managerTimeoutMs?: number,
 ): Engine {
   const link = new DockerLink(connection);
   const local = createDockerEngine(link, findCredentials);
-  const services = new Services((action, request) => link.attempt(action, request), answerMs, findCredentials);
+  const services = new Services((action, request) => link.attempt(action, request), managerTimeoutMs, findCredentials);
   return {
     ...local,
     ...withSwarmContainers(services, local),
@@ -48,7 +49,7 @@ export function createSwarmEngine(
 
 function withSwarmContainers(services: Services, local: LocalEngine): Partial<LocalEngine> {
   /** The id that this engine has for a container. Only the engine of its own host can look into one on a swarm. */
-  const here = async (id: string): Promise<string> => (isServiceId(id) ? services.findLocalContainerId(id) : id);
+  const toLocalId = async (id: string): Promise<string> => (isServiceId(id) ? services.findLocalContainerId(id) : id);
   return {
     createContainer: (spec) => (isSwarmSpec(spec) ? services.create(spec) : local.createContainer(spec)),
     startContainer: (id, signal) => (isServiceId(id) ? services.start(id, signal) : local.startContainer(id)),
@@ -59,19 +60,20 @@ function withSwarmContainers(services: Services, local: LocalEngine): Partial<Lo
     // The policy of a service is there from the beginning.
     setRestartPolicy: async (id, policy) => (isServiceId(id) ? undefined : local.setRestartPolicy(id, policy)),
     async findContainer(idOrName) {
-      const own = isServiceId(idOrName) ? undefined : await local.findContainer(idOrName);
-      return own ?? services.ifManager(() => services.find(idOrName));
+      const container = isServiceId(idOrName) ? undefined : await local.findContainer(idOrName);
+      return container ?? services.ifManager(() => services.find(idOrName));
     },
     listContainers(labels) {
-      const own = local.listContainers(labels);
-      // A list of all containers has those of this engine only.
-      return Object.keys(labels).length === 0 ? own : mergeWithSwarm(own, services, () => services.list(labels));
+      const localContainers = local.listContainers(labels);
+      // Without a label filter, only the containers of this engine are listed.
+      if (Object.keys(labels).length === 0) return localContainers;
+      return mergeWithSwarm(localContainers, services, () => services.list(labels));
     },
     logs: (id, options = {}) => (isServiceId(id) ? services : local).logs(id, options),
-    exec: async (id, options) => local.exec(await here(id), options),
-    attachExec: async (id, options) => local.attachExec(await here(id), options),
-    readFile: async (id, path) => local.readFile(await here(id), path),
-    readFiles: async (id, path) => local.readFiles(await here(id), path),
+    exec: async (id, options) => local.exec(await toLocalId(id), options),
+    attachExec: async (id, options) => local.attachExec(await toLocalId(id), options),
+    readFile: async (id, path) => local.readFile(await toLocalId(id), path),
+    readFiles: async (id, path) => local.readFiles(await toLocalId(id), path),
     async writeArchive(id, folder, archive) {
       if (!isServiceId(id)) return local.writeArchive(id, folder, archive);
       // A service has a container only while it runs.
@@ -85,7 +87,7 @@ function withSwarmContainers(services: Services, local: LocalEngine): Partial<Lo
       }
     },
     async *streamFiles(id, path) {
-      yield* local.streamFiles(await here(id), path);
+      yield* local.streamFiles(await toLocalId(id), path);
     },
   };
 }
@@ -103,7 +105,8 @@ function withSwarmVolumes(services: Services, local: LocalEngine): VolumeCalls {
           .map(({ name, labels, createdAt }) => ({ name, labels, createdAt })),
       ),
     async removeVolume(name) {
-      const entry = (await services.ifManager(() => volumes.list()))?.find((volume) => volume.name === name);
+      const entries = await services.ifManager(() => volumes.list());
+      const entry = entries?.find((volume) => volume.name === name);
       if (!entry) return local.removeVolume(name);
       if (entry.data) await emptier.empty({ ...entry.data, name });
       await volumes.unregister(entry);
@@ -127,20 +130,22 @@ const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<Netw
     const find = async () => (await local.listNetworks({})).find((network) => network.id === id);
     const remove = () => local.removeNetwork(id);
     if ((await find())?.driver !== 'overlay') return remove();
-    await retryUntil(async () => {
-      // Containers leave it a moment after they have ended.
+    await waitUntil(async () => {
+      // Containers leave the network shortly after they have exited.
       await retryWhile((error) => hasReason(error, 'network-in-use'), remove, NETWORK_REMOVAL_WAIT);
-      return !(await find()) || undefined;
+      return (await find()) === undefined;
     }, NETWORK_REMOVAL_WAIT);
   },
 });
 
-/** Adds what is on the swarm. If its managers do not answer, that must not hide what runs here. */
-async function mergeWithSwarm<T>(here: Promise<T[]>, services: Services, list: () => Promise<T[]>): Promise<T[]> {
-  const [own, [others]] = await Promise.all([here, Promise.allSettled([services.ifManager(list)])]);
-  if (others.status === 'fulfilled') return [...own, ...(others.value ?? [])];
-  if (own.length === 0) throw others.reason;
-  return own;
+/** Adds the objects of the swarm to the local ones. Managers that do not respond must not hide the local objects. */
+async function mergeWithSwarm<T>(localList: Promise<T[]>, services: Services, list: () => Promise<T[]>): Promise<T[]> {
+  const swarmList = Promise.allSettled([services.ifManager(list)]);
+  const [localItems, [swarmResult]] = await Promise.all([localList, swarmList]);
+  if (swarmResult.status === 'fulfilled') return [...localItems, ...(swarmResult.value ?? [])];
+  if (localItems.length === 0) throw swarmResult.reason;
+  logIgnoredError('The objects of this engine can be listed without the swarm', swarmResult.reason);
+  return localItems;
 }
 
 const isSwarmSpec = (spec: ContainerSpec): spec is SwarmContainerSpec => spec.placement !== undefined;

@@ -8,6 +8,7 @@ import type { SwarmFile } from './placement.js';
 import type { SwarmContainerSpec, ObjectReference, ServiceReferences } from './service-body.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { ServiceSpec } from './swarm-json.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 type Kind = 'Config' | 'Secret';
 
@@ -22,16 +23,12 @@ export class SwarmFiles {
 
   /** Creates what the swarm does not have yet. */
   async create({ placement }: SwarmContainerSpec): Promise<Pick<ServiceReferences, 'configs' | 'secret'>> {
+    const createFile = async (file: SwarmFile): Promise<[SwarmFile, ObjectReference]> => {
+      const kind = file.isSecret ? 'Secret' : 'Config';
+      return [file, await this.#ensureExists(kind, `${file.name}-${hashOf(file)}`, file)];
+    };
     const [configs, secret] = await Promise.all([
-      Promise.all(
-        placement.files.map(
-          async (file) =>
-            [
-              file,
-              await this.#ensureExists(file.isSecret ? 'Secret' : 'Config', `${file.name}-${hashOf(file)}`, file),
-            ] as const,
-        ),
-      ),
+      Promise.all(placement.files.map(createFile)),
       this.#ensureExists('Secret', placement.secret.name, placement.secret),
     ]);
     return { configs: new Map(configs), secret };
@@ -40,9 +37,11 @@ export class SwarmFiles {
   /** Removes the files of a service that no other one uses. */
   async remove({ TaskTemplate }: ServiceSpec): Promise<void> {
     const { Configs, Secrets } = TaskTemplate.ContainerSpec;
-    // The swarm refuses to remove files that are in use. One that stays is used again by the next service like it.
+    // The swarm does not remove files that are in use.
     const remove = (kind: Kind, id: string): Promise<void> =>
-      this.#api.remove('remove a file', kind, id).catch(() => undefined);
+      this.#api
+        .remove('remove a file', kind, id)
+        .catch(ignoreError('A file that remains is reused by the next service'));
     await Promise.all([
       ...(Configs ?? []).map(({ ConfigID }) => remove('Config', ConfigID)),
       ...(Secrets ?? []).map(({ SecretID }) => remove('Secret', SecretID)),

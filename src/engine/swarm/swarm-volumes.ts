@@ -91,6 +91,7 @@ export class SwarmVolumes {
 
 function toVolumeEntry({ ID, CreatedAt, Spec }: SwarmConfig): VolumeEntry {
   const { [VOLUME_LABEL]: _, ...labels } = Spec.Labels ?? {};
-  const data = JSON.parse(Buffer.from(Spec.Data ?? '', 'base64').toString('utf8') || 'null') as VolumeLocation | null;
+  const json = Buffer.from(Spec.Data ?? '', 'base64').toString('utf8');
+  const data = JSON.parse(json || 'null') as VolumeLocation | null;
   return { id: ID, name: Spec.Name, labels, createdAt: toUtc(CreatedAt), data };
 }

@@ -11,6 +11,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { digestId, OPEN_ACL } from '../acl.js';
 import type { AclEntry } from '../port.js';
 import type { CreationSteps, WriteOptions } from '../session/writes.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /**
  * Returns the function for one session. That function returns the path. If a step fails, it deletes the node again; if
@@ -38,7 +39,8 @@ async function cleanUpAfter(steps: CreationSteps, path: string, error: unknown):
   try {
     await steps.remove(path);
     return error;
-  } catch {
+  } catch (removalError) {
+    logIgnoredError('The error that caused the cleanup is reported instead', removalError);
     if (!(error instanceof ZkdError)) return error;
     return new ZkdError(error.code, `${error.message}; the znode "${path}" is left behind`, {
       cause: error,

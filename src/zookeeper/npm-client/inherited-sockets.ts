@@ -1,6 +1,7 @@
 /** Keeps child processes from inheriting the library's sockets, which it opens without close-on-exec. */
 import { openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { ExtraStdio } from '../../runtime/process/extra-stdio.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 const DESCRIPTOR_DIRECTORY = '/proc/self/fd';
 /** The value in Linux's `fcntl.h` on every architecture that Node supports. */
@@ -21,14 +22,20 @@ export function maskInheritedSockets(): ExtraStdio {
   const inherited = openDescriptors().filter(isInheritedSocket);
   const length = Math.max(FIRST_DESCRIPTOR, ...inherited.map((fd) => fd + 1)) - FIRST_DESCRIPTOR;
   return Array.from({ length }, (_, index) =>
-    inherited.includes(index + FIRST_DESCRIPTOR) ? (devNull ??= openSync('/dev/null', 'r')) : 'ignore',
+    inherited.includes(index + FIRST_DESCRIPTOR) ? openDevNull() : 'ignore',
   );
+}
+
+function openDevNull(): number {
+  devNull ??= openSync('/dev/null', 'r');
+  return devNull;
 }
 
 function openDescriptors(): number[] {
   try {
     return readdirSync(DESCRIPTOR_DIRECTORY).map(Number);
-  } catch {
+  } catch (error) {
+    logIgnoredError('Systems without /proc close the descriptors of a child themselves', error);
     return [];
   }
 }
@@ -39,8 +46,9 @@ function isInheritedSocket(fd: number): boolean {
     if (!readlinkSync(`${DESCRIPTOR_DIRECTORY}/${fd}`).startsWith('socket:')) return false;
     const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'latin1'))?.[1] ?? '';
     return (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
-  } catch {
-    // The descriptor of the directory listing itself, which is closed by now.
+  } catch (error) {
+    // The list includes the descriptor that was used to read it.
+    logIgnoredError('A descriptor that is already closed cannot be inherited', error);
     return false;
   }
 }

@@ -8,6 +8,7 @@ import { openProtocolClient } from '../protocol/open-protocol-client.js';
 import type { AclEntry, SessionOptions, TransactionStep } from '../port.js';
 import type { SessionConnection } from '../session/session-connection.js';
 import { SessionRequests, type Request } from '../session/session-requests.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const CONNECTION_LOST = -4;
 const TIMEOUT_MS = 10_000;
@@ -66,10 +67,8 @@ export class ProtocolSession {
   async close(): Promise<void> {
     const opening = this.#opening;
     this.#opening = undefined;
-    await opening?.then(
-      (connection) => connection.close(),
-      () => undefined,
-    );
+    const connection = await opening?.catch(ignoreError('A session that was never opened does not need to be closed'));
+    await connection?.close();
   }
 
   #write<Response>(done: Callback<Response>, verb: string, path: string, send: Request<Response>['send']): void {
@@ -85,7 +84,8 @@ export class ProtocolSession {
       )
       .then(
         ({ code, response }) => done(code, response),
-        () => {
+        (error: unknown) => {
+          logIgnoredError('The request is handled as a connection loss', error);
           this.#opening = undefined;
           done(CONNECTION_LOST);
         },

@@ -43,19 +43,19 @@ export class Authentication {
       done(code, problem);
       if (code === AUTH_FAILED) this.#onRejected();
     };
-    const sendStep = (token: string, answered: (text: string) => void, problem?: SaslProblem): void =>
+    const sendStep = (token: string, onResponse: (text: string) => void, problem?: SaslProblem): void =>
       this.#queue.sendStep(
         (xid) => saslPacket(xid, Buffer.from(token)),
         (code, reader) => {
-          if (code === 0) answered(reader.buffer().toString());
+          if (code === 0) onResponse(reader.buffer().toString());
           else if (code === CONNECTION_LOST) end(code);
           else end(AUTH_FAILED, problem);
         },
       );
     const respond = (challenge: string): void => {
-      const response = respondToChallenge(challenge, credential);
-      if (response) sendStep(response.response, (proof) => end(proof === response.proof ? 0 : AUTH_FAILED));
-      else end(AUTH_FAILED, 'no-challenge');
+      const exchange = respondToChallenge(challenge, credential);
+      if (!exchange) return end(AUTH_FAILED, 'no-challenge');
+      sendStep(exchange.response, (confirmation) => end(confirmation === exchange.proof ? 0 : AUTH_FAILED));
     };
     sendStep('', respond, 'rejected');
   }

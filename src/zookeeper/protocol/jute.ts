@@ -135,9 +135,15 @@ export function createPacket(
   data: Uint8Array,
   { flags, ttlMs, acl = OPEN_ACL }: CreateParameters,
 ): Buffer {
-  const op = ttlMs !== undefined ? OP.createTtl : flags === CONTAINER_FLAG ? OP.createContainer : OP.create;
-  const writer = writeAcl(new PacketWriter().int(xid).int(op).string(path).buffer(data), acl).int(flags);
-  return (ttlMs === undefined ? writer : writer.long(BigInt(ttlMs))).packet();
+  const writer = new PacketWriter().int(xid).int(createOpCode(flags, ttlMs)).string(path).buffer(data);
+  writeAcl(writer, acl).int(flags);
+  if (ttlMs !== undefined) writer.long(BigInt(ttlMs));
+  return writer.packet();
+}
+
+function createOpCode(flags: number, ttlMs: number | undefined): number {
+  if (ttlMs !== undefined) return OP.createTtl;
+  return flags === CONTAINER_FLAG ? OP.createContainer : OP.create;
 }
 
 /** Creates a persistent node that is open to everybody. The answer contains its stat (from 3.5 on). */
@@ -195,8 +201,9 @@ export function transactionPacket(xid: number, steps: readonly TransactionStep[]
   const writer = new PacketWriter().int(xid).int(OP.multi);
   for (const step of steps) {
     writer.int(OP[step.kind]).bool(false).int(-1).string(step.path);
-    if (step.kind === 'create') writeAcl(writer.buffer(step.data), step.acl).int(0);
-    else (step.kind === 'set' ? writer.buffer(step.data) : writer).int(step.version ?? -1);
+    if (step.kind === 'create' || step.kind === 'set') writer.buffer(step.data);
+    if (step.kind === 'create') writeAcl(writer, step.acl).int(0);
+    else writer.int(step.version ?? -1);
   }
   return writer.int(-1).bool(true).int(-1).packet();
 }

@@ -1,21 +1,10 @@
 /** Single attempts to connect with ZooKeeper's own protocol. */
-import type { Socket } from 'node:net';
-import { currentTimestamp } from '../../runtime/timestamp.js';
-import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
-import type { EndReason, ResolvedAddress, OpenClient, OpenClientOptions } from '../client.js';
-import { closePacket, connectPacket, readConnectResponse } from './jute.js';
-import { PacketSplitter } from './packet-reader.js';
-import { ProtocolClient, type EstablishedConnection } from './protocol-client.js';
+import type { ResolvedAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { createSupportCheck, type SupportCheck } from '../server-release.js';
-import { openSocket } from '../server-socket.js';
+import { requestSession, SESSION_TIMEOUT_MS, type Outcome } from './handshake.js';
 
-const SESSION_TIMEOUT_MS = 10_000;
 /** How long to wait for one server before asking the next. Nearly always the first one answers within this time. */
 const HEAD_START_MS = 300;
-/** How long to wait for the grant of an unwanted session in order to end it. */
-const LATE_GRANT_TIMEOUT_MS = 2000;
-
-type Outcome = ProtocolClient | EndReason | undefined;
 
 /**
  * For a new session, asks another server if one is slow, and takes the first session that is granted. To resume a
@@ -26,10 +15,10 @@ export const openProtocolClient: OpenClient = async (addresses, options, abortSi
   const { resumeToken } = options;
   return await (resumeToken
     ? resume(lastServerFirst(addresses, resumeToken.server), options, abortSignal)
-    : begin(rotateRandomly(addresses), options, abortSignal));
+    : openNewSession(rotateRandomly(addresses), options, abortSignal));
 };
 
-async function begin(
+async function openNewSession(
   addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
   abortSignal: AbortSignal,
@@ -89,96 +78,10 @@ function connectTo(
 ): Promise<Outcome> {
   const supportCheckFor = (signal: AbortSignal): SupportCheck => createSupportCheck(address, options.tls, signal);
   if (!options.isProbe) return requestSession(address, { ...options, supportCheckFor }, abortSignal, timeoutMs);
-  const knows = supportCheckFor(abortSignal);
-  return knows('readGroup').then(() =>
-    abortSignal.aborted
-      ? undefined
-      : requestSession(address, { ...options, supportCheckFor: () => knows }, abortSignal, timeoutMs),
-  );
-}
-
-/** Requests a session from one server. If it is granted too late, it is ended at once. */
-function requestSession(
-  address: ResolvedAddress,
-  options: OpenClientOptions & Pick<EstablishedConnection, 'supportCheckFor'>,
-  abortSignal: AbortSignal,
-  timeoutMs?: number,
-): Promise<Outcome> {
-  const { resumeToken, sessionTimeoutMs = SESSION_TIMEOUT_MS, chroot, mayBeReadOnly, tls, supportCheckFor } = options;
-  return new Promise((resolve) => {
-    const requestedAt = currentTimestamp();
-    const splitter = new PacketSplitter();
-    let client: ProtocolClient | undefined;
-    let isRequestSent = false;
-    let isAbandoned = false;
-    const settle = (outcome: Outcome): void => {
-      stop();
-      abortSignal.removeEventListener('abort', giveUp);
-      resolve(outcome);
-    };
-    const giveUp = (): void => {
-      if (client) return;
-      // The server may be granting a new session right now, which would exist until its timeout.
-      isAbandoned = isRequestSent && !resumeToken;
-      if (isAbandoned) socket.setTimeout(LATE_GRANT_TIMEOUT_MS, () => socket.destroy()).unref();
-      else socket.destroy();
-      settle(undefined);
-    };
-    const begin = (packet: Buffer): void => {
-      const grant = readConnectResponse(packet);
-      if (isAbandoned) {
-        socket.end(closePacket(1));
-        return;
-      }
-      if (grant.timeoutMs <= 0) {
-        socket.destroy();
-        settle('session-expired');
-        return;
-      }
-      const server = `${address.host}:${address.port}`;
-      client = new ProtocolClient(
-        {
-          socket,
-          grant,
-          requestedAt,
-          server,
-          zxid: resumeToken?.zxid ?? 0n,
-          supportCheckFor,
-          awaitsEnd: options.isProbe === true,
-        },
-        chroot,
-      );
-      settle(client);
-    };
-    const lose = (): void => {
-      if (client) client.lose();
-      else {
-        isRequestSent = false;
-        giveUp();
-      }
-    };
-    const onReady = (ready: Socket): void => {
-      isRequestSent = true;
-      const key = resumeToken && { id: BigInt(`0x${resumeToken.id}`), password: resumeToken.password };
-      ready.write(connectPacket(Math.ceil(sessionTimeoutMs), resumeToken?.zxid ?? 0n, key, mayBeReadOnly));
-    };
-    const onData = (chunk: Buffer): void => {
-      try {
-        for (const packet of splitter.split(chunk)) {
-          if (client) client.receive(packet);
-          else begin(packet);
-        }
-      } catch (error) {
-        // The server does not speak the protocol.
-        if (!(error instanceof RangeError)) throw error;
-        lose();
-      }
-    };
-    const socket = openSocket(address, tls, onReady, onData);
-    socket.on('error', lose);
-    socket.on('close', lose);
-    const stop = timeoutMs === undefined ? () => undefined : setLoopAwareTimeout(timeoutMs, giveUp);
-    abortSignal.addEventListener('abort', giveUp, { once: true });
+  const supports = supportCheckFor(abortSignal);
+  return supports('readGroup').then(() => {
+    if (abortSignal.aborted) return undefined;
+    return requestSession(address, { ...options, supportCheckFor: () => supports }, abortSignal, timeoutMs);
   });
 }
 

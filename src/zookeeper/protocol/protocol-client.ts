@@ -46,7 +46,7 @@ export interface EstablishedConnection {
   /** The latest zxid that the session has seen. */
   readonly zxid: bigint;
   /** The signal aborts when the connection has ended. */
-  readonly supportCheckFor: (onClosed: AbortSignal) => SupportCheck;
+  readonly supportCheckFor: (closed: AbortSignal) => SupportCheck;
   /** Whether `end` waits until the server has committed the end of the session, and has closed the connection. */
   readonly awaitsEnd?: boolean;
 }
@@ -116,7 +116,7 @@ export class ProtocolClient implements Client {
     let size = 0;
     for (const path of watches.trees()) paths.trees.push(addChroot(this.#chroot, path));
     // Without its watches, the session would miss changes. So drop the connection and let the next one try again.
-    const restored = (code: number): void => {
+    const onRestored = (code: number): void => {
       if (code === 0) this.#pendingRestores -= 1;
       else this.lose();
     };
@@ -124,13 +124,14 @@ export class ProtocolClient implements Client {
       if (size === 0 && paths.trees.length === 0) return;
       const sent = paths;
       this.#pendingRestores += 1;
-      this.#queue.send((xid) => setWatchesPacket(xid, this.#zxid, sent), restored);
+      this.#queue.send((xid) => setWatchesPacket(xid, this.#zxid, sent), onRestored);
       paths = emptyWatchedPaths();
       size = 0;
     };
     for (const { kind, path, isAbsent } of watches.all()) {
       const serverPath = addChroot(this.#chroot, path);
-      paths[kind === 'children' ? 'children' : isAbsent ? 'absent' : 'data'].push(serverPath);
+      if (kind === 'children') paths.children.push(serverPath);
+      else paths[isAbsent ? 'absent' : 'data'].push(serverPath);
       size += Buffer.byteLength(serverPath) + 4;
       if (size > MAX_WATCH_BATCH_BYTES) flush();
     }
@@ -219,11 +220,12 @@ export class ProtocolClient implements Client {
   #checkHeartbeat(): void {
     const idleMs = (): number => performance.now() - this.#lastReceivedAt;
     const maxIdleMs = (2 / 3) * this.timeoutMs;
+    const pingIntervalMs = this.timeoutMs / 3 - this.timeoutMs / 12;
     if (idleMs() > maxIdleMs) {
       setImmediate(() => {
         if (idleMs() > maxIdleMs) this.lose();
       });
-    } else if (performance.now() - this.#queue.sentAt >= this.timeoutMs / 3 - this.timeoutMs / 12) {
+    } else if (performance.now() - this.#queue.sentAt >= pingIntervalMs) {
       this.#queue.write(PING);
     }
   }

@@ -59,11 +59,11 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
-    const whole = this.#toServerPath(path);
-    if (!isWatched && whole.length <= MAX_GROUPED_PATH_LENGTH) this.#queue.read(whole, done);
+    const serverPath = this.#toServerPath(path);
+    if (!isWatched && serverPath.length <= MAX_GROUPED_PATH_LENGTH) this.#queue.read(serverPath, done);
     else
       this.#send(
-        (xid) => readPacket(xid, 'get', whole, isWatched),
+        (xid) => readPacket(xid, 'get', serverPath, isWatched),
         done,
         (reader) => reader.node(),
       );
@@ -148,9 +148,9 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   transact(steps: readonly TransactionStep[], done: Parameters<ClientRequests['transact']>[1]): void {
-    const whole = steps.map((step) => ({ ...step, path: this.#toServerPath(step.path) }));
+    const serverSteps = steps.map((step) => ({ ...step, path: this.#toServerPath(step.path) }));
     this.#queue.send(
-      (xid) => transactionPacket(xid, whole),
+      (xid) => transactionPacket(xid, serverSteps),
       (code, reader) => {
         const failure = code === 0 ? reader.failedStep() : undefined;
         done(failure?.code ?? code, { failedStep: failure && steps[failure.index] });
@@ -173,16 +173,15 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   countBelow(path: string, done: Callback<number>): void {
-    void this.#connection.supports('countBelow').then((isSupported) =>
-      // It is optional, and a server that does not know it closes the connection.
-      isSupported === true
-        ? this.#send(
-            (xid) => pathPacket(xid, 'countBelow', this.#toServerPath(path)),
-            done,
-            (reader) => reader.int(),
-          )
-        : done(UNIMPLEMENTED),
-    );
+    void this.#connection.supports('countBelow').then((isSupported) => {
+      // The count is optional, so do not risk the request: a server that does not support it closes the connection.
+      if (isSupported !== true) return done(UNIMPLEMENTED);
+      this.#send(
+        (xid) => pathPacket(xid, 'countBelow', this.#toServerPath(path)),
+        done,
+        (reader) => reader.int(),
+      );
+    });
   }
 
   /** Requests that are made while the server is asked for its release go first. */

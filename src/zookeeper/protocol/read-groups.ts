@@ -19,8 +19,8 @@ export class ReadGroups {
   #hasCheckedSupport = false;
   #areUsed = false;
 
-  constructor(knows: SupportCheck) {
-    this.#supports = knows;
+  constructor(supports: SupportCheck) {
+    this.#supports = supports;
   }
 
   get areUsed(): boolean {
@@ -33,6 +33,8 @@ export class ReadGroups {
     this.#bytes += bytes;
     if (this.#hasCheckedSupport || (this.#reads < MIN_READS && this.#bytes < MIN_BYTES)) return;
     this.#hasCheckedSupport = true;
-    void this.#supports('readGroup').then((isSupported) => (this.#areUsed = isSupported === true));
+    void this.#supports('readGroup').then((isSupported) => {
+      this.#areUsed = isSupported === true;
+    });
   }
 }

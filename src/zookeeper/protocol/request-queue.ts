@@ -58,7 +58,8 @@ export class RequestQueue {
 
   /** Request numbers have 31 bits. */
   nextXid(): number {
-    return (this.#xid = (this.#xid + 1) & 0x7fffffff);
+    this.#xid = (this.#xid + 1) & 0x7fffffff;
+    return this.#xid;
   }
 
   send(packet: (xid: number) => Buffer, onReply: ReplyHandler): void {
@@ -158,8 +159,12 @@ export class RequestQueue {
     const reads = this.#reads;
     if (reads.length === 0) return;
     this.#reads = [];
-    if (!this.#groups.areUsed) for (const read of reads) this.#sendRead(read);
-    else for (let at = 0; at < reads.length; at += GROUP_SIZE) this.#sendGroup(reads.slice(at, at + GROUP_SIZE));
+    if (this.#groups.areUsed) {
+      for (let start = 0; start < reads.length; start += GROUP_SIZE)
+        this.#sendGroup(reads.slice(start, start + GROUP_SIZE));
+    } else {
+      for (const read of reads) this.#sendRead(read);
+    }
   }
 
   #sendRead({ path, done }: Read): void {
@@ -181,7 +186,9 @@ export class RequestQueue {
       while (next < reads.length) {
         const result = failure === 0 ? reader.readResult() : failure;
         const node = result === 0 ? reader.node() : undefined;
-        reads[next++]?.done(result, node);
+        const read = reads[next];
+        next += 1;
+        read?.done(result, node);
       }
     };
     this.#send(

@@ -23,26 +23,22 @@ export function respondToChallenge(
   credential: string,
   { nonce: clientNonce = randomBytes(16).toString('hex'), uri = URI }: SaslOverrides = {},
 ): SaslResponse | undefined {
-  const directives = new Map(
-    [...challenge.matchAll(/([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g)].map(([, name, quoted, plain]) => [
-      name,
-      quoted ?? plain ?? '',
-    ]),
-  );
+  const directives = parseDirectives(challenge);
   const nonce = directives.get('nonce');
   if (nonce === undefined) return undefined;
   const realm = directives.get('realm') ?? '';
   const colon = credential.indexOf(':');
-  const [user, password] = colon === -1 ? [credential, ''] : [credential.slice(0, colon), credential.slice(colon + 1)];
+  const user = colon === -1 ? credential : credential.slice(0, colon);
+  const password = colon === -1 ? '' : credential.slice(colon + 1);
   // Text that fits into Latin-1 is hashed as Latin-1, even if the server supports UTF-8.
   const bytes = (text: string): Buffer =>
     Buffer.from(text, /^[\0-\xff]*$/.test(text) || !directives.has('charset') ? 'latin1' : 'utf8');
   const secret = md5(bytes(user), ':', bytes(realm), ':', bytes(password)).digest();
   const session = md5(secret, `:${nonce}:${clientNonce}`).digest('hex');
-  const hashOf = (purpose: string): string =>
-    md5(`${session}:${nonce}:${NONCE_COUNT}:${clientNonce}:auth:${md5(`${purpose}:${uri}`).digest('hex')}`).digest(
-      'hex',
-    );
+  const hashOf = (method: string): string => {
+    const request = md5(`${method}:${uri}`).digest('hex');
+    return md5(`${session}:${nonce}:${NONCE_COUNT}:${clientNonce}:auth:${request}`).digest('hex');
+  };
   const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
   const response = [
     ...(directives.has('charset') ? ['charset=utf-8'] : []),
@@ -56,6 +52,11 @@ export function respondToChallenge(
     'qop=auth',
   ].join();
   return { response, proof: `rspauth=${hashOf('')}` };
+}
+
+function parseDirectives(challenge: string): ReadonlyMap<string | undefined, string> {
+  const matches = challenge.matchAll(/([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g);
+  return new Map(Array.from(matches, ([, name, quoted, plain]) => [name, quoted ?? plain ?? '']));
 }
 
 function md5(...parts: readonly (string | Buffer)[]) {

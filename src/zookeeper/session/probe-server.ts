@@ -36,7 +36,7 @@ export interface ProbeOptions {
 export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
   const half = { ...options, timeoutMs: options.timeoutMs / 2 };
   const first = await sendSrvr(server, half);
-  if (first.kind !== 'nothing') return first.diagnosis;
+  if (first.isConclusive) return first.diagnosis;
   if (options.tls) {
     const plain = await sendSrvr(server, { ...half, tls: undefined });
     return plain.diagnosis.serves === 'yes'
@@ -47,14 +47,15 @@ export async function probeServer(server: SocketAddress, options: ProbeOptions):
   return speaksTls ? { problem: 'tls-only', description: TLS_ONLY, serves: 'no' } : first.diagnosis;
 }
 
-type ProbeResponse = { readonly kind: 'verdict' | 'nothing'; readonly diagnosis: ServerDiagnosis };
+/** The result of `srvr`. It is not conclusive if a mismatch in the use of TLS could also explain it. */
+type ProbeResponse = { readonly isConclusive: boolean; readonly diagnosis: ServerDiagnosis };
 
 const notServing = (problem: ServerProblem, description: string): ProbeResponse => ({
-  kind: 'verdict',
+  isConclusive: true,
   diagnosis: { problem, description, serves: 'no' },
 });
 const CLOSES_CONNECTION: ProbeResponse = {
-  kind: 'nothing',
+  isConclusive: false,
   diagnosis: {
     problem: 'hangs-up',
     description: 'closes connections at once: it has no server behind it, or too many connections',
@@ -62,11 +63,11 @@ const CLOSES_CONNECTION: ProbeResponse = {
   },
 };
 const NO_RESPONSE: ProbeResponse = {
-  kind: 'nothing',
+  isConclusive: false,
   diagnosis: { problem: 'silent', description: 'accepts connections but does not answer', serves: 'maybe' },
 };
 const SERVES: ProbeResponse = {
-  kind: 'verdict',
+  isConclusive: true,
   diagnosis: { problem: 'no-session', description: 'answers, but does not open a session in time', serves: 'yes' },
 };
 
@@ -99,15 +100,17 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const tlsFailure = tls && describeTlsFailure(error, tls);
       if (tlsFailure !== undefined) end(notServing('tls-failed', tlsFailure));
-      else if (isConnected) return;
-      else if (tls && error.code === 'ECONNRESET') end(CLOSES_CONNECTION);
-      else if (error.code === 'ECONNREFUSED') end(notServing('refused', 'refuses connections'));
-      else if (error.code === 'ENOTFOUND' || error.code === 'EAI_AGAIN')
-        end(notServing('unresolved', 'does not resolve'));
-      else end(notServing('silent', `cannot be reached (${error.code ?? error.message})`));
+      else if (!isConnected) end(evaluateConnectError(error, tls));
     });
     socket.on('close', () => end(evaluate()));
   });
+}
+
+function evaluateConnectError({ code, message }: NodeJS.ErrnoException, tls: TlsOptions | undefined): ProbeResponse {
+  if (tls && code === 'ECONNRESET') return CLOSES_CONNECTION;
+  if (code === 'ECONNREFUSED') return notServing('refused', 'refuses connections');
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return notServing('unresolved', 'does not resolve');
+  return notServing('silent', `cannot be reached (${code ?? message})`);
 }
 
 function evaluateResponse(response: Buffer): ProbeResponse {

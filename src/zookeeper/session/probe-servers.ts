@@ -23,6 +23,8 @@ export interface ProbeResult {
 /** Probe results of the servers that have one. */
 export type Diagnoses = ReadonlyMap<ServerAddress, ServerDiagnosis>;
 
+const UNRESOLVED: ServerDiagnosis = { problem: 'unresolved', description: 'does not resolve', serves: 'no' };
+
 /**
  * Resolves every address of every server without probing it. Never rejects. A host that is not resolved when `signal`
  * aborts counts as unresolvable.
@@ -34,15 +36,8 @@ export async function resolveServers(servers: readonly ServerAddress[], signal: 
   const found = await Promise.all(
     servers.map(async (server): Promise<ProbeResult[]> => {
       const ips = await resolveUntil(server, stopSignal);
-      if (ips.length > 0) timer ??= setTimeout(() => cutoff.abort(), OTHER_NAMES_WAIT_MS);
-      if (ips.length === 0)
-        return [
-          {
-            server,
-            address: null,
-            diagnosis: { problem: 'unresolved', description: 'does not resolve', serves: 'no' },
-          },
-        ];
+      if (ips.length === 0) return [{ server, address: null, diagnosis: UNRESOLVED }];
+      timer ??= setTimeout(() => cutoff.abort(), OTHER_NAMES_WAIT_MS);
       return ips.map((host) => ({ server, address: { host, port: server.port }, diagnosis: undefined }));
     }),
   );
@@ -62,7 +57,9 @@ export async function probeServers(
   const results = await resolveServers(servers, signal);
   const verdicts = new Map<ProbeResult, ServerDiagnosis>();
   let onServing = (): void => undefined;
-  const serving = new Promise<void>((resolve) => (onServing = resolve));
+  const serving = new Promise<void>((resolve) => {
+    onServing = resolve;
+  });
   const probes = results.map(async (result) => {
     if (!result.address) return;
     const diagnosis = await probeServer(

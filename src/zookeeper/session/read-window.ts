@@ -41,7 +41,9 @@ export class ReadWindow {
     }
     while (this.#next < this.#waiting.length && this.#hasRoom) {
       this.#inFlight += 1;
-      this.#waiting[this.#next++]?.();
+      const admit = this.#waiting[this.#next];
+      this.#next += 1;
+      admit?.();
     }
     // Removing the first element of a long array is slow, so this is done for many at once.
     if (this.#next > 1024) {

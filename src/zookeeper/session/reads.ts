@@ -89,8 +89,8 @@ export class Reads {
       });
       if (watch && response) return { node: { data: response.data, stat: toStat(response.stat) }, watch };
       if (code !== NO_NODE || isExpected) throw codeError(code, operation);
-      const awaited = await this.#watchAbsence(operation, deadline);
-      if (awaited) return { node: null, watch: awaited };
+      const creationWatch = await this.#watchAbsence(operation, deadline);
+      if (creationWatch) return { node: null, watch: creationWatch };
     }
   }
 

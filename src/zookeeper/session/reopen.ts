@@ -54,8 +54,10 @@ export async function reopen(
     servingSince = [...diagnoses.values()].some(isServing) ? (servingSince ?? now) : undefined;
     if (now - (servingSince ?? now) > timeoutMs) return 'session-expired';
     const { message } = unreachableError(options.servers, diagnoses);
-    if (now - startedAt > timeoutMs / 2 && message !== reportedMessage && !isAborted())
-      options.onOutage?.((reportedMessage = message));
+    if (now - startedAt > timeoutMs / 2 && message !== reportedMessage && !isAborted()) {
+      reportedMessage = message;
+      options.onOutage?.(message);
+    }
     if (mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await pause(retryDelayMs(now - startedAt, timeoutMs), signal);
   }

@@ -32,13 +32,14 @@ const ENTRY_MARGIN = 12;
 
 /** The size of a step within a request in bytes, estimated slightly high. */
 export function stepSize(step: TransactionStep, chroot = ''): number {
-  const path = STEP_MARGIN + Buffer.byteLength(chroot) + Buffer.byteLength(step.path);
-  if (step.kind === 'set') return path + step.data.length;
-  if (step.kind !== 'create') return path;
-  return step.acl.reduce(
+  const baseSize = STEP_MARGIN + Buffer.byteLength(chroot) + Buffer.byteLength(step.path);
+  if (step.kind === 'set') return baseSize + step.data.length;
+  if (step.kind !== 'create') return baseSize;
+  const aclSize = step.acl.reduce(
     (size, { scheme, id }) => size + ENTRY_MARGIN + Buffer.byteLength(scheme) + Buffer.byteLength(id),
-    path + step.data.length,
+    0,
   );
+  return baseSize + step.data.length + aclSize;
 }
 
 /** The maximum total of {@link stepSize} in one transaction, by the servers' default limit. */

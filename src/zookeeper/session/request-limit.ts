@@ -3,6 +3,7 @@
  * default. Servers do not tell it, and only close the connection at a larger request. So sizes are tried out.
  */
 import { MAX_REQUEST_BYTES } from './request-checks.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Sends a harmless request of this size, and returns whether it was answered. Rejects if it cannot be sent. */
 export type SizeProbe = (size: number) => Promise<boolean>;
@@ -25,8 +26,12 @@ export class RequestLimit {
 
   /** Trials run one after the other, because one often settles the next. Without a trial the default counts. */
   async acceptsRequestSize(size: number): Promise<boolean> {
-    if (!this.#isKnown(size))
-      await (this.#probeQueue = this.#probeQueue.then(() => this.#probeSize(size)).catch(() => undefined));
+    if (!this.#isKnown(size)) {
+      this.#probeQueue = this.#probeQueue
+        .then(() => this.#probeSize(size))
+        .catch(ignoreError('The servers are assumed to have the default request size limit'));
+      await this.#probeQueue;
+    }
     return this.isLikelyAccepted(size);
   }
 

@@ -180,8 +180,8 @@ export class SessionConnection {
   /** Backs off if servers grant connections and end them at once, as they do for a request that they cannot take. */
   async #replace({ resumeToken, requestedAt }: Client): Promise<Client | EndReason> {
     const { signal } = this.#ended;
-    this.#shortConnections =
-      elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS ? this.#shortConnections + 1 : 0;
+    const wasShort = elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS;
+    this.#shortConnections = wasShort ? this.#shortConnections + 1 : 0;
     if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), signal);
     return this.#reopen({ resumeToken, timeoutMs: this.#timeoutMs, signal, remember: this.remember.bind(this) });
   }

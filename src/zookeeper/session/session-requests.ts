@@ -94,9 +94,8 @@ export class SessionRequests {
     return new Promise((resolve, reject) => {
       this.#connection.request<Response>(request.send, request.deadline, (code, response) => {
         if (code !== 0 || response === undefined) {
-          resolve(
-            this.#sendWithRetries(request, convert, { reply: code === undefined ? undefined : { code, response } }),
-          );
+          const reply = code === undefined ? undefined : { code, response };
+          resolve(this.#sendWithRetries(request, convert, { reply }));
           return;
         }
         try {

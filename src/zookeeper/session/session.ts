@@ -177,8 +177,12 @@ export class Session implements ZooKeeperSession {
   }
 
   async #close(): Promise<void> {
-    if (this.#inFlight > 0)
-      await waitAtMost(DRAIN_TIMEOUT_MS, new Promise<void>((resolve) => (this.#onIdle = resolve)));
+    if (this.#inFlight > 0) {
+      const idle = new Promise<void>((resolve) => {
+        this.#onIdle = resolve;
+      });
+      await waitAtMost(DRAIN_TIMEOUT_MS, idle);
+    }
     await this.#connection.close();
   }
 
@@ -194,10 +198,8 @@ export class Session implements ZooKeeperSession {
       if (turn) await turn;
       let bytes: number | undefined;
       try {
-        const response = await work(
-          operation,
-          turn ? this.#requests.extend(operation, deadline, this.#window.lastReplyAt) : deadline,
-        );
+        const readDeadline = turn ? this.#requests.extend(operation, deadline, this.#window.lastReplyAt) : deadline;
+        const response = await work(operation, readDeadline);
         bytes = bytesOf(response);
         return response;
       } catch (error) {

@@ -58,40 +58,39 @@ const toLookupResult = <Response>(outcome: WriteOutcome, response: Response): Lo
 /** Returns the node's current stat. */
 export async function lookUpSet(
   context: LookupContext,
-  operation: { readonly version: number; readonly data: Buffer },
+  request: { readonly version: number; readonly data: Buffer },
 ): Promise<LookupResult<{ readonly seen: Stat }>> {
   const current = await readNodeState(context);
-  return current ? toLookupResult(evaluateSet(operation, current), { seen: current.stat }) : 'unknown';
+  return current ? toLookupResult(evaluateSet(request, current), { seen: current.stat }) : 'unknown';
 }
 
 export async function lookUpDelete(
   context: LookupContext,
-  operation: { readonly version: number; readonly knownZxid: bigint },
+  request: { readonly version: number; readonly knownZxid: bigint },
 ): Promise<LookupResult<undefined>> {
-  return toLookupResult(
-    evaluateDelete(operation, await context.reads.exists(context.operation, context.deadline)),
-    undefined,
-  );
+  const stat = await context.reads.exists(context.operation, context.deadline);
+  return toLookupResult(evaluateDelete(request, stat), undefined);
 }
 
 export async function lookUpSetAcl(
   context: LookupContext,
-  operation: { readonly version: number; readonly acl: readonly AclEntry[] },
+  request: { readonly version: number; readonly acl: readonly AclEntry[] },
 ): Promise<LookupResult<{ readonly seen: Stat }>> {
   const stat = await context.reads.exists(context.operation, context.deadline);
-  if (stat === null || stat.aversion < operation.version || stat.aversion > operation.version + 1) return 'unknown';
-  if (stat.aversion === operation.version) return 'not-applied';
+  if (stat === null || stat.aversion < request.version || stat.aversion > request.version + 1) return 'unknown';
+  if (stat.aversion === request.version) return 'not-applied';
   try {
     const { acl } = await context.reads.getAcl(context.operation, context.deadline);
-    const [wanted, is] = [operation.acl, acl].map((entries) => entries.map(formatAclEntry).sort().join());
-    // The server replaces the scheme "auth" by the actual identities and may mask digests. If the lists differ, the
-    // result is unknown.
-    return wanted === is ? { response: { seen: stat } } : 'unknown';
+    // The server replaces the scheme "auth" with the actual identities and may mask digests. If the lists differ, the
+    // result is therefore unknown.
+    return normalizeAcl(request.acl) === normalizeAcl(acl) ? { response: { seen: stat } } : 'unknown';
   } catch (error) {
     if (hasReason(error, 'no-auth')) return 'unknown';
     throw error;
   }
 }
+
+const normalizeAcl = (acl: readonly AclEntry[]): string => acl.map(formatAclEntry).sort().join();
 
 /**
  * Returns the node's current stat. `isStrict`: the node only counts as this session's own if no other client can have

@@ -25,7 +25,7 @@ import {
 import type { RequestLimit } from './request-limit.js';
 import { SequentialTracker } from './sequential-tracker.js';
 import type { SessionConnection } from './session-connection.js';
-import type { SessionRequests } from './session-requests.js';
+import type { Request, SessionRequests } from './session-requests.js';
 import { toStat } from '../stat.js';
 
 const NO_NODE = -101;
@@ -119,24 +119,21 @@ export class Writes {
     if (sizeCheck) await sizeCheck;
     const bytes = asBuffer(data);
     const lookupContext = this.#lookupContext(operation, deadline);
-    return await this.#requests
-      .requireResponse<StatResponse, Stat>(
-        {
-          ...operation,
-          deadline,
-          isWrite: true,
-          checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
-          send: (client, done) => client.createWithStat(operation.path, bytes, done),
-          lookUp: () =>
-            lookUpCreate(lookupContext, { mode: 'persistent', data: bytes, hasAcl: false, isStrict: false }),
-        },
-        statOf,
-      )
-      .catch(async (error: unknown) => {
-        if (!hasReason(error, 'unsupported')) throw error;
-        await this.#create(operation, deadline, data, {});
-        return (await this.#reads.get(operation, deadline)).stat;
-      });
+    const request: Request<StatResponse> = {
+      ...operation,
+      deadline,
+      isWrite: true,
+      checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
+      send: (client, done) => client.createWithStat(operation.path, bytes, done),
+      lookUp: () => lookUpCreate(lookupContext, { mode: 'persistent', data: bytes, hasAcl: false, isStrict: false }),
+    };
+    try {
+      return await this.#requests.requireResponse(request, statOf);
+    } catch (error) {
+      if (!hasReason(error, 'unsupported')) throw error;
+      await this.#create(operation, deadline, data, {});
+      return (await this.#reads.get(operation, deadline)).stat;
+    }
   }
 
   async set(operation: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
@@ -146,13 +143,13 @@ export class Writes {
   }
 
   async delete(operation: ZnodeOperation, deadline: number, version: number | undefined): Promise<void> {
-    const number = toVersionNumber(version);
+    const versionNumber = toVersionNumber(version);
     const { knownZxid } = this.#requests;
     const { code, wasRepeated } = await this.#requests.send({
       ...operation,
       deadline,
       isWrite: true,
-      send: (client, done) => client.delete(operation.path, number, done),
+      send: (client, done) => client.delete(operation.path, versionNumber, done),
       lookUp:
         version === undefined
           ? undefined
@@ -213,23 +210,20 @@ export class Writes {
     const bytes = asBuffer(data);
     const flags = CREATE_FLAGS[mode];
     const lookupContext = this.#lookupContext(operation, deadline);
-    const send = () =>
-      this.#requests.requireResponse<string, string>(
-        {
-          ...operation,
-          deadline,
-          isWrite: true,
-          checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
-          send: (client, done) => client.create(path, bytes, { flags, ttlMs, acl }, done),
-          lookUp: async () => {
-            const createdPath = { mode, data: bytes, hasAcl };
-            if (isSequential(options)) return lookUpSequential(lookupContext, createdPath, this.#sequentials.own(path));
-            const found = await lookUpCreate(lookupContext, { ...createdPath, isStrict: isStrict || hasAcl });
-            return typeof found === 'string' ? found : { response: path };
-          },
-        },
-        (createdPath) => createdPath,
-      );
+    const request: Request<string> = {
+      ...operation,
+      deadline,
+      isWrite: true,
+      checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
+      send: (client, done) => client.create(path, bytes, { flags, ttlMs, acl }, done),
+      lookUp: async () => {
+        const creation = { mode, data: bytes, hasAcl };
+        if (isSequential(options)) return lookUpSequential(lookupContext, creation, this.#sequentials.own(path));
+        const result = await lookUpCreate(lookupContext, { ...creation, isStrict: isStrict || hasAcl });
+        return typeof result === 'string' ? result : { response: path };
+      },
+    };
+    const send = () => this.#requests.requireResponse(request, (createdPath) => createdPath);
     return await (mode === 'ephemeral-sequential' ? this.#sequentials.track(path, send) : send());
   }
 
@@ -239,7 +233,7 @@ export class Writes {
     data: Uint8Array,
     version: number | undefined,
   ): Promise<Stat> {
-    const number = toVersionNumber(version);
+    const versionNumber = toVersionNumber(version);
     const bytes = asBuffer(data);
     const lookupContext = { operation, deadline, reads: this.#reads };
     return await this.#requests.requireResponse<StatResponse, Stat>(
@@ -248,7 +242,7 @@ export class Writes {
         deadline,
         isWrite: true,
         checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
-        send: (client, done) => client.set(operation.path, bytes, number, done),
+        send: (client, done) => client.set(operation.path, bytes, versionNumber, done),
         lookUp: version === undefined ? undefined : () => lookUpSet(lookupContext, { version, data: bytes }),
       },
       statOf,
@@ -261,14 +255,14 @@ export class Writes {
     acl: readonly AclEntry[],
     version: number | undefined,
   ): Promise<Stat> {
-    const number = toVersionNumber(version);
+    const versionNumber = toVersionNumber(version);
     const lookupContext = { operation, deadline, reads: this.#reads };
     return await this.#requests.requireResponse<StatResponse, Stat>(
       {
         ...operation,
         deadline,
         isWrite: true,
-        send: (client, done) => client.setAcl(operation.path, acl, number, done),
+        send: (client, done) => client.setAcl(operation.path, acl, versionNumber, done),
         lookUp: version === undefined ? undefined : () => lookUpSetAcl(lookupContext, { version, acl }),
       },
       statOf,
