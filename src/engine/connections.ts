@@ -1,18 +1,18 @@
-/** The open TCP connections of a container. HAProxy's own figures leave out those of workers from before a reload. */
+/** Reads the open TCP connections of a container. HAProxy's own statistics omit workers from before a reload. */
 import { SocketAddress } from 'node:net';
 import type { Engine } from './engine.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface OpenConnection {
   readonly localPort: number;
-  /** The other end. */
+  /** The address of the remote end. */
   readonly address: string;
   readonly port: number;
 }
 
 const LISTENING = '0A';
 
-/** Undefined if the container does not run, or has no `cat`. */
+/** Returns the open connections of a container, or undefined if it is not running or has no `cat`. */
 export async function readConnections(engine: Engine, containerId: string): Promise<OpenConnection[] | undefined> {
   const result = await engine
     .exec(containerId, { command: ['cat', '/proc/net/tcp', '/proc/net/tcp6'] })
@@ -20,7 +20,7 @@ export async function readConnections(engine: Engine, containerId: string): Prom
   const table = result?.stdout.toString() ?? '';
   if (!table.includes('local_address')) return undefined;
   const rows = table.matchAll(/^ *\d+: \w+:(\w{4}) ([\dA-F]{8}|[\dA-F]{32}):(\w{4}) (\w\w)(?: +\S+){5} +(\d+)/gm);
-  // Without an inode, the program has closed it.
+  // A socket without an inode has been closed by its process.
   return [...rows].flatMap(([, local = '', hex = '', remote = '', state, inode]) =>
     state === LISTENING || inode === '0'
       ? []

@@ -1,4 +1,4 @@
-/** What the engine's interface reads, writes and runs inside containers. */
+/** The part of the engine interface that reads files, writes files and runs commands inside containers. */
 
 /** A file or directory to write into a container, with an absolute path. A directory has no `content`. */
 export interface FileEntry {
@@ -59,7 +59,7 @@ export interface AttachedExecOptions {
   readonly command: readonly string[];
   readonly user?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Whether the command gets input. Without it, stdin is at its end from the start. */
+  /** Whether the command receives input. If not, its stdin is closed from the start. */
   readonly hasInput: boolean;
   /** Runs the command in a terminal of this size. All its output arrives as `stdout`. */
   readonly terminal?: TerminalSize;
@@ -121,26 +121,26 @@ export interface ContainerIoCalls {
   findChangeTime(id: string, path: string): Promise<number | undefined>;
   /** Reads a regular file of a container, running or not; undefined if it does not exist. */
   readFile(id: string, path: string): Promise<Buffer | undefined>;
-  /** Like `readFile`, with the file's mode and owner. */
+  /** Reads a file like `readFile`, and also returns its mode and owner. */
   readEntry(id: string, path: string): Promise<(FileEntry & { readonly content: Buffer }) | undefined>;
   /**
    * Reads all regular files below a directory (or a single file), by absolute path; empty if the path does not exist.
    */
   readFiles(id: string, path: string): Promise<ReadonlyMap<string, Buffer>>;
-  /** The same piece by piece. Each content has to be read to its end, or not at all. */
+  /** Streams the files that `readFiles` would return. Read the content of each file completely or not at all. */
   streamFiles(id: string, path: string): AsyncIterable<StreamedFile>;
-  /** Whether a folder has a file that is not empty and whose name begins so. Reads no further than to the first. */
+  /** Whether a folder contains a non-empty file whose name starts with `prefix`. Stops reading at the first match. */
   hasFile(id: string, folder: string, prefix: string): Promise<boolean>;
   /**
-   * Unpacks a tar archive into an existing directory, while it arrives. After a failure some of its files may be there.
-   * Rejects with the archive's own error if reading it fails. On a swarm: only into volumes on this engine's host.
+   * Unpacks a tar stream into an existing directory. After a failure, some of its files may remain. Rejects with the
+   * stream's own error if reading it fails. On a swarm, the target must be a volume on this engine's host.
    */
   writeArchive(id: string, directory: string, archive: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Runs a command in a running container to its end. */
+  /** Runs a command in a running container and waits until it exits. */
   exec(id: string, options: ExecOptions): Promise<ExecResult>;
   /**
-   * Starts a command in a running container and returns at once, with the streams attached. If the command cannot be
-   * started, its end reports that.
+   * Starts a command in a running container and returns immediately, with the streams attached. If the command cannot be
+   * started, `end()` reports the error.
    */
   attachExec(id: string, options: AttachedExecOptions): Promise<AttachedExec>;
   /** Yields log lines in the engine's order; with `follow` until the container ends or `signal` aborts. */

@@ -1,8 +1,8 @@
-/** Containers as the engine's interface describes them: what one is to be, and what is there. */
+/** The part of the engine interface that describes containers: their desired settings and their current state. */
 import type { SwarmPlacement } from './swarm/placement.js';
 
 export type Labels = Readonly<Record<string, string>>;
-/** Label filter: `true` requires the key, a text requires the key with this value. */
+/** A filter on labels. `true` matches any value of a key, and a string matches only that value. */
 export type LabelFilter = Readonly<Record<string, string | true>>;
 export type RestartPolicy = 'no' | 'unless-stopped';
 export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';
@@ -28,7 +28,7 @@ export interface ExposedPort {
  */
 export interface VolumeMount {
   readonly volume?: string;
-  /** A path on the engine's host instead of a volume; `no-such-file` if it does not exist. */
+  /** A path on the engine's host to mount instead of a volume. If it does not exist, the error is `no-such-file`. */
   readonly hostPath?: string;
   readonly readOnly?: boolean;
   readonly target: string;
@@ -62,14 +62,14 @@ export interface ResourceTuning {
   readonly blkioWeight?: number;
   readonly kernelMemoryBytes?: number;
   readonly memoryReservationBytes?: number;
-  /** In addition to the memory limit; -1 is unlimited. Default: none. */
+  /** The swap space in addition to the memory limit, or -1 for no limit. Default: none. */
   readonly swapBytes?: number;
 }
 
 export interface ContainerSpec {
   readonly name: string;
   readonly image: string;
-  /** In place of the image's. */
+  /** Overrides the entrypoint of the image. */
   readonly entrypoint?: readonly string[];
   readonly command?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -102,10 +102,10 @@ export interface ContainerSpec {
   readonly dropAllCapabilities?: boolean;
   readonly addedCapabilities?: readonly string[];
   readonly noNewPrivileges?: boolean;
-  /** The engine removes it, with its anonymous volumes, when it has ended. */
+  /** Whether the engine removes the container and its anonymous volumes when it exits. */
   readonly autoRemove?: boolean;
   readonly logRotation?: { readonly maxSizeBytes: number; readonly maxFiles: number };
-  /** Runs the container on a host of the swarm. It needs an overlay network, and volumes with names. */
+  /** Runs the container on a host of the swarm. This requires an overlay network and named volumes. */
   readonly placement?: SwarmPlacement;
 }
 
@@ -129,9 +129,9 @@ export interface ContainerSummary {
   readonly networkMode: string;
   /** Mounted volumes by target path. */
   readonly volumes: Readonly<Record<string, string>>;
-  /** Null without a health check, and while the container is not running. */
+  /** The result of the health check. Null if there is no check, or if the container is not running. */
   readonly health: ContainerHealth | null;
-  /** On a swarm: why the container does not run, or may not run, although it should. */
+  /** Why a container on a swarm is not running, or may not be running, although it should be. */
   readonly swarmError?: string;
 }
 
@@ -139,7 +139,7 @@ export type ContainerHealth = 'healthy' | 'unhealthy' | 'starting';
 
 export interface ContainerNetwork {
   readonly name: string;
-  /** Empty while the container is not running. */
+  /** The id of the network. Empty while the container is not running. */
   readonly id: string;
   /** IPv4 address; empty while the container is not connected. */
   readonly address: string;
@@ -170,7 +170,7 @@ export interface ContainerDetails extends ContainerSummary {
   readonly tty: boolean;
   /** Ports declared by the image or at creation, sorted by number, without bindings. */
   readonly declaredPorts: readonly ExposedPort[];
-  /** As configured: `SIGTERM`, `QUIT`, `3`. */
+  /** The stop signal as it was configured, such as `SIGTERM`, `QUIT` or `3`. */
   readonly stopSignal: string;
   /**
    * The last completed health check, by the engine's clock; null if there is none. The container's health changes only
@@ -201,14 +201,14 @@ export interface ContainerCalls {
   stopContainer(id: string, options?: { readonly timeoutMs: number }): Promise<void>;
   /**
    * Stops a container like `stopContainer` and starts it again. The engine does both, so the container is started even
-   * if the caller has gone meanwhile.
+   * if zkd exits in between.
    */
   restartContainer(id: string, options: { readonly timeoutMs: number }): Promise<void>;
-  /** Sends a signal to a running container (`not-running` otherwise). */
+  /** Sends a signal to a container. Rejects with `not-running` if the container is not running. */
   killContainer(id: string, signal: string): Promise<void>;
   pauseContainer(id: string): Promise<void>;
   unpauseContainer(id: string): Promise<void>;
-  /** `force` also removes a running container; `anonymousVolumes` also removes its anonymous volumes. */
+  /** Removes a container. `force` allows a running one, and `anonymousVolumes` also removes its anonymous volumes. */
   removeContainer(
     id: string,
     options?: { readonly force?: boolean; readonly anonymousVolumes?: boolean },
@@ -217,11 +217,11 @@ export interface ContainerCalls {
    * Renames a container. If several containers compete for a name, one gets it, and the others fail with `name-taken`.
    */
   renameContainer(id: string, name: string): Promise<void>;
-  /** See `ContainerSpec.deferredRestart` for engines that cannot change it. */
+  /** Changes the restart policy. See `ContainerSpec.deferredRestart` for engines that cannot do this. */
   setRestartPolicy(id: string, policy: RestartPolicy): Promise<void>;
   /**
-   * Reads the settings that `containers run` and `docker update` can give, mixed with what the image has added. It
-   * leaves out the networks.
+   * Reads the settings that `containers run` and `docker update` can set, merged with the defaults of the image. The
+   * networks are not included.
    */
   readSpec(id: string): Promise<ContainerSpec>;
   findContainer(idOrName: string): Promise<ContainerDetails | undefined>;

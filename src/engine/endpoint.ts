@@ -15,9 +15,9 @@ export interface EndpointOptions {
   readonly dockerHost?: string;
   /** `--context NAME`; overrides every variable. */
   readonly context?: string;
-  /** The variable that set the option, if the flag was not typed. Errors name it. */
+  /** The environment variable that set the option, if the flag was not used. Errors mention it. */
   readonly source?: string;
-  /** How long the managers of a swarm may take for an answer, if that is less than usual. */
+  /** The timeout for requests to swarm managers. It can only lower the default. */
   readonly managerTimeoutMs?: number;
 }
 
@@ -136,8 +136,8 @@ export function dockerConfigDir(machine: Machine): string {
 }
 
 /**
- * Behaves like the Go client: a certificate path alone enables TLS, and `DOCKER_TLS_VERIFY` also enables the
- * verification of the engine's certificate.
+ * Returns the TLS settings from the environment. As in the Go client, a certificate path alone enables TLS, and
+ * `DOCKER_TLS_VERIFY` also enables the verification of the engine's certificate.
  */
 function tlsOfEnvironment(machine: Machine): TlsMaterial | undefined {
   const { env } = machine;
@@ -220,7 +220,7 @@ export function remoteHostOf(host: string): string | null {
   return host === 'localhost' || host === '::1' || /^127(\.\d+){3}$/.test(host) ? null : host;
 }
 
-/** The message does not contain the URL, because it may include a password. */
+/** Returns the error for an invalid engine URL. The message omits the URL, because it may contain a password. */
 function invalidUrlError(source: string, problem: string): ZkdError {
   return new ZkdError('usage', `The engine's URL (${source}) cannot be used: ${problem}`, {
     suggestions: [
@@ -236,7 +236,7 @@ export function readJson(path: string, machine: Machine): unknown {
     const text = machine.readFile(path);
     return text === undefined ? undefined : JSON.parse(text);
   } catch (error) {
-    // Using the default socket instead could change another engine than the intended one.
+    // Falling back to the default socket could modify a different engine than the user intended.
     // A syntax error quotes the text around it, which may be a password.
     const problem = error instanceof SyntaxError ? 'it is not valid JSON' : messageOf(error);
     throw new ZkdError('usage', `The docker configuration ${path} cannot be read: ${problem}`);

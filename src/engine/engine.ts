@@ -34,9 +34,9 @@ export interface EngineEvent {
 export interface EventOptions {
   readonly labels: LabelFilter;
   readonly signal: AbortSignal;
-  /** Begins at this time, as far as the engine remembers. */
+  /** Replays the events since this time, as far as the engine still has them. */
   readonly since?: string;
-  /** Ends at this time. */
+  /** Ends the stream at this time. */
   readonly until?: string;
 }
 
@@ -44,9 +44,9 @@ export interface ImageSummary {
   readonly id: string;
   readonly references: readonly string[];
   readonly labels: Labels;
-  /** Only available if a single image was requested. */
+  /** The environment of the image. Only `findImage` returns it. */
   readonly env?: Readonly<Record<string, string>>;
-  /** What its containers run: entrypoint and arguments. Known of a single image that was asked for only. */
+  /** The entrypoint and arguments of the image. Only `findImage` returns them. */
   readonly command?: readonly string[];
   readonly createdAt: string;
 }
@@ -56,7 +56,7 @@ export interface NetworkSpec {
   readonly labels?: Labels;
   /** In CIDR notation. Default: chosen by the engine. */
   readonly subnet?: string;
-  /** Connects containers on all hosts of the swarm. */
+  /** Whether the network connects containers on all hosts of the swarm. */
   readonly isOverlay?: boolean;
 }
 export interface NetworkSummary {
@@ -109,13 +109,13 @@ export interface EngineIdentity {
 export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, NetworkCalls, VolumeCalls {
   readonly endpoint: EngineEndpoint;
   readonly swarm: SwarmCalls;
-  /** Returns the engine's versions. This is also the cheapest way to check that it answers. */
+  /** Returns the engine's versions. This is also the cheapest way to check that it responds. */
   info(): Promise<EngineInfo>;
   /** Returns the identity of the engine. */
   identify(): Promise<EngineIdentity>;
   /**
-   * Whether a container is created only after its network and its volumes. Docker creates the volumes along with it,
-   * and looks for the network at the start only.
+   * Whether the network and the volumes of a container are created before the container itself, as with podman. Docker
+   * creates the volumes together with the container, and looks up the network only when the container starts.
    */
   createsDependenciesFirst(): Promise<boolean>;
   /** Returns the engine's time in milliseconds since 1970. All of its timestamps use this clock. */
@@ -127,44 +127,44 @@ export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, Ne
   close(): Promise<void>;
 }
 
-/** What only the manager of a swarm can do. */
+/** The operations that require a swarm manager. */
 export interface SwarmCalls {
-  /** Creates a secret that belongs to no container. Returns false if there is one of this name, which stays. */
+  /** Creates a secret that belongs to no container. Returns false, and changes nothing, if the name already exists. */
   createSecret(name: string, content: string): Promise<boolean>;
   /**
-   * Reads it inside a short job on this engine's host, never through a log; undefined if it is missing. The job runs
-   * `image`, which would make volumes for `folders`.
+   * Reads a secret through a short job on this engine's host, never through a log. Returns undefined if it does not
+   * exist. The job runs `image` with a tmpfs on each of `folders`, for which the image would otherwise create volumes.
    */
   readSecret(
     name: string,
     job: { readonly image: string; readonly folders: readonly string[] },
   ): Promise<string | undefined>;
   removeSecret(name: string): Promise<void>;
-  /** Gives a volume on a swarm another name and other labels. Its data stays where it is, also on a lost host. */
+  /** Changes the name and labels of a volume on a swarm. Its data is not moved, so this works for a lost host too. */
   renameVolume(name: string, to: string, labels: Labels): Promise<void>;
   /** Lists the hosts of the swarm that the engine manages. Rejects with `no-manager` if it manages none. */
   listHosts(): Promise<SwarmHost[]>;
   /**
-   * Gives a container on a swarm another description; its name, host and volumes stay. One that runs is replaced: this
-   * resolves when the new one runs. For `signal` see `startContainer`.
+   * Applies a new specification to a container on a swarm, keeping its name, host and volumes. A running container is
+   * replaced, and this resolves when the new one runs. See `startContainer` for `signal`.
    */
   changeContainer(id: string, spec: ContainerSpec, signal?: AbortSignal): Promise<void>;
   /**
-   * Runs a command to its end, in a new container beside one on a swarm: with the same image, host, network, files and
-   * volumes. The engine keeps the output for a moment, so it must not contain secrets.
+   * Runs a command in a temporary container with the same image, host, network, files and volumes as a container on a
+   * swarm, and waits until it exits. The engine briefly stores the output, so it must not contain secrets.
    */
   execInSidecar(id: string, options: SidecarExecOptions): Promise<ExecResult>;
   /**
-   * Returns the mounts that give a container of this engine the volumes of one on a swarm, running or not. Rejects with
-   * `on-another-host` if they are not on this engine's host.
+   * Returns the mounts with which a local container can use the volumes of a container on a swarm, running or not.
+   * Rejects with `on-another-host` if the volumes are not on this engine's host.
    */
   findLocalMounts(id: string): Promise<readonly VolumeMount[]>;
 }
 
 export interface SidecarExecOptions extends Pick<ExecOptions, 'command'> {
-  /** Without it, the command can only read the volumes. */
+  /** Whether the volumes are mounted writable. By default they are read-only. */
   readonly canWrite?: boolean;
-  /** Default: enough for a command that ends at once. */
+  /** How long to wait for the command. The default is enough for one that exits immediately. */
   readonly timeoutMs?: number;
 }
 
@@ -172,7 +172,7 @@ export interface PullProgress {
   readonly downloadedBytes: number;
   /** Null until the sizes of all layers are known. Engines report a size only when the layer's download starts. */
   readonly totalBytes: number | null;
-  /** All layers have arrived, and the engine is extracting them. */
+  /** Whether all layers have been downloaded, so that only their extraction remains. */
   readonly isDownloaded: boolean;
 }
 
@@ -199,7 +199,7 @@ export interface NetworkCalls {
    * with the same name.
    */
   listNetworks(filter: NetworkFilter): Promise<NetworkSummary[]>;
-  /** Lists the connected containers, only running ones. */
+  /** Lists the running containers that are connected to a network. */
   listAttachments(networkId: string): Promise<NetworkAttachment[]>;
   removeNetwork(id: string): Promise<void>;
   connectNetwork(id: string, containerId: string, aliases?: readonly string[]): Promise<void>;
@@ -207,7 +207,7 @@ export interface NetworkCalls {
 }
 
 export interface VolumeCalls {
-  /** `isShared`: known to all managers of the swarm, for its labels alone; it holds no data. */
+  /** Creates a volume. With `isShared`, it holds no data, and only stores labels that all swarm managers can read. */
   createVolume(name: string, labels?: Labels, options?: { readonly isShared?: boolean }): Promise<void>;
   listVolumes(filter: VolumeFilter): Promise<VolumeSummary[]>;
   removeVolume(name: string): Promise<void>;

@@ -17,7 +17,7 @@ export type { EndpointOptions } from './endpoint.js';
 
 /**
  * Opens the engine that the options, the environment and the docker configuration select. This does not connect yet,
- * unless several are named: the first call (`info()`) shows whether the engine answers. The caller has to close it.
+ * unless several are listed: the first call (`info()`) shows whether the engine responds. The caller has to close it.
  * Throws a ZkdError `usage` if no engine can be determined.
  */
 export async function openEngine(options: EndpointOptions = {}): Promise<Engine> {
@@ -29,7 +29,7 @@ export async function openEngine(options: EndpointOptions = {}): Promise<Engine>
   return openSingleEngine(options);
 }
 
-/** Of several managers of a swarm, the first one that answers: some may be lost. */
+/** Opens the first of several swarm managers that responds, because some of them may be down. */
 async function openFirstAvailable(choices: readonly EndpointOptions[]): Promise<Engine> {
   const engines = await Promise.all(choices.map(openSingleEngine));
   const probes = engines.map((engine) => engine.swarm.listHosts().then(() => engine));
@@ -56,7 +56,7 @@ async function openSingleEngine(options: EndpointOptions): Promise<Engine> {
   );
 }
 
-/** Published ports are on the host that ssh really connects to, which may differ from the name in the URL. */
+/** Sets the host of an ssh endpoint to the one that ssh actually connects to, because ports are published there. */
 async function withEffectiveHost({ endpoint, transport }: EngineConnection): Promise<EngineConnection> {
   if (transport.kind !== 'ssh') return { endpoint, transport };
   const { resolveSshHost } = await import('./docker/ssh.js');

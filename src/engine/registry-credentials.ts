@@ -7,7 +7,7 @@ import { messageOf } from '../errors.js';
 import { runHelper } from '../runtime/process/run-helper.js';
 import { dockerConfigDir, getProperty, readJson, type Machine } from './endpoint.js';
 
-/** What the engine's API takes as `X-Registry-Auth`. */
+/** The credentials in the format of the `X-Registry-Auth` header. */
 export interface RegistryCredentials {
   readonly serveraddress: string;
   readonly username?: string;
@@ -15,18 +15,18 @@ export interface RegistryCredentials {
   readonly identitytoken?: string;
 }
 
-/** What was found for a registry. */
+/** The result of looking up the credentials for a registry. */
 export interface CredentialLookup {
   readonly registry: string;
   readonly credentials: RegistryCredentials | null;
-  /** Why there may be credentials that could not be read; without any secret. */
+  /** Why the stored credentials could not be read, or null. It never contains a secret. */
   readonly problem: string | null;
 }
 
 const DOCKER_HUB = 'docker.io';
-/** Under this name `docker login` stores the credentials of Docker Hub. */
+/** The key under which `docker login` stores the credentials for Docker Hub. */
 const DOCKER_HUB_KEY = 'https://index.docker.io/v1/';
-/** Helpers may ask the user to unlock a key ring. */
+/** The timeout is long because a credential helper may prompt the user to unlock a keyring. */
 const HELPER_TIMEOUT_MS = 60_000;
 /** A helper returns this user name if the secret is an identity token. */
 const TOKEN_USER = '<token>';
@@ -38,7 +38,7 @@ export function registryOf(reference: string): string {
   return !isHost || first === 'index.docker.io' ? DOCKER_HUB : first;
 }
 
-/** Never rejects: most images need no credentials, and the pull shows whether this one does. */
+/** Looks up the credentials for an image. Never rejects: most images need none, and otherwise the pull fails. */
 export async function findCredentials(
   reference: string,
   machine: Machine,
@@ -60,7 +60,7 @@ export async function findCredentials(
   }
 }
 
-/** Old versions of docker stored whole URLs. */
+/** Returns the host in a key of `auths`. Old versions of docker stored complete URLs there. */
 const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
 
 function storedCredentials(auths: unknown, key: string): RegistryCredentials | null {
@@ -80,7 +80,7 @@ function storedCredentials(auths: unknown, key: string): RegistryCredentials | n
   return username === undefined || password === undefined ? null : { serveraddress: key, username, password };
 }
 
-/** Runs `docker-credential-NAME get`. Null if the helper has nothing for this registry. */
+/** Runs `docker-credential-NAME get`. Returns null if the helper has no credentials for this registry. */
 async function queryHelper(
   name: string,
   key: string,

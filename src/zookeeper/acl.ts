@@ -17,24 +17,24 @@ const PERMISSIONS: readonly { readonly name: Permission; readonly letter: string
 /** The order in which the letters are written. */
 const LETTERS = 'cdrwa';
 
-/** Everybody has all permissions: the default of a node. */
+/** The default ACL of a node, which grants everybody all permissions. */
 export const OPEN_ACL: readonly AclEntry[] = [
   { scheme: 'world', id: 'anyone', permissions: PERMISSIONS.map(({ name }) => name) },
 ];
 
-/** The protocol's number for permissions. */
+/** Converts permissions to the protocol's bit mask. */
 export function permissionBits(permissions: readonly Permission[]): number {
   return PERMISSIONS.filter(({ name }) => permissions.includes(name)).reduce((bits, { bit }) => bits | bit, 0);
 }
 
-/** Converts the protocol's number to permissions, and ignores unknown bits. */
+/** Converts the protocol's bit mask to permissions, and ignores unknown bits. */
 export function permissionsOf(bits: number): Permission[] {
   return PERMISSIONS.filter(({ bit }) => (bits & bit) !== 0).map(({ name }) => name);
 }
 
 /**
  * Parses entries separated by commas. Throws `usage` with reason `invalid-acl`. A comma can also be part of an id, as
- * in `x509:CN=client,O=Acme:r`: an entry begins with its scheme and a colon.
+ * in `x509:CN=client,O=Acme:r`: an entry starts with its scheme and a colon.
  */
 export function parseAcl(text: string): AclEntry[] {
   return text.split(/,(?=\s*[a-z][\w-]*:|\s*$)/i).map((entry) => parseAclEntry(entry.trim()));
@@ -47,7 +47,7 @@ export function parseAcl(text: string): AclEntry[] {
 const DIGEST_ID =
   /^[^:]+:([A-Za-z0-9+/]{27}=|[A-Za-z0-9+/]{38}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64}|[A-Za-z0-9+/]{86}==)$/;
 
-/** Parses one entry: the scheme ends at the first colon, the permissions begin after the last. */
+/** Parses one entry. The scheme ends at the first colon, and the permissions start after the last one. */
 export function parseAclEntry(text: string): AclEntry {
   const first = text.indexOf(':');
   const last = text.lastIndexOf(':');
@@ -81,7 +81,7 @@ function invalidEntryError(text: string, problem: string): ZkdError {
   });
 }
 
-/** The text of one entry; {@link parseAclEntry} reads it. */
+/** Formats an entry as the text that {@link parseAclEntry} reads. */
 export function formatAclEntry({ scheme, id, permissions }: AclEntry): string {
   const letters = PERMISSIONS.filter(({ name }) => permissions.includes(name)).map(({ letter }) => letter);
   const inOrder = letters.sort((a, b) => LETTERS.indexOf(a) - LETTERS.indexOf(b));
@@ -89,15 +89,15 @@ export function formatAclEntry({ scheme, id, permissions }: AclEntry): string {
 }
 
 /**
- * The id of an ACL entry with the scheme `digest` for a client with the credential `user:password`. The algorithm is
- * that of the servers' setting `DigestAuthenticationProvider.digestAlg`.
+ * Returns the id of the `digest` ACL entry that matches the credential `user:password`. The algorithm must be the one
+ * in the servers' setting `DigestAuthenticationProvider.digestAlg`.
  */
 export function digestId(credential: string, algorithm = 'sha1'): string {
   const user = credential.slice(0, Math.max(credential.indexOf(':'), 0));
   return `${user}:${createHash(algorithm).update(credential, 'utf8').digest('base64')}`;
 }
 
-/** Whether the list only says that everybody has all permissions. */
+/** Whether an ACL consists of a single entry that grants everybody all permissions. */
 export function isOpenAcl(acl: readonly AclEntry[]): boolean {
   const [only, ...others] = acl;
   return (

@@ -36,12 +36,12 @@ export interface CreateParameters {
   /** `CreateMode` of the protocol. */
   readonly flags: number;
   readonly ttlMs: number | undefined;
-  /** Undefined: everybody has all permissions. */
+  /** The ACL of the node, or undefined to grant everybody all permissions. */
   readonly acl: readonly AclEntry[] | undefined;
 }
 
 /**
- * The protocol's requests. They are answered in order. Paths are relative to the chroot. Version -1 means any version.
+ * The protocol's requests. Replies arrive in order. Paths are relative to the chroot. Version -1 means any version.
  */
 export interface ClientRequests {
   get(path: string, isWatched: boolean, done: Callback<RawNode>): void;
@@ -56,16 +56,16 @@ export interface ClientRequests {
   delete(path: string, version: number, done: Callback): void;
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void;
   sync(path: string, done: Callback): void;
-  /** Executes all steps or none. Returns the step that was refused. */
+  /** Executes all steps or none. Returns the step that failed, if any. */
   transact(
     steps: readonly TransactionStep[],
     done: Callback<{ readonly failedStep: TransactionStep | undefined }>,
   ): void;
-  /** A failure comes with a problem if the server has not checked the credential. */
+  /** Sends a credential. If that fails before the server has checked the credential, the response says why. */
   authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void;
-  /** Returns the latest zxid before the watch. Fails if the server does not support such watches. */
+  /** Watches a tree, and returns the latest zxid before the watch. Fails if the server does not support this. */
   watchTree(path: string, done: Callback<bigint>): void;
-  /** Absent in a client that cannot send it. */
+  /** Counts all descendants of a node. A client that cannot send this request omits the method. */
   countBelow?(path: string, done: Callback<number>): void;
 }
 
@@ -74,7 +74,7 @@ export type SaslProblem = 'rejected' | 'no-challenge';
 
 /** What another client needs to resume a session. */
 export interface ResumeToken {
-  /** Hexadecimal without prefix. */
+  /** The session id, in hexadecimal without a prefix. */
   readonly id: string;
   /** Anybody who has the password can take over the session. */
   readonly password: Buffer;
@@ -88,16 +88,16 @@ export interface ResumeToken {
 export type EndReason = 'session-expired' | 'auth-failed' | 'closed';
 
 export interface ClientEvents {
-  /** Watches of this kind on this path have fired. */
+  /** Called when the watches of this kind on this path have fired. */
   readonly onFired: (kind: WatchKind, path: string, isDeleted: boolean) => void;
-  /** A node has changed, which may concern a watch on a tree. */
+  /** Called when a node has changed, which may concern a watch on a tree. */
   readonly onChange: (change: NodeChange) => void;
   /**
-   * The connection is lost, and another client may resume the session. After this, only pending requests are answered,
-   * with a connection loss.
+   * Called when the connection is lost, so that another client can resume the session. No more events follow, and all
+   * pending requests fail with a connection loss.
    */
   readonly onLost: () => void;
-  /** The session has ended. */
+  /** Called when the session has ended. */
   readonly onEnd: (reason: EndReason) => void;
 }
 
@@ -107,7 +107,7 @@ export interface Client {
   readonly timeoutMs: number;
   /** The time just before the connection was requested. */
   readonly requestedAt: Timestamp;
-  /** The server has no quorum and allows only reads. */
+  /** Whether the server allows only reads, because it has no quorum. */
   readonly isReadOnly: boolean;
   readonly requests: ClientRequests;
   /** Runs a function as soon as requests may be sent and sockets opened. Functions run in the order of the calls. */
@@ -137,8 +137,8 @@ export interface OpenClientOptions extends Pick<
 }
 
 /**
- * Makes one attempt to connect, until `signal` aborts. Returns a connected client with a new session or with that of
- * `resumeToken`; or how that session has ended; or undefined.
+ * Makes one attempt to connect, until `signal` aborts. Returns a connected client, with a new session or the one in
+ * `resumeToken`. Returns the reason if that session has ended, and undefined if the attempt has failed.
  */
 export type OpenClient = (
   addresses: readonly ResolvedAddress[],

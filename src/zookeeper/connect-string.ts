@@ -10,7 +10,7 @@ const DEFAULT_PORT = 2181;
 
 export interface ConnectTarget {
   readonly servers: readonly ServerAddress[];
-  /** Null for the whole tree. */
+  /** The prefix of all paths, or null for the entire tree. */
   readonly chroot: string | null;
 }
 
@@ -32,15 +32,15 @@ export function parseConnectString(text: string): ConnectTarget {
 }
 
 /**
- * Accepts a chroot after every host, as people write it for Kafka and Solr. Throws `usage` if these differ: the part
- * after the first one would otherwise count as its path.
+ * Moves a chroot that is repeated after every host, as people write it for Kafka and Solr, to the end. Throws `usage`
+ * if the chroots differ, because the remaining hosts would otherwise be read as part of the first chroot.
  */
 function withOneChroot(text: string): string {
   const parts = text.split(',').map((part) => part.trim());
   const isHost = (part: string): boolean => /^(\[[^\]]+\]|[^:/[\]\s]+):\d+(\/|$)/.test(part);
   const chrootOf = (part: string): string => /\/.*$/.exec(part)?.[0] ?? '';
   const chroots = new Set(parts.map(chrootOf));
-  // Without ports, only a repeated chroot is certain: the path of `a:1/x,y` has a comma.
+  // A chroot may contain a comma, as in `a:1/x,y`. So for hosts without ports, only a repeated chroot is unambiguous.
   const isRepeated = chroots.size === 1 && !chroots.has('');
   const hasEarlyChroot = parts.every(isHost) && parts.slice(0, -1).some((part) => chrootOf(part) !== '');
   if (parts.length < 2 || (!isRepeated && !hasEarlyChroot)) return text;

@@ -98,7 +98,7 @@ const EXPLANATIONS: Readonly<Partial<Record<SessionReason, string>>> = {
   closed: 'the session is closed',
 };
 
-/** Reasons with the exit code `usage` have none here, because commands add their help to these. */
+/** The default suggestion for each reason. Usage errors have none, because commands suggest their own help. */
 const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Suggestion>>> = {
   'no-node': (path) => cmd`zkd znode ls ${parentPath(path) ?? '/'}`,
   'node-exists': (path) => cmd`zkd znode stat ${path}`,
@@ -112,7 +112,7 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
   'session-expired': () => cmd`zkd cluster status`,
 };
 
-/** Creates the error of a session about a node. */
+/** Creates the error for a failed operation on a node. */
 export function sessionError(
   reason: SessionReason,
   operation: ZnodeOperation,
@@ -136,7 +136,7 @@ export function sessionError(
   });
 }
 
-/** Codes that say more than their reason, or have none here, with what to do about them. */
+/** The explanation and suggestion for codes that are more specific than their reason, or that have no reason. */
 const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggestion: Suggestion]>([
   [-1, ['the server has an internal error', cmd`zkd cluster logs`]],
   [-3, ['the server finds its data inconsistent', cmd`zkd cluster logs`]],
@@ -178,7 +178,7 @@ export function codeError(code: number, operation: ZnodeOperation, outcome?: Out
   });
 }
 
-/** Creates the error for a request without an answer in time. */
+/** Creates the error for a request that got no reply in time. */
 export function timeoutError(operation: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
   return sessionError('timeout', operation, {
     explanation: `no answer within ${timeoutMs} ms`,

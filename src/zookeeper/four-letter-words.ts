@@ -1,7 +1,7 @@
 /**
- * Sends ZooKeeper's four-letter words and parses the answers. They provide what a session cannot: a server's own mode,
- * zxid, latency and view of the membership. Formats as `FourLetterCommands` and `ServerCnxn` of ZooKeeper 3.5-3.9 print
- * them.
+ * Sends ZooKeeper's four-letter words and parses the responses. They provide what a session cannot: a server's own
+ * mode, zxid, latency and view of the membership. The formats are those of `FourLetterCommands` and `ServerCnxn` in
+ * ZooKeeper 3.5-3.9.
  */
 import { addAbortSignal } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
@@ -10,35 +10,35 @@ import type { ProbeFailure } from '../reasons.js';
 import type { TlsOptions } from './port.js';
 import { describeTlsFailure, openSocket } from './server-socket.js';
 
-/** How ClickHouse Keeper begins its answer to `srvr`. */
+/** The start of ClickHouse Keeper's response to `srvr`. */
 export const KEEPER_VERSION = /^ClickHouse Keeper version: /;
-/** The answer of a server without a quorum. Keeper leaves out the name. */
+/** The response of a server without a quorum. Keeper omits the word "ZooKeeper". */
 export const NOT_SERVING = /^This (ZooKeeper )?instance is not currently serving requests/;
 
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** The name that the user gave, if `host` is one of its IP addresses. TLS verifies this name. */
+  /** The host name that the user specified, if `host` is one of its IP addresses. TLS verifies this name. */
   readonly name?: string;
   readonly tls?: TlsOptions | undefined;
 }
 
-/** Sends a word to a server; see {@link sendFourLetterWord}. */
+/** Sends a four-letter word to a server; see {@link sendFourLetterWord}. */
 export type FourLetterProbe = (
   address: Address,
   word: string,
   options: {
     readonly timeoutMs: number;
     readonly signal?: AbortSignal;
-    /** Called with the end of the server's certificate. */
+    /** Called with the expiry date of the server's certificate. */
     readonly onCertificate?: (expiresAt: Date) => void;
   },
 ) => Promise<string>;
 
 /**
- * Sends a four-letter word and returns the answer when the server closes the connection. Rejects with
+ * Sends a four-letter word and returns the response when the server closes the connection. Rejects with
  * `zookeeper-unavailable` and one of these values of `details.reason`: `port-closed` (refused, or no route), `closed`
- * (accepted, then closed without an answer: a port proxy without a server behind it), `silent` (no answer within
+ * (accepted, then closed without a response, as by a port proxy with no server behind it), `silent` (no response within
  * `timeoutMs`), `not-serving` (up, but without a quorum), `not-whitelisted`, `certificate-expired` or `tls-failed`.
  */
 export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
@@ -88,7 +88,7 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
     });
   });
 
-/** Returns why TLS has made a four-letter word fail, to complete "the server ...". Undefined for other errors. */
+/** Returns the TLS problem that made a four-letter word fail, to complete "the server ...", or undefined if none. */
 export function tlsProblemOf(error: unknown): string | undefined {
   const problem = error instanceof ZkdError ? error.details['tlsProblem'] : undefined;
   return typeof problem === 'string' ? problem : undefined;
@@ -96,19 +96,19 @@ export function tlsProblemOf(error: unknown): string | undefined {
 
 export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone';
 
-/** The answer to `srvr`. Zxids are bigints, because they do not fit into a number. */
+/** The response to `srvr`. Zxids are bigints, because they do not fit into a number. */
 export interface ServerStatus {
   /** Leading digits of the version, e.g. `3.9.3`; null if the server does not report it. */
   readonly version: string | null;
-  /** Null for a server that is part of no quorum. */
+  /** The server's role, or null if it is not part of a quorum. */
   readonly mode: ServerMode | null;
-  /** It has lost its quorum, and serves only read-only clients (`readonlymode.enabled`). */
+  /** Whether the server has lost its quorum and serves only read-only clients (`readonlymode.enabled`). */
   readonly isReadOnly?: true;
   readonly zxid: bigint | null;
   readonly nodeCount: number | null;
   readonly connections: number | null;
   readonly outstanding: number | null;
-  /** Packets since it began to serve. */
+  /** The number of packets received since the server started serving. */
   readonly received?: number | undefined;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
 }
@@ -120,7 +120,7 @@ function numberAfter(text: string, key: string): number | null {
   return match ? Number(match[1]) : null;
 }
 
-/** Parses the answer to `srvr`. Unknown lines are ignored, missing ones are null. */
+/** Parses the response to `srvr`. Unknown lines are ignored, and missing values are null. */
 export function parseServerStatus(text: string): ServerStatus {
   const latency = /^Latency min\/avg\/max: (-?[\d.]+)\/(-?[\d.]+)\/(-?[\d.]+)/m.exec(text);
   const mode = /^Mode: (\S+)/m.exec(text)?.[1] ?? '';
@@ -153,16 +153,16 @@ export const parsePairs = (text: string): ReadonlyMap<string, string> =>
 
 /** The values from which servers compute the expiry of a session. */
 export interface ServerTicks {
-  /** Null if no server reports it. */
+  /** The value of `tickTime`, or null if no server reports it. */
   readonly tickMs: number | null;
   /** Whether a session may be connected to an observer. */
   readonly hasObservers: boolean;
 }
 
-/** The answer to `conf`: the server's own id and its current membership. */
+/** The response to `conf`: the server's own id and its current membership. */
 export interface ServerConfiguration extends ServerTicks {
   readonly serverId: number | null;
-  /** Whether it has a port that accepts clients without TLS. */
+  /** Whether the server has a port that accepts clients without TLS. */
   readonly hasPlainPort: boolean;
   /** The `server.N=...` lines by id, as printed. */
   readonly servers: ReadonlyMap<number, string>;
@@ -170,7 +170,7 @@ export interface ServerConfiguration extends ServerTicks {
   readonly version: string | null;
 }
 
-/** Parses the answer to `conf`. A standalone server lists no servers. */
+/** Parses the response to `conf`. A standalone server lists no servers. */
 export function parseServerConfiguration(text: string): ServerConfiguration {
   const serverId = /^serverId=(\d+)/m.exec(text)?.[1];
   const servers = [...text.matchAll(/^server\.(\d+)=(\S+)/gm)].map(
@@ -189,8 +189,8 @@ export function parseServerConfiguration(text: string): ServerConfiguration {
   };
 }
 
-/** The epoch of a zxid: its upper 32 bits. */
+/** Returns the epoch of a zxid, which is its upper 32 bits. */
 export const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
 
-/** A zxid or session id as zkd prints it: `0x` and lower-case hex. */
+/** Formats a zxid or session id as `0x` followed by lower-case hex digits. */
 export const formatHex = (value: bigint): string => `0x${value.toString(16)}`;

@@ -70,7 +70,7 @@ export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
 
 export type { RoundTrip, RoundTripOptions };
 
-/** Asks one server about itself: with a four-letter word, or by a round trip to its leader. */
+/** Probes one server, either with a four-letter word or with a round trip to its leader. */
 export interface ServerProbe extends FourLetterProbe {
   readonly roundTrip: (address: Address, options: RoundTripOptions) => Promise<RoundTrip>;
 }
@@ -86,8 +86,8 @@ async function runLoggedRoundTrip(address: Address, options: RoundTripOptions): 
 export const queryServer: ServerProbe = Object.assign(sendLoggedWord, { roundTrip: runLoggedRoundTrip });
 
 /**
- * Opens a session. The client loads at the first call. `ZKD_CLIENT=zookeeper` selects the one of the npm package
- * `zookeeper`.
+ * Opens a session. The client is loaded at the first call. `ZKD_CLIENT=zookeeper` selects the npm package `zookeeper`
+ * instead of zkd's own client.
  */
 export const openSession: OpenSession = async (options) => {
   const { openSessionWith } = await import('./session/connect.js');

@@ -1,17 +1,20 @@
-/** Lets a watch go on with a new session when its own has ended. */
+/** Lets a watch continue with a new session when its session has ended. */
 import { isUnavailable } from '../errors.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import type { ZooKeeperSession } from './port.js';
 
 export interface SessionSource {
-  /** Opens a session; called again when one is lost. Its failure ends the watch: see `outlast` for those that wait. */
+  /** Opens a session, and is called again whenever one is lost. If it rejects, the watch ends, so it should retry. */
   readonly open: () => Promise<ZooKeeperSession>;
   readonly signal: AbortSignal;
   /** Called each time the connection is lost or restored. */
   readonly onConnection?: ((isConnected: boolean) => void) | undefined;
 }
 
-/** `follow` may report a lost connection earlier than the end of the session. Each session is closed at its end. */
+/**
+ * Yields what `follow` yields, and calls it again with a new session after each loss. `follow` may report a lost
+ * connection before the session ends. Each session is closed after use.
+ */
 export async function* keepSession<T>(
   { open, signal, onConnection }: SessionSource,
   follow: (session: ZooKeeperSession, onConnection: (isConnected: boolean) => void) => AsyncIterable<T>,

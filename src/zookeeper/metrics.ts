@@ -21,11 +21,11 @@ const PREFIX = 'zk_';
 const CLOCK_TOLERANCE_MS = 250;
 
 /**
- * One answer to `mntr`. The default provider prints a summary as `cnt_NAME` and `sum_NAME`, and the Prometheus provider
- * as `NAME_count` and `NAME_sum`. ClickHouse Keeper has no summaries.
+ * One response to `mntr`. The default provider prints a summary as `cnt_NAME` and `sum_NAME`, and the Prometheus
+ * provider as `NAME_count` and `NAME_sum`. ClickHouse Keeper has no summaries.
  */
 export class Metrics {
-  /** The lines of the answer, by their full names. */
+  /** All values in the response, by their full names. */
   readonly fields: ReadonlyMap<string, string>;
   readonly #texts: ReadonlyMap<string, string>;
 
@@ -53,7 +53,7 @@ export class Metrics {
     return this.#texts.get(name);
   }
 
-  /** Returns undefined if the metric is missing or NaN. */
+  /** Returns the value of a metric, or undefined if it is missing or NaN. */
   value(name: string): number | undefined {
     const text = this.#texts.get(name);
     const value = Number(text);
@@ -97,7 +97,7 @@ export class Metrics {
   }
 }
 
-/** What happened on one server between two samples. Each method returns undefined if the server lacks the metric. */
+/** What happened on one server between two samples. Each method returns undefined if its metric is missing. */
 export class MetricsInterval {
   readonly durationMs: number;
 
@@ -126,13 +126,13 @@ export class MetricsInterval {
     return before && after && subtract(after, before);
   }
 
-  /** Also returns undefined if there was no observation during the interval. */
+  /** Returns the average of the observations during the interval, or undefined if there were none. */
   average(name: string): number | undefined {
     const added = this.summary(name);
     return added?.count ? added.sum / added.count : undefined;
   }
 
-  /** A key that the earlier sample lacks was first used during the interval. */
+  /** Returns the added observations by key. A key that is missing from the earlier sample counts from zero. */
   summariesByKey(name: string): Map<string, Summary> {
     const before = this.earlier.summariesByKey(name);
     const summaries = new Map<string, Summary>();
@@ -151,8 +151,9 @@ function subtract(after: Summary, before: Summary): Summary | undefined {
 }
 
 /**
- * Returns undefined if the samples cannot be compared: after a restart, an election or `srst`, or if they are evidently
- * of different servers. Two followers have almost the same uptime, so the caller has to know whom it has queried.
+ * Returns the interval between two samples, or undefined if they cannot be compared: after a restart, an election or
+ * `srst`, or if they are evidently from different servers. Two followers have almost the same uptime, so the caller has
+ * to know which server it has queried.
  */
 export function measureInterval(earlier: Metrics, later: Metrics): MetricsInterval | undefined {
   if (earlier.text('server_state') !== later.text('server_state')) return undefined;

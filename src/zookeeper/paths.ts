@@ -2,12 +2,12 @@
 import { ZkdError } from '../errors.js';
 
 /**
- * Characters that the server refuses in a name: control characters, surrogates and private use, specials. A NUL would
- * silently truncate the path.
+ * The characters that the server rejects in a name: control characters, surrogates, and the Unicode blocks Private Use
+ * and Specials. A NUL would silently truncate the path.
  */
 const FORBIDDEN = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 
-/** Finds an invalid path that begins with "/", except for the root. Called for every request. */
+/** Matches invalid absolute paths, and also the root. This is the fast check that runs for every request. */
 const INVALID = new RegExp(`${FORBIDDEN.source}|/\\.{0,2}(?:/|$)`);
 
 /** Returns a valid path unchanged. Otherwise throws `usage` with reason `invalid-path` and an explanation. */
@@ -51,19 +51,19 @@ export function joinPath(parent: string, name: string): string {
   return parent === '/' ? `/${rest}` : `${parent}/${rest}`;
 }
 
-/** The parent's path; null for the root. */
+/** Returns the path of the parent, or null for the root. */
 export function parentPath(path: string): string | null {
   if (path === '/') return null;
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
-/** The last part; empty for the root. */
+/** Returns the last segment of a path, which is empty for the root. */
 export function nodeName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** The path on the server. `chroot` is empty if there is none. */
+/** Returns the path on the server. `chroot` is empty if there is none. */
 export const addChroot = (chroot: string, path: string): string => (path === '/' ? chroot || '/' : `${chroot}${path}`);
 
-/** The path within the chroot. */
+/** Returns the path relative to the chroot. */
 export const stripChroot = (chroot: string, path: string): string => path.slice(chroot.length) || '/';

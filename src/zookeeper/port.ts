@@ -64,11 +64,11 @@ export interface NodeAcl {
 
 export interface CreateOptions {
   readonly mode?: CreateMode;
-  /** 1 to 2^31-1; required by the modes `ttl...` and allowed only there. */
+  /** The time to live, from 1 to 2^31-1. The `ttl` modes require it, and other modes do not allow it. */
   readonly ttlMs?: number;
   /**
-   * Default: everybody has all permissions. With an ACL, other clients cannot read the data at any moment without
-   * permission.
+   * The ACL of the node. It protects the data from the start, so other clients can never read it without permission.
+   * Default: everybody has all permissions.
    */
   readonly acl?: readonly AclEntry[] | undefined;
 }
@@ -116,7 +116,7 @@ export type SessionState = 'connected' | 'disconnected' | 'expired' | 'closed';
  * One session. Reads, unconditional sets and unconditional deletes are retried after a reconnect until the operation's
  * timeout. If the reply to a conditional write or a create is lost, the session reads the node to find out whether it
  * was applied. If that remains unclear, the error's details contain `outcome: "unknown"`. Any number of requests may be
- * pending; reads of data and children then wait in the client, and other requests may pass them.
+ * pending; reads of data and children then wait in the client, and other requests may overtake them.
  */
 export interface ZooKeeperSession {
   /** Lower-case hex with `0x`. */
@@ -126,11 +126,11 @@ export interface ZooKeeperSession {
   /** When that connection was requested. The servers keep the session for at least `timeoutMs` from then on. */
   readonly connectedAt: Timestamp;
   readonly state: SessionState;
-  /** The server has no quorum: data may be outdated, and writes are impossible. */
+  /** Whether the server has no quorum, so that data may be stale and writes are impossible. */
   readonly isReadOnly: boolean;
   /** The prefix of all paths; null if the session sees the whole tree. */
   readonly chroot: string | null;
-  /** Whether the session has an identity for which the ACL scheme `auth` can stand. */
+  /** Whether the session has an identity that the ACL scheme `auth` can refer to. */
   readonly hasCredentials: boolean;
   /** Whether the session was opened as the super user, whom no ACL restricts. */
   readonly isSuperUser: boolean;
@@ -143,23 +143,23 @@ export interface ZooKeeperSession {
   /** Returns the path of the created node. Rejects with `not-found` if the parent does not exist. */
   create(path: string, data: Uint8Array, options?: CreateOptions): Promise<string>;
   /**
-   * Creates a persistent node that is open to everybody, and returns its stat. That comes with the server's answer, so
-   * nothing that happens to the node or the connection afterwards makes this fail. Servers before 3.5 need a second
+   * Creates a persistent node that is open to everybody, and returns its stat. The stat is part of the server's reply,
+   * so nothing that later happens to the node or the connection makes this fail. Servers before 3.5 need a second
    * request for it.
    */
   createWithStat(path: string, data: Uint8Array): Promise<Stat>;
-  /** `version`: the expected version of the node. */
+  /** Sets the data of a node. With `version`, fails unless the node has that version. */
   set(path: string, data: Uint8Array, options?: { readonly version?: number }): Promise<Stat>;
   delete(path: string, options?: { readonly version?: number }): Promise<void>;
   /**
-   * Executes all steps in order, or none. Rejects with the error of the step that was refused. A transaction is never
+   * Executes all steps in order, or none. Rejects with the error of the step that failed. A transaction is never
    * retried: after a connection loss `outcome` is `unknown`, but no step can be executed any more.
    */
   transact(steps: readonly TransactionStep[]): Promise<void>;
-  /** Finds out whether the servers take a request of so many bytes. That may need a second session for a moment. */
+  /** Checks whether the servers accept a request of this size. This may briefly open a second session. */
   acceptsRequestSize(bytes: number): Promise<boolean>;
   getAcl(path: string): Promise<NodeAcl>;
-  /** `version`: the expected version of the ACL (`aversion`). */
+  /** Sets the ACL of a node. With `version`, fails unless the ACL has that version (`aversion`). */
   setAcl(path: string, acl: readonly AclEntry[], options?: { readonly version?: number }): Promise<Stat>;
   /** Resolves when the session's server has caught up with the leader. */
   sync(path: string): Promise<void>;
@@ -175,10 +175,10 @@ export interface ZooKeeperSession {
   watchChildren(path: string): Promise<NodeChildren & { readonly watch: Watch }>;
   /**
    * Sets a watch on a node and everything below it, whether the node exists or not. `onChange` is called before any
-   * answer that reflects the change. Returns null if the server does not support such watches.
+   * reply that reflects the change. Returns null if the server does not support such watches.
    */
   watchTree(path: string, onChange: (change: NodeChange) => void): Promise<TreeWatch | null>;
-  /** The number of all nodes below one; null if the server does not say it. It goes through its whole tree for that. */
+  /** Counts all descendants of a node, or returns null if the server cannot. The server scans its entire tree. */
   countBelow(path: string): Promise<number | null>;
   /** Waits up to 2 s for pending requests, and then ends the session. Safe to repeat; never rejects. */
   close(): Promise<void>;
@@ -191,7 +191,7 @@ export interface ServerAddress {
 
 /** Options for servers that require TLS. Certificates and keys are in PEM format. */
 export interface TlsOptions {
-  /** The authority that signed the servers' certificates. Default: the system's authorities. */
+  /** The CA that signed the servers' certificates. Default: the system's CAs. */
   readonly ca?: Buffer | undefined;
   /** The client's certificate, for servers that require one. */
   readonly cert?: Buffer | undefined;
@@ -204,7 +204,7 @@ export interface SessionOptions {
   readonly servers: readonly ServerAddress[];
   /** Default: no TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Begins with `/`. Default: none. */
+  /** The prefix of all paths, which starts with `/`. Default: none. */
   readonly chroot?: string;
   /** Accept a read-only server if no server has a quorum. */
   readonly mayBeReadOnly?: boolean | undefined;
@@ -212,7 +212,7 @@ export interface SessionOptions {
   readonly sessionTimeoutMs?: number;
   /** Timeout for connecting, and for each operation. Default 10 000. */
   readonly timeoutMs?: number;
-  /** Never appears in a message. */
+  /** The credentials to authenticate with. They never appear in a message. */
   readonly auth?: readonly { readonly scheme: string; readonly credential: string }[];
   /** Whether `auth` has the super user's credential. The session then rejects the ACL scheme `auth`. */
   readonly isSuperUser?: boolean;
@@ -222,12 +222,12 @@ export interface SessionOptions {
    */
   readonly refresh?: () => Promise<Partial<SessionAccess>>;
   /**
-   * Spares a server that may be at its limits. The session uses one connection at a time, is not requested again while
-   * a grant may be on its way, and `close` waits until the server has ended it.
+   * Minimizes the load on a server that may be at its limits. The client uses one connection at a time, does not request
+   * a second session while the first may still be granted, and `close` waits until the server has ended the session.
    */
   readonly isProbe?: boolean;
   readonly signal?: AbortSignal;
-  /** Called with the cause when the connection has been lost for half the session timeout, and when it changes. */
+  /** Called with the cause once the connection has been lost for half the session timeout, and if the cause changes. */
   readonly onOutage?: (cause: string) => void;
 }
 
@@ -236,6 +236,6 @@ export type SessionAccess = Pick<SessionOptions, 'servers' | 'tls' | 'auth'>;
 
 /**
  * Opens a session. Rejects with `zookeeper-unavailable`, naming for each server the cause (does not resolve, refused,
- * speaks another protocol, TLS only, no quorum, no answer in time), or with `denied` if the credentials are refused.
+ * speaks another protocol, TLS only, no quorum, timeout), or with `denied` if the credentials are rejected.
  */
 export type OpenSession = (options: SessionOptions) => Promise<ZooKeeperSession>;

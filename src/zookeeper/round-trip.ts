@@ -1,9 +1,10 @@
 /**
- * Proves that a server can have a write committed now. Its mode does not: after a partition servers keep their roles
- * for five ticks. Nor does `sync`, which an isolated leader answers. No znode is created or changed.
+ * Verifies that a server can get a write committed now, without creating or changing a znode. The server's mode does
+ * not show that, because servers keep their roles for five ticks after a partition. Neither does `sync`, because an
+ * isolated leader still replies to it.
  *
- * Each write waits for the answer to the previous one. A write that arrives during an fsync also waits for the next
- * one, and on a slow disk the leader drops its followers for that delay (`syncLimit`).
+ * Each write waits for the reply to the previous one. A write that arrives during an fsync also has to wait for the
+ * next fsync, and on a slow disk that delay makes the leader drop its followers (`syncLimit`).
  */
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
@@ -21,7 +22,7 @@ import { openSocket } from './server-socket.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export type RoundTrip =
-  /** `session` has ended. `zxids` are those of its first and its last answer, if the server has accepted the writes. */
+  /** `session` has been closed. `zxids` are from its first and last reply, if the server accepted the writes. */
   | {
       readonly outcome: 'done';
       readonly session: SessionKey;
@@ -37,28 +38,31 @@ interface Zxids {
 }
 
 export interface RoundTripOptions {
-  /** The time limit for each answer. */
+  /** The timeout for each reply. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   /**
-   * The session of an earlier round trip. The server is then asked for this one, which writes nothing: a follower has
-   * to ask its leader before it can answer that the session has ended.
+   * The closed session of an earlier round trip. If set, the round trip only tries to resume it, which writes nothing: a
+   * follower has to contact its leader before it can reply that the session has ended.
    */
   readonly after?: SessionKey | undefined;
   /** How many empty transactions are sent; one by default. */
   readonly writes?: number;
-  /** Sends the transactions without waiting for their answers. That is load, and no probe. */
+  /** Whether to send all transactions without waiting for replies. Use this to generate load, not to probe. */
   readonly isPipelined?: boolean;
   /** Called when the server has granted the session. */
   readonly onGrant?: () => void;
 }
 
 const SESSION_TIMEOUT_MS = 10_000;
-/** The server demands authentication, and ends the session that it has granted. */
+/** The error code of a server that requires authentication. It then ends the session that it has granted. */
 const NOT_AUTHENTICATED = -124;
 const WRITE_XID = 1;
 const CLOSE_XID = 2;
-/** The connection counts against `maxClientCnxns` until the server has closed it. A proxy may not pass that on. */
+/**
+ * How long to wait for the server to close the connection, which counts against `maxClientCnxns` until then. A proxy
+ * may not forward the close.
+ */
 const DISCONNECT_TIMEOUT_MS = 500;
 
 /** Opens a session, sends empty transactions, and closes the session. Rejects only if the signal aborts. */

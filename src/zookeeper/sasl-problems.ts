@@ -1,6 +1,6 @@
 /**
  * Explains SASL handshakes that ended before the server checked the password. A server does not report its reason, so
- * each text names all causes that lead to the same answer.
+ * each explanation lists all causes that lead to the same reply.
  */
 import { ZkdError } from '../errors.js';
 import { advice, cmd, type Advice, type Suggestion } from '../runtime/text/suggestion.js';

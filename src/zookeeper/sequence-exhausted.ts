@@ -3,9 +3,9 @@ import { ZkdError } from '../errors.js';
 import { cmd } from '../runtime/text/suggestion.js';
 
 /**
- * No client can reset a counter, but a znode that is created again starts at 0. `removals` are the znodes to remove for
- * that, in order; empty if the path cannot be removed. They are never removed recursively, so that the removal fails
- * while a client still holds the lock.
+ * Returns the error for an exhausted counter. No client can reset a counter, but a recreated znode starts at 0.
+ * `removals` are the znodes to remove for that, in order, and are empty if the path cannot be removed. The suggested
+ * removal is never recursive, so that it fails while a client still holds the lock.
  */
 export function sequenceExhaustedError(path: string, removals: readonly string[]): ZkdError {
   const problem = `"${path}" has no sequence numbers left, so two clients could hold it at once`;

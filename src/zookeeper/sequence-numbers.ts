@@ -13,7 +13,7 @@ export const SEQUENCE_NUMBER = String.raw`(?:\d{10}|-\d{9,10})`;
 
 export const LAST_SEQUENCE = 2 ** 31 - 1;
 
-/** Whether a number is the last one or has overflowed. Such a number does not tell who came first. */
+/** Whether a number is the last one or has overflowed. Such a number does not show which node was created first. */
 export const isExhaustedSequence = (number: string): boolean =>
   number.startsWith('-') || Number(number) === LAST_SEQUENCE;
 

@@ -1,6 +1,6 @@
 /**
- * Which requests a server knows. At an unknown one ZooKeeper closes the connection, and ClickHouse Keeper ends the
- * session. So a server is asked for its release before the first request that 3.4 does not have.
+ * Checks which requests a server supports. On an unknown request, ZooKeeper closes the connection and ClickHouse Keeper
+ * ends the session. So the client queries the server's version before the first request that 3.4 does not have.
  */
 import { sendFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
 import type { TlsOptions } from './port.js';
@@ -15,16 +15,16 @@ const INTRODUCED_IN_MINOR = {
   watchTree: 6,
   countBelow: 6,
 } as const;
-/** Keeper has some of the later requests, depending on its version and settings. */
+/** Keeper is treated as 3.4, because its support for newer requests depends on its version and settings. */
 const KEEPER_MINOR = 4;
 const TIMEOUT_MS = 1000;
 
 export type NewerRequest = keyof typeof INTRODUCED_IN_MINOR;
 
-/** Resolves with undefined if the server does not tell. Never rejects. */
+/** Resolves with whether the server supports a request, or undefined if its version is unknown. Never rejects. */
 export type SupportCheck = (request: NewerRequest) => Promise<boolean | undefined>;
 
-/** Asks at the first call, and only once. */
+/** Creates a check that queries the server's version at its first call, and caches the result. */
 export function createSupportCheck(
   address: SocketAddress,
   tls: TlsOptions | undefined,

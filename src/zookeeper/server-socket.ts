@@ -4,23 +4,26 @@ import { createConnection, isIP, type Socket } from 'node:net';
 import type Tls from 'node:tls';
 import type { TlsOptions } from './port.js';
 
-/** Loading takes some milliseconds, so it happens only if TLS is needed. */
+/** Loads `node:tls` on demand, because that takes several milliseconds. */
 export const loadTls = (): typeof Tls => createRequire(import.meta.url)('node:tls') as typeof Tls;
 
 export interface SocketAddress {
   readonly host: string;
   readonly port: number;
-  /** The server's name as the user gave it, which its certificate must contain. Default: `host`. */
+  /** The server's name as the user specified it, which its certificate must contain. Default: `host`. */
   readonly name?: string;
 }
 
-/** Both complete "server ...". */
+/** The two descriptions of a TLS mismatch. Each completes "the server ...". */
 export const NO_TLS = 'does not use TLS on this port';
 export const TLS_ONLY = 'requires TLS: use --tls-ca';
 
 const contexts = new WeakMap<TlsOptions, Tls.SecureContext>();
 
-/** Throws if the files cannot be used. As in Java, an authority is trusted without the one that has signed it. */
+/**
+ * Returns the cached secure context for these options. Throws if the files are not usable. As in Java, an intermediate
+ * CA is trusted without its root.
+ */
 export function secureContextOf(tls: TlsOptions): Tls.SecureContext {
   const { ca, cert, key } = tls;
   const context = contexts.get(tls) ?? loadTls().createSecureContext({ ca, cert, key, allowPartialTrustChain: true });
@@ -28,12 +31,12 @@ export function secureContextOf(tls: TlsOptions): Tls.SecureContext {
   return context;
 }
 
-/** The most that is received at once. */
+/** The maximum number of bytes that are received at once. */
 const READ_BUFFER_BYTES = 64 * 1024;
 
 /**
- * Calls `onReady` when data can be sent to the server: after the handshake, if there is one. With `onData`, received
- * data is passed to it, in memory that is reused afterwards; otherwise Node allocates new memory for each answer.
+ * Opens a socket, and calls `onReady` when data can be sent, which with TLS is after the handshake. `onData` receives
+ * data in a buffer that is reused afterwards. Without it, Node allocates a new buffer for each reply.
  */
 export function openSocket(
   { host, port, name = host }: SocketAddress,

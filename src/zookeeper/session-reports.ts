@@ -1,11 +1,10 @@
 /**
- * Parses what servers report about sessions in answers to four-letter words: `cons` and `dump` as `ServerCnxn`,
- * `SessionTrackerImpl`, `LearnerSessionTracker` and `DataTree` of ZooKeeper 3.5-3.9 print them, `wchc` as
- * `WatchesReport` does, and ClickHouse Keeper's forms of them. Session ids stay text, because they do not fit into a
- * number. Pure.
+ * Parses the four-letter words that report on sessions: `cons` and `dump` as `ServerCnxn`, `SessionTrackerImpl`,
+ * `LearnerSessionTracker` and `DataTree` of ZooKeeper 3.5-3.9 print them, `wchc` as `WatchesReport` does, and
+ * ClickHouse Keeper's variants. Session ids stay strings, because they do not fit into a number. Pure.
  */
 
-/** One connection of a session. `cons` lists only the connections of the server that answers. */
+/** One connection of a session. `cons` lists only the connections of the server that was queried. */
 export interface ClientConnection {
   /** Lower-case hex with `0x`. */
   readonly session: string;
@@ -16,9 +15,9 @@ export interface ClientConnection {
   readonly establishedAtMs: number | null;
   /** The last operation, by its name in the server: `PING`, `GETD`, ... */
   readonly lastOperation: string | null;
-  /** The requests that this connection has sent, including pings. */
+  /** The number of requests that the client has sent on this connection, including pings. */
   readonly received?: number | undefined;
-  /** Its requests that wait for an answer. Keeper does not report them. */
+  /** The number of requests that are waiting for a reply. Keeper does not report it. */
   readonly queued?: number | undefined;
   readonly lastLatencyMs?: number | undefined;
 }
@@ -26,7 +25,7 @@ export interface ClientConnection {
 /** Java prints a host name before the address if the name has been looked up. Keeper prints no `[1]`. */
 const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
 
-/** Leaves out connections without a session, such as the one that sends this request. */
+/** Parses the response to `cons`. Omits connections without a session, such as the one that sent `cons` itself. */
 export function parseConnections(text: string): ClientConnection[] {
   return text.split('\n').flatMap((line) => {
     const [, address = '', list = ''] = CONNECTION_LINE.exec(line) ?? [];
@@ -51,7 +50,7 @@ export function parseConnections(text: string): ClientConnection[] {
 
 /** What one server knows about all sessions of the ensemble. */
 export interface SessionDump {
-  /** Every session, with its timeout if this server knows it. Followers do. */
+  /** Every session with its timeout, or null if this server does not report it. Only followers report timeouts. */
   readonly timeouts: ReadonlyMap<string, number | null>;
   /** When the leader expires the session unless it receives a heartbeat; milliseconds since 1970. */
   readonly expiries: ReadonlyMap<string, number>;
@@ -59,7 +58,7 @@ export interface SessionDump {
   readonly ephemerals: ReadonlyMap<string, readonly string[]>;
 }
 
-/** `now`, in milliseconds since 1970, is when the answer came. */
+/** Parses the response to `dump`. `now` is when it arrived, in milliseconds since 1970. */
 export function parseDump(text: string, now = Date.now()): SessionDump {
   const timeouts = new Map<string, number | null>();
   const expiries = new Map<string, number>();
@@ -93,7 +92,7 @@ export function parseDump(text: string, now = Date.now()): SessionDump {
   return { timeouts, expiries, ephemerals };
 }
 
-/** Watched paths by session. */
+/** Parses the response to `wchc`, and returns the watched paths by session. */
 export function parseWatches(text: string): ReadonlyMap<string, readonly string[]> {
   const watches = new Map<string, string[]>();
   let paths: string[] | undefined;
@@ -121,8 +120,8 @@ const QUARTER_HOUR_MS = 15 * 60_000;
 const MAX_CLOCK_SKEW_MS = 60_000;
 
 /**
- * Java prints the time with the abbreviation of the server's time zone, and several zones share one: CST is China's,
- * and that of Chicago. So the offset, a multiple of 15 minutes, follows from the fact that sessions expire soon.
+ * Parses the expiry time in a line of `dump`. Java prints a time zone abbreviation, which is ambiguous: CST is used in
+ * both China and Chicago. So the offset, a multiple of 15 minutes, is derived from the fact that sessions expire soon.
  */
 function parseExpiry(line: string, now: number): number | undefined {
   const [, date = '', zone = '', year = ''] = /^\d+ expire at (.*?) (\S+) (\d{4}):$/.exec(line) ?? [];
@@ -132,7 +131,7 @@ function parseExpiry(line: string, now: number): number | undefined {
   return time - Math.floor((time - (now - MAX_CLOCK_SKEW_MS)) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
 }
 
-/** Java prints IPv6 addresses without brackets and unabbreviated. */
+/** Adds brackets to an IPv6 address. Java prints it unabbreviated and without them. */
 function normalizeAddress(text: string): string {
   const colon = text.lastIndexOf(':');
   const host = text.slice(0, colon);

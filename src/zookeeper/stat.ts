@@ -1,4 +1,4 @@
-/** Converts the server's stat of a node to the one of the interface. Pure. */
+/** Converts the stat that a client returns to the `Stat` of the session interface. Pure. */
 import { formatHex } from './four-letter-words.js';
 import type { Stat } from './port.js';
 
@@ -24,8 +24,8 @@ const CONTAINER = 0x8000000000000000n;
 /**
  * Derives the kind of a node from its `ephemeralOwner`. Servers return 0 to clients for container and TTL nodes
  * (`DataNode.getClientEphemeralOwner`, since 3.5.3), so these look like persistent nodes. Every other value is a
- * session. That holds for values that begin with `ff`, too, which mark TTL nodes inside a server: sessions of a server
- * with the id 255 begin like this.
+ * session id. That includes values that start with `ff`: inside a server they mark TTL nodes, but the sessions of a
+ * server with the id 255 start the same way.
  */
 export function kindOf(owner: bigint): Pick<Stat, 'kind' | 'ephemeralOwner' | 'ttlMs'> {
   if (owner === 0n) return { kind: 'persistent', ephemeralOwner: null, ttlMs: null };
@@ -35,7 +35,7 @@ export function kindOf(owner: bigint): Pick<Stat, 'kind' | 'ephemeralOwner' | 't
 
 const PERSISTENT = kindOf(0n);
 
-/** Called for every node that is read. Most nodes were never changed, so the formatted creation values are reused. */
+/** Converts a stat. This runs for every node that is read, so it reuses the creation values of an unchanged node. */
 export function toStat(raw: RawStat): Stat {
   const czxid = formatHex(BigInt(raw.czxid));
   const createdAt = Number(raw.ctime);
@@ -63,8 +63,8 @@ export function toStat(raw: RawStat): Stat {
 const cachedSecond = { at: NaN, text: '' };
 
 /**
- * ISO 8601. Formatting a date costs more than everything else in a stat, and nodes that are read together were often
- * written together. So the text of the last second is kept.
+ * Formats a time as ISO 8601. That costs more than everything else in a stat, and nodes that are read together were
+ * often written together, so the text for the most recent second is cached.
  */
 function formatTime(ms: number): string {
   const at = Math.floor(ms / 1000);

@@ -65,12 +65,12 @@ export class Watches {
   readonly #trees = new Set<Tree>();
   readonly #defer: (deliver: () => void) => void;
 
-  /** `defer` delays the delivery of signals. Their receivers are determined before. */
+  /** `defer` delays the delivery of signals. The receiving watches are selected before that delay. */
   constructor(defer: (deliver: () => void) => void = (deliver) => deliver()) {
     this.#defer = defer;
   }
 
-  /** `seen`: the result of {@link watchedState} when the watch was set. */
+  /** Adds a watch. `seen` is the result of {@link watchedState} at the time when it was set. */
   add(kind: WatchKind, path: string, seen: string): Watch {
     const watch = new PendingWatch(path, seen);
     const paths = this.#byKind[kind];
@@ -96,7 +96,7 @@ export class Watches {
     this.#fireMatching(kind, path, () => true, sawDeletion);
   }
 
-  /** Fires the watches that were set at another state than `now`. */
+  /** Fires the watches whose node was in a state other than `now` when they were set. */
   compare(kind: WatchKind, path: string, now: string): void {
     this.#fireMatching(kind, path, ({ seen }) => seen !== now);
   }

@@ -3,7 +3,7 @@
 export const WHITELIST_KEY = '4lw.commands.whitelist';
 const KEEPER_WHITELIST_KEY = 'four_letter_word_allow_list';
 
-/** Returns the present value with `words` added. */
+/** Returns the current whitelist with `words` added. */
 export function extendWhitelist(current: string, words: readonly string[]): string {
   const allowed = current
     .split(',')
@@ -12,7 +12,7 @@ export function extendWhitelist(current: string, words: readonly string[]): stri
   return allowed.includes('*') ? '*' : [...new Set([...allowed, ...words])].join(',');
 }
 
-/** Returns advice for a server whose present value is unknown. */
+/** Returns advice for a server whose current whitelist is unknown. */
 export function adviseWhitelist(words: readonly string[], { isKeeper = false } = {}): string {
   return `Add ${words.join(',')} to ${isKeeper ? KEEPER_WHITELIST_KEY : WHITELIST_KEY}`;
 }

@@ -11,8 +11,8 @@ import type { FileEntry } from '../engine.js';
 
 /**
  * Groups the entries by the directory to write them into: the deepest parent that is not itself an entry. If that
- * directory is missing, the engine then refuses the write instead of creating it. Entries at or below one of the
- * `mounts` are written into that.
+ * directory is missing, the engine then rejects the write instead of creating it. An entry at or below one of the
+ * `mounts` is written into that mount.
  */
 export function groupByExistingDirectory(
   files: readonly FileEntry[],
@@ -71,7 +71,7 @@ export async function unpackArchive(archive: Bytes): Promise<Map<string, Archive
   return files;
 }
 
-/** Reads an archive up to the first file with content whose name begins so. */
+/** Whether an archive contains a non-empty file whose name starts with `prefix`. Stops reading at the first match. */
 export async function hasEntry(archive: Bytes, prefix: string): Promise<boolean> {
   for await (const { name, size } of readTar(archive)) if (name.startsWith(prefix) && size > 0) return true;
   return false;

@@ -21,7 +21,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
  * 126.
  */
 const START_FAILURE = /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i;
-/** Longer output is no such message. */
+/** Output that is longer than this cannot be the engine's start error. */
 const MAX_START_ERROR_BYTES = 4096;
 const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i;
 
@@ -34,8 +34,8 @@ const isNotStartedYet = (error: unknown): boolean =>
   isApiError(error, /not started|no such process|cannot resize a stopped|exec process/i);
 
 /**
- * Starts a command. Rejects with the engine's refusal if the container does not run. Later errors are translated with
- * `operation`.
+ * Starts a command. Rejects with the engine's error if the container is not running. Later errors are reported as
+ * errors of `operation`.
  */
 export async function startAttachedExec(
   docker: DockerClient,
@@ -74,7 +74,7 @@ class DockerAttachedExec implements AttachedExec {
     this.#exec = exec;
     this.#connection = connection;
     this.#context = context;
-    // The reader of the output gets the error.
+    // The error reaches whoever reads the output. Without a listener, it would crash the process.
     connection.on('error', () => undefined);
     this.output = this.#read();
   }

@@ -1,5 +1,5 @@
 /**
- * dockerode's client for one engine, after both have agreed on a version of the API. The only importer of dockerode.
+ * The dockerode client for one engine, with a negotiated API version. This is the only file that imports dockerode.
  */
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -11,14 +11,14 @@ import { EngineApiError } from './errors.js';
 import { createSender, type ModemRequest, type Modem, type SendRequest } from './modem.js';
 import { readLogLines, formatTimeQuery } from './streams.js';
 
-/** dockerode's methods need an argument for a registry's credentials. With this one none are sent. */
+/** The value to pass where dockerode requires registry credentials, if none should be sent. */
 export const NO_CREDENTIALS = {};
 
 export class DockerClient extends Docker {
   readonly #send: SendRequest;
   readonly #signal: AbortSignal | undefined;
 
-  /** `isPodman`: podman lacks a few abilities without saying so. */
+  /** `isPodman` enables workarounds for the features that podman omits without reporting an error. */
   constructor(
     send: SendRequest,
     readonly isPodman = false,
@@ -33,7 +33,7 @@ export class DockerClient extends Docker {
     this.#signal = signal;
   }
 
-  /** The same client, whose requests and answers end with the signal. */
+  /** Returns a copy of this client whose requests and responses are aborted by `signal`. */
   withSignal(signal: AbortSignal | undefined): DockerClient {
     return new DockerClient(this.#send, this.isPodman, signal);
   }
@@ -55,7 +55,7 @@ export class DockerClient extends Docker {
     return super.getVolume(encodePathSegment('volume', name));
   }
 
-  /** dockerode would keep a whole log in memory unless it is followed. */
+  /** Streams a log. dockerode's own method would keep the entire log in memory unless it is followed. */
   async openLog(
     kind: 'container' | 'service',
     id: string,
@@ -67,15 +67,15 @@ export class DockerClient extends Docker {
   }
 }
 
-/** Names may contain anything that a user typed. Those that the engine would normalize must not reach another path. */
+/** Encodes a name for a URL path. Rejects names such as `..`, which the engine would resolve to a different path. */
 function encodePathSegment(kind: string, name: string): string {
   if (/^\.{0,2}$|\//.test(name)) throw new EngineApiError(404, `No such ${kind}: ${name}`);
   return encodeURIComponent(name);
 }
 
 /**
- * Checks that the engine answers at all, so that there is only one login or failure before many parallel requests.
- * Long requests have no time limit, so nothing else ends the wait for a server that accepts connections and is silent.
+ * Pings the engine, and returns a client for its API version. This way there is only one login or failure before many
+ * parallel requests. It also detects a server that never responds, because long requests have no timeout of their own.
  */
 export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerConnection): Promise<DockerClient> {
   const modem = createModem(options);
@@ -99,7 +99,10 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
   }
 }
 
-/** The modem parses DOCKER_HOST and its certificates even if all options are given, and throws if they are invalid. */
+/**
+ * Creates the modem with DOCKER_HOST hidden. The modem would parse that variable and its certificates even if all
+ * options are set, and throw if they are invalid.
+ */
 function createModem(options: DockerConnection['options']): Modem {
   const { DOCKER_HOST } = process.env;
   delete process.env['DOCKER_HOST'];
@@ -110,12 +113,13 @@ function createModem(options: DockerConnection['options']): Modem {
   }
 }
 
-/** The newest version 1.x of the API that zkd was tested with, and the oldest that has all it needs. */
+/** The newest API version (1.x) that zkd was tested with. */
 const MAX_API_MINOR = 51;
 
+/** The oldest API version (1.x) that has everything zkd needs. */
 const MIN_API_MINOR = 41;
 
-/** Returns the newest version that both sides know; undefined if the engine does not tell its own. */
+/** Returns the newest API version that both sides support, or undefined if the engine does not report its version. */
 function negotiateApiVersion(engineVersion: string | string[] | undefined): string | undefined {
   const minor = Number(/^1\.(\d+)$/.exec(String(engineVersion))?.[1] ?? Number.NaN);
   if (Number.isNaN(minor)) return undefined;

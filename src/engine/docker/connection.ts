@@ -17,16 +17,15 @@ import type { EngineTransport, TlsMaterial } from '../endpoint.js';
 export interface DockerConnection {
   readonly agent: HttpAgent;
   readonly options: Readonly<Record<string, unknown>>;
-  /** Time limit for the first answer. */
+  /** The timeout for the first response. */
   readonly pingTimeoutMs: number;
 }
 
 /** Without this limit, an engine behind a firewall that drops packets would block a command for minutes. */
 const CONNECT_TIMEOUT_MS = 15_000;
 /**
- * Without this limit, a server that accepts connections but never answers would block a command for ever, for example a
- * frozen engine or another program. An ssh login may pass through other hosts, and a local socket may first have to
- * start the engine.
+ * Without this timeout, a server that accepts connections but never responds (such as a frozen engine) would block a
+ * command forever. An ssh login may pass through other hosts, and a local socket may first have to start the engine.
  */
 const PING_TIMEOUT_MS = { unix: 60_000, tcp: 15_000, ssh: 30_000 } as const;
 
@@ -44,7 +43,7 @@ const ENVIRONMENT_OVERRIDES = {
   key: undefined,
 };
 
-/** Without this, Node looks for the name of a TLS server for each request, which takes 5 ms the first time. */
+/** Keeps Node from computing a TLS server name for each plain HTTP request, which takes 5 ms the first time. */
 const NO_TLS_OPTIONS: object = { servername: '' };
 
 /** Prepares a connection. Throws a ZkdError if a TLS file is unreadable. */
@@ -104,7 +103,7 @@ function tlsOptions({ ca, cert, key, verify }: TlsMaterial): {
   };
 }
 
-/** The modem's own connection timeout would also end requests that take long, such as a stop. */
+/** Adds a timeout for connecting. The modem's own connection timeout would also abort slow requests, such as a stop. */
 function withConnectTimeout<A extends HttpAgent>(agent: A): A {
   const connecting = agent as unknown as { createConnection: (...args: unknown[]) => Socket };
   const connect = connecting.createConnection.bind(agent);
@@ -122,8 +121,8 @@ function withConnectTimeout<A extends HttpAgent>(agent: A): A {
 }
 
 /**
- * The modem follows redirects with a request that has no error listener, so a failure would end the process. Engines
- * send no redirects, but a proxy may. Without the location header the modem treats them like other answers.
+ * Works around two problems of the modem. First, it follows redirects with a request that has no error listener, so a
+ * failure would crash the process. Engines send no redirects, but a proxy may, so the location header is removed.
  */
 function adaptForModem<A extends HttpAgent>(agent: A): A {
   const queue = agent as unknown as { addRequest: (request: ClientRequest, ...rest: unknown[]) => void };
@@ -132,8 +131,8 @@ function adaptForModem<A extends HttpAgent>(agent: A): A {
     request.prependOnceListener('response', (response) => delete response.headers.location);
     add(request, ...rest);
   };
-  // For an unused debug line, the modem prints all its options, including the agent with every open socket. That takes
-  // 20 ms for each request.
+  // Second, it formats all its options for an unused debug line, including the agent with every open socket. That takes
+  // 20 ms per request.
   Object.defineProperty(agent, inspect.custom, { value: () => 'Agent' });
   return agent;
 }

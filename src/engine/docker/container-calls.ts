@@ -1,4 +1,4 @@
-/** The calls of a Docker engine for the life of containers. */
+/** The Docker engine calls that create, start, stop, inspect and remove containers. */
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import type { ContainerCalls, ContainerDetails, RestartPolicy } from '../containers.js';
@@ -114,12 +114,11 @@ export async function findContainer(link: DockerLink, idOrName: string): Promise
   const found = await link.find(
     `inspect container "${idOrName}"`,
     (docker) => docker.getContainer(idOrName).inspect(),
-    // The beginning of several ids is neither a name nor an id.
+    // A prefix that matches several ids does not identify a container.
     /no such container|multiple IDs found/i,
   );
   if (found === undefined) return undefined;
-  // The engine also accepts the beginning of an id. So "a1" must not find a container with another name whose id
-  // happens to begin with it.
+  // The engine also accepts an id prefix, but the name "a1" must not match another container whose id starts with it.
   const isExactMatch =
     found.Name === `/${idOrName}` || found.Id === idOrName || (idOrName.length >= 12 && found.Id.startsWith(idOrName));
   return isExactMatch ? toContainerDetails(found as InspectedContainer) : undefined;

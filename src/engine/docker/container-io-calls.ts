@@ -1,4 +1,4 @@
-/** The calls of a Docker engine for what is inside a container: files, commands and the log. */
+/** The Docker engine calls for the files, commands and log of a container. */
 import type { ContainerIoCalls } from '../container-io.js';
 import { startAttachedExec } from './attached-exec.js';
 import { runExec } from './exec.js';

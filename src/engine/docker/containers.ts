@@ -107,7 +107,7 @@ export interface EventMessage {
   readonly HealthStatus?: string;
 }
 
-/** The body of the call that creates a container and its missing volumes. */
+/** Returns the body of the request that creates a container and its missing volumes. */
 export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
   const ports = spec.ports ?? [];
   return omitUndefined({
@@ -139,7 +139,7 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
       NetworkMode: spec.network,
       PortBindings: toPortMap(ports),
     }),
-    // Podman refuses settings for a container without a network of its own.
+    // Podman rejects these settings for a container that has no network of its own.
     NetworkingConfig:
       spec.network === undefined || /^(none$|container:)/.test(spec.network)
         ? undefined
@@ -235,7 +235,7 @@ export function toEngineEvent(message: EventMessage, line: string): EngineEvent 
   };
 }
 
-/** Returns the action in Docker's words, which differ from podman's for containers. */
+/** Returns the action of an event as Docker names it. Podman uses different names for some container events. */
 function actionOf({ Type, Action, HealthStatus }: EventMessage): string {
   if (Type !== 'container') return Action;
   if (Action === 'health_status' && HealthStatus !== undefined) return `health_status: ${HealthStatus}`;
@@ -266,8 +266,8 @@ export function parseEnvEntry(word: string): [string, string] {
 }
 
 /**
- * Engine 20.10 replaces a network's id by its name at creation. If two networks have this name, the start fails as
- * ambiguous unless the id is repeated here (tested with 20.10.24).
+ * Returns the settings of a network endpoint. Docker 20.10.24 replaces a network's id with its name at creation. If two
+ * networks have that name, the start fails as ambiguous unless the id is repeated here.
  */
 function endpointSettings(network: string, { networkAliases }: ContainerSpec): Record<string, unknown> {
   return omitUndefined({ Aliases: networkAliases, NetworkID: /^[0-9a-f]{64}$/.test(network) ? network : undefined });

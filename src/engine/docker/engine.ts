@@ -12,7 +12,7 @@ import { readLines, formatTimeQuery } from './streams.js';
 import { volumeCalls } from './volumes.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
-/** An engine without what the manager of a swarm adds: see `swarm/swarm-engine.ts`. */
+/** An engine without the swarm operations, which `swarm/swarm-engine.ts` adds. */
 export type LocalEngine = Omit<Engine, 'swarm'>;
 
 interface DockerInfo {
@@ -58,7 +58,7 @@ export const createDockerEngine = (link: DockerLink, findCredentials: FindCreden
       ...(since && { since: formatTimeQuery(since) }),
       ...(until && { until: formatTimeQuery(until) }),
     };
-    // Send the request at once: events count from this call, not from the first read.
+    // Send the request immediately, so that no events are missed between this call and the first read.
     const response = link.attempt(action, (docker) =>
       docker.withSignal(signal).getEvents({ filters: formatFilters(labels), ...period }),
     );

@@ -1,7 +1,7 @@
 /**
- * Translates errors of a Docker engine to a ZkdError with a reason: refused requests and failed connections. The engine
- * has no error codes, so the HTTP status and the text decide, and every text seen so far (20.10 to 28) has its line
- * here. Messages contain the engine's text, but never what was sent to it.
+ * Translates rejected requests and failed connections of a Docker engine into a ZkdError with a reason. The engine has
+ * no error codes, so the HTTP status and the message decide; every message seen so far (20.10 to 28) has a pattern
+ * here. Errors include the engine's message, but never the request's data.
  */
 import { ZkdError, messageOf } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -10,11 +10,10 @@ import type { EngineErrorReason } from '../../reasons.js';
 import type { EngineEndpoint } from '../engine.js';
 import { suggestEngineStart, suggestPortLookup, suggestSocketAccess } from './host-commands.js';
 
-/** The engine's refusal of a request. Internal to the adapter: {@link toZkdError} translates it. */
+/** An error response from the engine. It is internal to the adapter: {@link toZkdError} translates it. */
 export class EngineApiError extends Error {
   constructor(
     readonly status: number,
-    /** The engine's message. */
     readonly engineMessage: string,
   ) {
     super(`HTTP ${status}: ${engineMessage}`);
@@ -26,9 +25,9 @@ export interface EngineOperation {
   /** Completes "Cannot ...": `start container "zkd-dev-1"`. */
   readonly action: string;
   readonly endpoint: EngineEndpoint;
-  /** The reason for every refusal of this operation, except if the disk is full or the engine is unreachable. */
+  /** Overrides the reason of every error response, unless the disk is full or the engine is unreachable. */
   readonly reason?: EngineErrorReason;
-  /** The system that suggested commands are for. Default: this one. */
+  /** The platform that suggested commands are written for. Default: the current one. */
   readonly platform?: NodeJS.Platform;
 }
 
@@ -58,8 +57,8 @@ const EXIT_CODES: Readonly<Record<EngineErrorReason, ExitCodeName>> = {
 
 /** The first match wins: a full disk can cause any other message, too, and "not found" is the least specific text. */
 const MESSAGE_PATTERNS: readonly (readonly [RegExp, EngineErrorReason])[] = [
-  // The last pattern appears if the kernel had no space for an overlay's directory: it continues without, and the
-  // engine does not find it.
+  // The last pattern appears if the kernel had no space for an overlay's work directory. The kernel continues without
+  // that directory, and the engine then fails to find it.
   [/no space left on device|disk quota exceeded|\/overlay2\/[\w-]+\/work\/work: no such file/i, 'disk-full'],
   [
     /port is already allocated|address already in use|port already in use on|ports are not available|only one usage of each socket address/i,
@@ -96,25 +95,25 @@ export function toZkdError(error: unknown, operation: EngineOperation): ZkdError
   return fromConnectionError(error, operation);
 }
 
-/** Whether the engine refused the request with this message. */
+/** Whether `error` is an error response from the engine whose message matches the pattern. */
 export function isApiError(error: unknown, engineMessage: RegExp): boolean {
   return error instanceof EngineApiError && engineMessage.test(error.engineMessage);
 }
 
 /**
- * Whether an update of a container failed because its program is just ending. The engine has not noticed this yet,
- * addresses a process that no longer runs, and undoes the update; a retry shortly after succeeds. The message depends
- * on the progress of the end: "cannot update a stopped container", "ttrpc: closed", "no such process".
+ * Whether an update of a container failed because its process is exiting. The engine has not noticed the exit yet, so
+ * it fails and rolls back the update; a retry shortly afterwards succeeds. The message depends on how far the exit has
+ * progressed: "cannot update a stopped container", "ttrpc: closed", "no such process".
  */
 export function isUpdateRace(error: unknown): boolean {
   if (!(error instanceof EngineApiError)) return false;
   const { status, engineMessage } = error;
   if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(engineMessage)) return true;
-  // Any other failure below the engine. A full disk and similar causes have their own reasons.
+  // This covers any other failure of the container runtime. A full disk and similar causes have their own reasons.
   return status >= 500 && /cannot update container/i.test(engineMessage) && reasonOf(engineMessage) === 'other';
 }
 
-/** Returns undefined if the engine refuses with this message. */
+/** Awaits a response, and returns undefined if it is an error whose message matches the pattern. */
 export async function ignoreApiError<T>(
   response: Promise<T>,
   engineMessage: RegExp | undefined,
@@ -127,7 +126,7 @@ export async function ignoreApiError<T>(
   }
 }
 
-/** Returns the reason that a refusal's message stands for. */
+/** Returns the reason that corresponds to an error message of the engine. */
 export function reasonOf(engineMessage: string): EngineErrorReason {
   return MESSAGE_PATTERNS.find(([text]) => text.test(engineMessage))?.[1] ?? 'other';
 }
@@ -211,7 +210,7 @@ function describeConnectionError(error: unknown, code: string | undefined, { kin
   return messageOf(error);
 }
 
-/** Node's error codes for a certificate from an unknown authority, or for another host. */
+/** Node's error codes for a certificate that has an unknown CA, has expired, or was issued for a different host. */
 const UNTRUSTED_CERTIFICATE_CODES = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
@@ -221,7 +220,7 @@ const UNTRUSTED_CERTIFICATE_CODES = [
   'ERR_TLS_CERT_ALTNAME_INVALID',
 ];
 
-/** The `code` of a system error. If several addresses failed, it is the code of the AggregateError. */
+/** Returns the `code` of a system error. If several addresses failed, that is the code of the AggregateError. */
 function errorCode(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

@@ -1,6 +1,6 @@
 /**
  * Runs a command inside a container and returns its exit code. This takes three calls; the second one carries the
- * streams. With input, the connection is upgraded, because in plain HTTP a request ends before its answer begins. A
+ * streams. With input, the connection is upgraded, because in plain HTTP a request ends before its response starts. A
  * command that cannot be started also has a result: engine 20.10 returns exit code 126 and writes the cause to stdout.
  */
 import { retryUntil } from '../../runtime/async/retry-until.js';
@@ -24,7 +24,7 @@ export const createExec = (docker: DockerClient, id: string, options: AttachedEx
     Env: options.env && formatEnv(options.env),
   });
 
-/** Runs a command to its end. Rejects with the engine's refusal if the container does not run. */
+/** Runs a command and waits until it exits. Rejects with the engine's error if the container is not running. */
 export async function runExec(
   docker: DockerClient,
   id: string,

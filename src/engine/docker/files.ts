@@ -20,18 +20,18 @@ const NON_REGULAR_TYPE_BITS = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0
 const pathQuery = (path: string) => ({ path: posix.resolve('/', path) });
 
 /**
- * Docker 20.10 has said this once of a container that had just been stopped, although it has the files. Why is not
- * known.
+ * Docker 20.10 was once seen to return this error for a container that had just been stopped, although its files
+ * existed. The cause is unknown.
  */
 const MISSING_ROOT_ERROR = /fallback to chroot: no such file or directory/;
 
-/** Repeats a request for a second while the engine does not find the container's root directory. */
+/** Retries a request for up to a second while the engine cannot find the container's root directory. */
 const retryOnMissingRoot = <T>(send: () => Promise<T>): Promise<T> =>
   retryWhile((error) => isApiError(error, MISSING_ROOT_ERROR), send, { timeoutMs: 1000, intervalMs: 100 });
 
 /**
- * Sends one call for each directory that must exist. The engine would create missing parents, owned by root; this way
- * it refuses instead.
+ * Writes files with one request for each directory that must already exist. The engine then fails if that directory is
+ * missing, instead of creating it with root as the owner.
  */
 export async function writeFiles(docker: DockerClient, id: string, files: readonly FileEntry[]): Promise<void> {
   const mounts = docker.isPodman ? await listMountPoints(docker, id) : [];
@@ -46,7 +46,7 @@ export async function writeFiles(docker: DockerClient, id: string, files: readon
   );
 }
 
-/** Returns undefined if the path does not exist. */
+/** Requests the archive of a path, or only its headers. Returns undefined if the path does not exist. */
 async function openArchive(
   docker: DockerClient,
   method: 'getArchive' | 'infoArchive',
@@ -57,7 +57,7 @@ async function openArchive(
     return await retryOnMissingRoot(() => docker.getContainer(id)[method](pathQuery(path)) as Promise<IncomingMessage>);
   } catch (error) {
     if (!(error instanceof EngineApiError) || error.status !== 404) throw error;
-    // Engines say it in different words, and none to a HEAD request: check whether the container is missing.
+    // The message varies between engines, and a HEAD response has none. This throws if the container itself is missing.
     await docker.getContainer(id).inspect();
     return undefined;
   }
@@ -82,7 +82,7 @@ export async function readFile(docker: DockerClient, id: string, path: string): 
   return (await readEntry(docker, id, path))?.content;
 }
 
-/** Does the same, with mode and owner. */
+/** Returns a regular file with its content, mode and owner, or undefined if there is none. */
 export async function readEntry(
   docker: DockerClient,
   id: string,
@@ -98,7 +98,7 @@ export async function readEntry(
 export async function readFiles(docker: DockerClient, id: string, path: string): Promise<ReadonlyMap<string, Buffer>> {
   const archive = await readArchive(docker, id, path, () => true);
   if (archive === undefined) return new Map();
-  // Names in the archive begin with the last part of the path.
+  // The names in the archive start with the last segment of the path.
   const parent = posix.dirname(posix.resolve('/', path));
   const files = await unpackArchive(archive);
   return new Map([...files].map(([name, { content }]) => [posix.join(parent, name), content]));
@@ -125,7 +125,7 @@ export async function hasFile(docker: DockerClient, id: string, folder: string, 
   }
 }
 
-/** Returns the archive of a path; undefined if the path does not exist or is not wanted. */
+/** Returns the archive of a path, or undefined if the path does not exist or `shouldRead` returns false. */
 async function readArchive(
   docker: DockerClient,
   id: string,
@@ -139,7 +139,7 @@ async function readArchive(
   return undefined;
 }
 
-/** Sends an archive as it arrives. */
+/** Streams a tar archive into a directory of a container. */
 export async function writeArchive(
   docker: DockerClient,
   id: string,
@@ -150,7 +150,7 @@ export async function writeArchive(
   try {
     await docker.getContainer(id).putArchive(body, pathQuery(directory));
   } finally {
-    // An engine that refuses does not read the rest.
+    // If the engine rejects the request, it does not read the rest of the stream.
     body.destroy();
   }
 }
@@ -164,7 +164,7 @@ interface PathStat {
 
 const isRegular = ({ mode }: PathStat): boolean => (mode & NON_REGULAR_TYPE_BITS) === 0;
 
-/** The information about a path that the engine sends together with the archive. */
+/** Returns the information about a path that the engine sends in a header of the archive. */
 function pathStat(response: IncomingMessage): PathStat {
   const header = Buffer.from(String(response.headers['x-docker-container-path-stat']), 'base64').toString();
   return JSON.parse(header) as PathStat;

@@ -1,4 +1,4 @@
-/** The calls of a Docker engine for images. */
+/** The Docker engine calls for images. */
 import { ZkdError } from '../../errors.js';
 import type { ImageCalls } from '../engine.js';
 import type { CredentialLookup } from '../registry-credentials.js';
@@ -11,7 +11,7 @@ import { PullTracker, type PullMessage } from './pull-progress.js';
 import { formatFilters, toImageSummary, toPullQuery, type DockerImage } from './resources.js';
 import { readLines } from './streams.js';
 
-/** Called before each pull. */
+/** Looks up the registry credentials for an image. It is called before each pull. */
 export type FindCredentials = (reference: string, signal?: AbortSignal) => Promise<CredentialLookup>;
 
 export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): ImageCalls => ({
@@ -26,7 +26,7 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
       for await (const line of readLines(response as AsyncIterable<Buffer>)) {
         const message = JSON.parse(line) as PullMessage;
         const { error, errorDetail } = message;
-        // The status 200 was sent long before the pull failed.
+        // The engine sends status 200 before it starts the pull, so errors arrive in the stream.
         if (error !== undefined || errorDetail !== undefined)
           throw new EngineApiError(500, errorDetail?.message ?? error ?? '');
         onProgress?.(tracker.add(message));
@@ -50,21 +50,21 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
     ),
 });
 
-/** The error of an aborted pull: the signal's own reason if it is a ZkdError. */
+/** Returns the error for an aborted pull, which is the signal's own reason if that is a ZkdError. */
 export function pullCancelledError(image: string, reason: unknown): ZkdError {
   if (reason instanceof ZkdError) return reason;
   const details = { reason: 'image-unavailable' as const, image };
   return new ZkdError('engine-unavailable', `Pulling image "${image}" was cancelled`, { cause: reason, details });
 }
 
-/** Registries often refuse an unknown image in the same words as one that needs credentials. */
+/** The messages that may mean missing credentials. Registries often use the same ones for an unknown image. */
 const NEEDS_CREDENTIALS =
   /unauthorized|authentication required|no basic auth credentials|access (?:to the resource is )?denied|docker login|incorrect username or password/i;
 
 /** The error code of registries for a rate limit, and the HTTP status that the containerd store reports instead. */
 const RATE_LIMIT = /toomanyrequests|too many requests/i;
 
-/** Suggests `docker login`, and says which credentials were sent, if a login could get the pull accepted. */
+/** Suggests `docker login` and says which credentials were sent, if logging in could fix a failed pull. */
 export function withCredentialsHint(error: unknown, { registry, credentials, problem }: CredentialLookup): unknown {
   if (!(error instanceof ZkdError)) return error;
   const engineMessage = error.details['engine'];

@@ -25,7 +25,7 @@ export type HostLimits = Readonly<
 
 const UNLIMITED = -1;
 
-/** Returns the fields of `HostConfig`. Where `tuning` contradicts `memoryBytes` or `cpus`, those win. */
+/** Returns the limits as fields of `HostConfig`. `memoryBytes` and `cpus` take precedence over `tuning`. */
 export function toHostLimits({ memoryBytes, cpus, pidsLimit, tuning = {} }: Limits): HostLimits {
   // No swap by default: a Java heap that is swapped out misses its ticks.
   const { swapBytes = 0, memoryReservationBytes: reservation } = tuning;

@@ -1,4 +1,4 @@
-/** The way to one engine: connects at the first request, and translates the errors of all of them. */
+/** The link to one engine. It connects at the first request, and translates the errors of all requests. */
 import type { EngineErrorReason } from '../../reasons.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { EngineConnection, EngineTransport } from '../endpoint.js';
@@ -22,7 +22,7 @@ export class DockerLink {
     this.#transport = transport;
   }
 
-  /** `action` completes "Cannot ...". `reason`: see {@link Attempt}. */
+  /** Sends a request and translates its error. See {@link EngineOperation} for `action` and `reason`. */
   async attempt<T>(action: string, request: DockerRequest<T>, reason?: EngineErrorReason): Promise<T> {
     try {
       return await request(await this.#client.get(() => this.#connect()));
@@ -31,17 +31,17 @@ export class DockerLink {
     }
   }
 
-  /** Undefined if the refusal matches `notFoundPattern`. */
+  /** Sends a request, and returns undefined if the engine's error matches `notFoundPattern`. */
   find<T>(action: string, request: DockerRequest<T>, notFoundPattern?: RegExp): Promise<T | undefined> {
     return this.attempt(action, (docker) => ignoreApiError(Promise.resolve(docker).then(request), notFoundPattern));
   }
 
-  /** For a request whose answer does not matter. A refusal that matches `noOpPattern` means that nothing was to do. */
+  /** Sends a request and discards the response. An error that matches `noOpPattern` means there was nothing to do. */
   async execute(action: string, request: DockerRequest<unknown>, noOpPattern?: RegExp): Promise<void> {
     await this.find(action, request, noOpPattern);
   }
 
-  /** Yields the parts of a long answer, until the signal aborts. */
+  /** Yields the items of a streamed response until the signal aborts. */
   async *stream<T>(
     action: string,
     signal: AbortSignal | undefined,
@@ -54,7 +54,7 @@ export class DockerLink {
     }
   }
 
-  /** Does not wait for answers: pending requests fail. */
+  /** Closes all connections without waiting for responses, so pending requests fail. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#connection?.agent.destroy();

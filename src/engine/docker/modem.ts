@@ -1,5 +1,5 @@
 /**
- * Stands between dockerode's methods and its modem, and corrects how requests are sent and answers are read: see
+ * Sits between dockerode's methods and its modem, and corrects how requests are sent and responses are read: see
  * docs/adr/0025. Rejects with EngineApiError or the connection's own error, which `errors.ts` translates.
  */
 import type { IncomingMessage } from 'node:http';
@@ -13,7 +13,7 @@ import { EngineApiError } from './errors.js';
 export interface ModemRequest {
   readonly method: string;
   readonly path: string;
-  /** The query and the body in one. */
+  /** The query parameters and the fields of the body, in one object. */
   readonly options?: object;
   readonly authconfig?: object | undefined;
   readonly isStream?: boolean;
@@ -28,10 +28,10 @@ export interface Modem {
 /** Sends a request. Returns the parsed body; for a stream the unread response, or the upgraded connection. */
 export type SendRequest = (request: ModemRequest, signal?: AbortSignal) => Promise<unknown>;
 
-/** The modem passes on only answers whose status is in this list. */
+/** Accepts every HTTP status. The modem passes a response on only if its status is listed. */
 const ANY_STATUS = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [index + 100, true]));
 
-/** `version`: that of the API, if one was agreed on. Status 304 counts as success. */
+/** Returns a function that sends requests for an API version, if one was negotiated. Status 304 counts as success. */
 export function createSender(modem: Modem, version?: string): SendRequest {
   const log = debugLog('engine');
   const dial = promisify(modem.dial.bind(modem));
@@ -57,7 +57,7 @@ export function createSender(modem: Modem, version?: string): SendRequest {
   };
 }
 
-/** In Docker's API the fields of a body begin with a capital letter, and the parameters of a query do not. */
+/** Splits options into query and body. In Docker's API, only the fields of a body start with a capital letter. */
 function queryAndBody(options: object): { readonly _query: object; readonly _body: object } {
   const entries = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hijack');
   const part = (first: RegExp): object => Object.fromEntries(entries.filter(([name]) => first.test(name)));
@@ -69,7 +69,7 @@ async function readResponse(
   { method, isStream, hijack }: ModemRequest,
   signal?: AbortSignal,
 ): Promise<unknown> {
-  // The reader of the body gets the error. Without a listener, that of an unread answer would end the process.
+  // The error reaches whoever reads the body. Without a listener, an error in an unread body would crash the process.
   response.on('error', () => undefined);
   endOnAbort(response, signal);
   const status = response.statusCode ?? 0;
@@ -80,7 +80,7 @@ async function readResponse(
   return method === 'GET' || body.startsWith('{') ? JSON.parse(body) : undefined;
 }
 
-/** docker-modem's signal only aborts a request, not an answer that has begun. */
+/** Destroys a response when the signal aborts. docker-modem aborts a request only until its response starts. */
 function endOnAbort(response: IncomingMessage, signal: AbortSignal | undefined): void {
   if (signal === undefined) return;
   const end = (): void => void response.destroy();
@@ -94,7 +94,7 @@ function extractErrorMessage(body: string, response: IncomingMessage): string {
     const parsed: unknown = JSON.parse(body);
     if (typeof parsed === 'object' && parsed !== null && 'message' in parsed) return String(parsed.message).trim();
   } catch {
-    // A proxy, or a server that is no engine, answers with text.
+    // A proxy, or a server that is not an engine, responds with plain text.
   }
   return body.slice(0, 500) || `HTTP ${response.statusCode ?? ''} ${response.statusMessage ?? ''}`.trim();
 }

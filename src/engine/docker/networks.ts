@@ -1,4 +1,4 @@
-/** The calls of a Docker engine for networks. */
+/** The Docker engine calls for networks. */
 import type { NetworkCalls } from '../engine.js';
 import { findContainer } from './container-calls.js';
 import { EngineApiError, ignoreApiError } from './errors.js';
@@ -42,7 +42,7 @@ export const networkCalls = (link: DockerLink): NetworkCalls => ({
 
   disconnectNetwork: (id, Container) =>
     link.execute(`disconnect container "${Container}" from network "${id}"`, async (docker) => {
-      // The rules for the ports would stay, and keep the next container from being reached.
+      // Podman would leave the port forwarding rules in place, which would make the next container unreachable.
       if (docker.isPodman && (await findContainer(link, Container))?.ports.length)
         throw new EngineApiError(409, 'podman would not release its published ports');
       await ignoreApiError(docker.getNetwork(id).disconnect({ Container }), /is not connected to/i);

@@ -1,10 +1,10 @@
-/** Does what podman's Docker-compatible API leaves out, or does in another way without saying so. */
+/** Workarounds for what podman's Docker-compatible API omits, or silently does differently. */
 import { createHash } from 'node:crypto';
 import type { DockerClient } from './client.js';
 import { isApiError, ignoreApiError } from './errors.js';
 import type { ContainerSpec, LabelFilter, VolumeSummary } from '../engine.js';
 
-/** The answer to a call that podman does not have, at least in this version. */
+/** The error message for a call that this version of podman does not support. */
 export const UNSUPPORTED_CALL = /^(?:not found$|podman does not support)/i;
 
 /** Creates the volumes of a container, and returns the specification to create it with. */
@@ -14,11 +14,11 @@ export async function prepareContainer(docker: DockerClient, spec: ContainerSpec
     deferredRestart === undefined || canSetRestartPolicy(docker),
     createLabelledVolumes(docker, spec),
   ]);
-  // These versions start a container again only if it has run before, so it may have the policy from the beginning.
+  // Older versions restart a container only if it has run before, so it is safe to set the policy at creation.
   return deferredRestart === undefined || canSetLater ? spec : { ...spec, restart: deferredRestart };
 }
 
-/** Podman has no such call before version 5.1. No container can have this name. */
+/** Whether podman has the update call, which was added in 5.1. The probe uses a name that no container can have. */
 async function canSetRestartPolicy(docker: DockerClient): Promise<boolean> {
   try {
     await ignoreApiError(docker.getContainer('-').update({}), /no such container/i);
@@ -45,13 +45,13 @@ export function hasLabels({ labels }: VolumeSummary, filter: LabelFilter = {}): 
   return Object.entries(filter).every(([key, value]) => (value === true ? key in labels : labels[key] === value));
 }
 
-/** Podman writes to the file system below a volume if a file is named from the root. */
+/** Lists a container's mount points. Podman bypasses a volume if an archive is unpacked above its mount point. */
 export async function listMountPoints(docker: DockerClient, containerId: string): Promise<string[]> {
   type Mounted = { Mounts?: { Destination: string }[] | null };
   const { Mounts } = (await docker.getContainer(containerId).inspect()) as Mounted;
   return (Mounts ?? []).map(({ Destination }) => Destination);
 }
 
-/** An ID that stays the same; podman has another one in each answer. */
+/** Derives a stable engine ID, because podman reports a different one in each response. */
 export const stableEngineId = (host: string, storage: string): string =>
   createHash('sha256').update(`${host}\n${storage}`).digest('hex').slice(0, 32);

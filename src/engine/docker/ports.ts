@@ -7,13 +7,13 @@ import type { ExposedPort, PortBinding } from '../engine.js';
 
 type Nullable<T> = T | null | undefined;
 
-/** The format of inspections and creations, by `<port>/<protocol>`. */
+/** The ports in an inspect response or a create request, by `<port>/<protocol>`. */
 export type PortMap = Nullable<Record<string, Nullable<readonly { HostIp?: string; HostPort?: string }[]>>>;
 
-/** The format of listings. */
+/** The ports in a list response. */
 export type ListedPorts = Nullable<readonly { IP?: string; PrivatePort: number; PublicPort?: number; Type: string }[]>;
 
-/** Converts the ports to publish to the format of a creation. */
+/** Converts the ports to publish to the format of a create request. */
 export function toPortMap(ports: readonly PortBinding[]): Record<string, { HostIp: string; HostPort: string }[]> {
   const map: Record<string, { HostIp: string; HostPort: string }[]> = {};
   for (const { containerPort, hostAddress, hostPort } of ports) {
@@ -83,7 +83,7 @@ function sortByPort(exposed: readonly ExposedPort[]): ExposedPort[] {
   return [...exposed].sort((a, b) => a.port - b.port || compare(a.protocol, b.protocol));
 }
 
-/** A port published on all addresses is listed twice, once as `::`. */
+/** Returns each IPv4 binding once, sorted. A port that is published on all addresses is also listed for `::`. */
 function uniqueIpv4Bindings(ports: readonly PortBinding[]): PortBinding[] {
   const ipv4 = ports.filter(({ hostAddress }) => !hostAddress.includes(':'));
   const key = ({ containerPort, hostAddress, hostPort }: PortBinding): string =>

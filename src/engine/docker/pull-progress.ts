@@ -15,7 +15,7 @@ export interface PullMessage {
 
 interface Layer {
   readonly downloadedBytes: number;
-  /** Null until the download starts, and if the registry does not state it. */
+  /** The size of the layer. Null until the download starts, or if the registry does not report it. */
   readonly totalBytes: number | null;
   readonly isDownloaded: boolean;
 }

@@ -69,7 +69,7 @@ export function toVolumeSummary({ Name, CreatedAt, Labels: labels }: DockerVolum
   return { name: Name, labels: labels ?? {}, createdAt: toUtc(CreatedAt ?? '') };
 }
 
-/** The body that creates a network. */
+/** Returns the body of the request that creates a network. */
 export function toNetworkBody({
   name,
   labels,
@@ -84,7 +84,7 @@ export function toNetworkBody({
   };
 }
 
-/** The `formatFilters` parameter of a listing. */
+/** Returns the `filters` parameter of a list request. */
 export function formatFilters(
   labels: LabelFilter | undefined,
   otherFilters: Readonly<Record<string, readonly string[]>> = {},
@@ -94,8 +94,8 @@ export function formatFilters(
 }
 
 /**
- * The query that pulls exactly one image: without a tag the engine would pull all tags. A digest takes precedence over
- * a tag.
+ * Returns the query that pulls exactly one image: without a tag, the engine would pull all tags. A digest takes
+ * precedence over a tag.
  */
 export function toPullQuery(reference: string): { fromImage: string; tag: string } {
   const [name = '', digest] = reference.split('@');

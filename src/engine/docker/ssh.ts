@@ -18,32 +18,32 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 type SshTarget = EngineTransport & { readonly kind: 'ssh' };
 
 /**
- * By default sshd refuses some logins if ten or more are in progress (`MaxStartups`). These limits keep connections and
- * the logins for streams below that.
+ * By default, sshd drops some logins if ten or more are in progress (`MaxStartups`). Together, the limits on pooled
+ * connections and on concurrent logins for streams stay below that.
  */
 const MAX_CONNECTIONS = 6;
 const MAX_CONCURRENT_LOGINS = 3;
 const LOGIN_TIMEOUT_MS = 3000;
-/** Requests with long-lasting answers. They must not occupy the connections that other requests wait for. */
+/** The requests with streamed responses. They must not occupy the pooled connections that other requests wait for. */
 const STREAMING_PATHS = /\/events\?|[?&]follow=true|\/images\/create\?|\/exec\/[^/]+\/start|\/attach\b/;
 const CONFIGURATION_TIMEOUT_MS = 5000;
 
-/** The login arguments for ssh(1). */
+/** Returns the login arguments for ssh(1). */
 export function sshLoginArgs({ host, port, user }: SshTarget): string[] {
   const login = [...(user === undefined ? [] : ['-l', user]), ...(port === undefined ? [] : ['-p', String(port)])];
   return [...login, '--', host];
 }
 
 /**
- * Returns the host that `ssh` really connects to: the given name may be an alias from ssh's configuration, which only
- * ssh knows. This asks ssh without connecting. Returns the given name if ssh does not know.
+ * Returns the host that `ssh` actually connects to, because the name in the URL may be an alias from ssh's
+ * configuration. This runs `ssh -G`, which does not connect. Falls back to the name in the URL.
  */
 export async function resolveSshHost(target: SshTarget): Promise<string> {
   const { stdout } = await runHelper(['ssh', '-G', ...sshLoginArgs(target)], { timeoutMs: CONFIGURATION_TIMEOUT_MS });
   return /^hostname (\S+)$/m.exec(stdout)?.[1] ?? target.host;
 }
 
-/** Connections through `ssh`. They are reused, because each one costs a login. */
+/** An HTTP agent that connects through `ssh`. Connections are reused, because each one costs a login. */
 export class SshAgent extends HttpAgent {
   readonly #target: SshTarget;
   readonly #streamingAgent: StreamingAgent;
@@ -70,7 +70,7 @@ export class SshAgent extends HttpAgent {
   }
 }
 
-/** Any number of connections for long-lasting answers, with only a few concurrent logins. */
+/** An HTTP agent for streamed responses. It allows any number of connections, but only a few concurrent logins. */
 class StreamingAgent extends HttpAgent {
   readonly #target: SshTarget;
   readonly #loginQueues = Array.from({ length: MAX_CONCURRENT_LOGINS }, () => Promise.resolve());
@@ -114,8 +114,8 @@ function dial(target: SshTarget): ChildSocket {
 }
 
 /**
- * ssh does not report a successful login. So this waits for an answer or the end of the connection, but only for a
- * limited time, because a silent stream must not block the next login for ever.
+ * Waits for the first response or the end of the connection, because ssh does not report a successful login. The wait
+ * is limited, so that an idle stream does not block the next login forever.
  */
 async function waitForLogin(socket: ChildSocket): Promise<void> {
   const controller = new AbortController();
@@ -130,7 +130,7 @@ async function waitForLogin(socket: ChildSocket): Promise<void> {
 
 /**
  * Shortens ssh's error output to one line. ssh prints a frame around the message about a changed host key, and its
- * advice is meant for users who run `ssh` themselves. Pure.
+ * advice applies only to users who run `ssh` themselves. Pure.
  */
 export function summarizeSshError(stderr: string): string {
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr))

@@ -19,8 +19,8 @@ const ERROR_FRAME = 3;
 const MAX_LINE_BYTES = MIB;
 
 /**
- * Splits a multiplexed stream into frames, regardless of its chunks. Frames of more than `maxBufferedBytes` are yielded in
- * parts as they arrive, so that they are not copied. Rejects at an error frame of the engine.
+ * Splits a multiplexed stream into frames, regardless of its chunks. Frames larger than `maxBufferedBytes` are yielded
+ * in parts as they arrive, so that they are not copied. Rejects if the engine sends an error frame.
  */
 export async function* readFrames(
   source: AsyncIterable<Buffer>,
@@ -30,8 +30,8 @@ export async function* readFrames(
 }
 
 /**
- * The frames that each chunk completes, to be read before the next are asked for. A log has a frame for each line, and
- * a step of an async generator costs more than parsing one.
+ * Yields the frames that each chunk completes as one batch, which must be consumed before the next one. A log has a
+ * frame for each line, and one step of an async generator costs more than parsing a frame.
  */
 async function* framesByChunk(
   source: AsyncIterable<Buffer>,
@@ -113,9 +113,9 @@ export async function* readLines(source: AsyncIterable<Buffer>): AsyncGenerator<
 }
 
 /**
- * Yields the frames of a log. The log of a terminal is not multiplexed. The first byte shows this: a frame begins with
- * 0 to 3, and a plain line with the first digit of its timestamp. This saves an inspection, and before API version 1.42
- * there is no header for it.
+ * Yields the frames of a log. The log of a terminal is not multiplexed, which the first byte shows: a frame starts with
+ * 0 to 3, and a plain line with the first digit of its timestamp. This saves an inspect request, and no response header
+ * reports the format before API version 1.42.
  */
 async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Frame>, void, undefined> {
   const iterator = source[Symbol.asyncIterator]();
@@ -154,7 +154,7 @@ function logLine(stream: Frame['stream'], { time, parts }: { time: string; parts
   return { time, stream, line: decodeLine(parts) };
 }
 
-/** Decode only complete lines, because a chunk may end in the middle of a character. */
+/** Decodes a complete line without its line end. A single chunk may end in the middle of a character. */
 function decodeLine(parts: readonly Buffer[]): string {
   const [first] = parts;
   const bytes = first && parts.length === 1 ? first : Buffer.concat(parts);

@@ -1,4 +1,4 @@
-/** The calls of a Docker engine for volumes. */
+/** The Docker engine calls for volumes. */
 import type { VolumeCalls } from '../engine.js';
 import type { DockerLink } from './link.js';
 import { hasLabels } from './podman.js';

@@ -14,13 +14,13 @@ type VolumeToEmpty = VolumeLocation & { readonly name: string };
 
 interface Batch {
   readonly volumes: VolumeToEmpty[];
-  /** By host. */
+  /** The job on each host, by host id. */
   readonly done: Promise<ReadonlyMap<string, Promise<void>>>;
 }
 
-/** Millions of files take a while. */
+/** The timeout is long because a volume may contain millions of files. */
 const REMOVAL_TIMEOUT_MS = 600_000;
-/** How long the first one waits for others. */
+/** How long the first volume of a batch waits for others to join. */
 const BATCH_DELAY_MS = 20;
 
 export class VolumeEmptier {

@@ -1,4 +1,4 @@
-/** Runs containers to their end on hosts of a swarm, as services that are removed afterwards. */
+/** Runs one-off containers on the hosts of a swarm, as services that are removed afterwards. */
 import { randomBytes } from 'node:crypto';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { ExecResult } from '../engine.js';
@@ -9,13 +9,13 @@ import type { SwarmTask } from './swarm-json.js';
 
 const JOB_LABEL = 'zkd.swarm.job';
 const POLL_INTERVAL_MS = 50;
-/** The zkd that has started a job reads its output within this time after the end. */
+/** The zkd process that started a job reads its output within this time after the job has finished. */
 const ABANDONED_AFTER_MS = 60_000;
 
 export interface Job {
-  /** The name of the service begins with it. */
+  /** The prefix of the service name. */
   readonly name: string;
-  /** A `TaskTemplate`. */
+  /** The `TaskTemplate` of the service. */
   readonly template: { readonly ContainerSpec: { readonly Image: string } };
   readonly timeoutMs: number;
 }
@@ -28,8 +28,8 @@ export class Jobs {
   }
 
   /**
-   * With `onlyErrors`, reads the output only after a failure. The swarm may not deliver the logs of a host that has
-   * come back, although that host runs jobs.
+   * Runs a job and returns its result. With `onlyErrors`, the output is read only after a failure, because the swarm may
+   * not deliver the logs of a host that has just come back, although that host runs jobs.
    */
   run(job: Job, { onlyErrors = false } = {}): Promise<ExecResult> {
     return this.#runUntil(
@@ -46,7 +46,7 @@ export class Jobs {
     );
   }
 
-  /** Calls `work` with the id that the job's container has on its host, while it runs. */
+  /** Starts a job, and calls `work` with the id of its container while that is running. */
   whileRunning<T>(job: Job, work: (container: string) => Promise<T>): Promise<T> {
     return this.#runUntil(
       job,
@@ -80,7 +80,7 @@ export class Jobs {
     }
   }
 
-  /** Removes jobs that have ended and whose zkd was killed. They would keep the files of an ensemble. */
+  /** Removes finished jobs that a killed zkd process left behind. They would keep an ensemble's files in use. */
   async removeAbandoned(): Promise<void> {
     const jobs = await this.#api.services({ [JOB_LABEL]: true });
     const isOld = (time: string): boolean => Date.now() - Date.parse(time) > ABANDONED_AFTER_MS;

@@ -1,4 +1,4 @@
-/** What the interface of the engine says about hosts of a Docker Swarm. Contains no vendor types. */
+/** The part of the engine interface that describes swarm hosts and placements. It contains no vendor types. */
 
 /** A host of the swarm that an engine manages. */
 export interface SwarmHost {
@@ -6,22 +6,22 @@ export interface SwarmHost {
   readonly name: string;
   /** The address at which its published ports can be reached. */
   readonly address: string;
-  /** Why no container can be placed on it: `down`, `drained`, ...; null if one can. */
+  /** Why the host accepts no new containers, such as `down` or `drained`. Null if it accepts them. */
   readonly unavailableReason: string | null;
   readonly isManager: boolean;
-  /** The host of the engine that is asked: only it can look into its containers. */
+  /** Whether this is the host of the connected engine, which can access only the containers on its own host. */
   readonly isLocal: boolean;
   readonly labels: Readonly<Record<string, string>>;
 }
 
 /** A read-only file that a container has at each start. */
 export interface SwarmFile {
-  /** Begins the name under which the swarm keeps it. */
+  /** The prefix of the name under which the swarm stores the file. */
   readonly name: string;
   readonly path: string;
   readonly content: string;
   readonly mode: number;
-  /** It cannot be read over the engine. */
+  /** Whether the file is stored as a secret, which cannot be read through the engine's API. */
   readonly isSecret?: boolean;
 }
 
@@ -32,17 +32,17 @@ export interface SwarmFile {
 export interface SwarmPlacement {
   /** The id of the host. */
   readonly host: string;
-  /** Labels that the engine of its host shows. The others are on the service. */
+  /** The labels of the container itself, which the engine on its host shows. All other labels are on the service. */
   readonly labels: Readonly<Record<string, string>>;
   /** Runs instead of the image's own entrypoint. */
   readonly entrypoint: readonly string[];
   readonly files: readonly SwarmFile[];
   /**
-   * A file that cannot be read over the engine. One of this name that the swarm has already keeps its content.
+   * A file that cannot be read through the engine's API. If a secret of this name already exists, it keeps its content.
    */
   readonly secret: SwarmFile;
 }
 
-/** A host that takes no new containers still looks after those that it has. */
+/** Whether a host is down or unreachable. A paused or drained host still manages the containers that it has. */
 export const isHostUnavailable = ({ unavailableReason }: SwarmHost): boolean =>
   unavailableReason !== null && !['paused', 'drained'].includes(unavailableReason);

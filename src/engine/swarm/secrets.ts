@@ -1,4 +1,4 @@
-/** Secrets that belong to no container. A swarm shows a secret only to a container that has it. */
+/** Manages secrets that belong to no container. A swarm reveals a secret only inside a container that mounts it. */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LocalEngine } from '../docker/engine.js';
 import { ignoreApiError } from '../docker/errors.js';
@@ -7,7 +7,7 @@ import type { Services } from './services.js';
 import type { SwarmApi } from './swarm-api.js';
 
 const SECRET_PATH = '/run/secrets/zkd';
-/** A job whose zkd was killed ends by itself. */
+/** The job that reads a secret exits after this time, in case zkd is killed before it removes the job. */
 const JOB_LIFETIME_SECONDS = 30;
 
 export const secretCalls = (

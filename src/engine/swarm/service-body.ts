@@ -5,7 +5,7 @@ import type { SwarmFile, SwarmPlacement } from './placement.js';
 import { MIB } from '../../runtime/bytes.js';
 import type { ServiceSpec } from './swarm-json.js';
 
-/** Labels that the adapter keeps on a service for itself. */
+/** The labels that the adapter uses internally on a service. */
 export const SERVICE_LABEL = {
   host: 'zkd.swarm.host',
   network: 'zkd.swarm.network',
@@ -17,9 +17,9 @@ export interface SwarmContainerSpec extends ContainerSpec {
   readonly placement: SwarmPlacement;
 }
 
-/** The ids and names under which the swarm has what a service refers to. */
+/** The ids and names of the volumes, configs and secrets that a service refers to. */
 export interface ServiceReferences {
-  /** Volume names on the host, by the names in the description. */
+  /** The name of each volume on the host, by its name in the container specification. */
   readonly sources: ReadonlyMap<string, string>;
   readonly configs: ReadonlyMap<SwarmFile, ObjectReference>;
   readonly secret: ObjectReference;
@@ -30,7 +30,7 @@ export interface ObjectReference {
   readonly name: string;
 }
 
-/** How long a server may take to end before the engine kills it. */
+/** How long a server may take to shut down before the engine kills it. */
 const STOP_GRACE_PERIOD_NS = 10e9;
 const RESTART_DELAY_NS = 1e9;
 
@@ -39,7 +39,7 @@ const toFileTarget = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, u
   return { Name: path, UID: uid, GID: gid, Mode: mode };
 };
 
-/** The body that creates or changes a service, with as many containers as `replicas` says: one or none. */
+/** Returns the body of the request that creates or updates a service. `replicas` is 0 or 1. */
 export function toServiceBody(
   spec: SwarmContainerSpec,
   references: ServiceReferences,
@@ -161,7 +161,7 @@ export function toSidecarTemplate(
   return template;
 }
 
-/** From the words of `docker run --tmpfs`: `mode=1777,size=64m`. */
+/** Converts options in the format of `docker run --tmpfs`, such as `mode=1777,size=64m`. */
 function tmpfsOptions(options: string): { Mode?: number; SizeBytes?: number } {
   const mode = /\bmode=([0-7]+)/.exec(options)?.[1];
   const size = /\bsize=(\d+)m/.exec(options)?.[1];

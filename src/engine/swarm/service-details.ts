@@ -29,7 +29,7 @@ function unavailableReasonOf(state: string, availability: string): string | null
   return availability === 'drain' ? 'drained' : 'paused';
 }
 
-/** Tasks are never started again: the newest one is the container of now. */
+/** Sorts tasks from newest to oldest. A task is never restarted, so the newest one has the current container. */
 export const compareNewestFirst = (a: SwarmTask, b: SwarmTask): number => compare(b.CreatedAt, a.CreatedAt);
 
 export const isRunning = ({ Status }: SwarmTask): boolean => Status.State === 'running';
@@ -38,7 +38,7 @@ const ACTIVE_STATES = ['new', 'pending', 'assigned', 'accepted', 'preparing', 'r
 export const isActive = ({ Status }: SwarmTask): boolean => ACTIVE_STATES.includes(Status.State);
 const hasFailed = ({ Status }: SwarmTask): boolean => ['failed', 'rejected'].includes(Status.State);
 
-/** The name in a description of a volume, whose name on the host has a random end. */
+/** Returns the name of a volume without the random suffix that it has on its host. */
 export const volumeNameOf = (source: string): string => source.replace(/\.[0-9a-f]+$/, '');
 
 export const shouldRun = ({ Spec }: SwarmService): boolean => (Spec.Mode?.Replicated?.Replicas ?? 0) > 0;
@@ -123,7 +123,7 @@ function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures:
   return failures > 0 && !(newest && isRunning(newest)) ? 'restarting' : 'running';
 }
 
-/** The manager notices a lost host after some seconds, and goes on to call its containers running. */
+/** Returns why a service may not be running. A manager keeps reporting the tasks on a lost host as running. */
 function swarmErrorOf(newest: SwarmTask | undefined, host: SwarmHost | undefined): string | undefined {
   if (!host) return 'its host is no longer in the swarm';
   const isTaskRunning = newest !== undefined && isRunning(newest);

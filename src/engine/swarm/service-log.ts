@@ -2,7 +2,7 @@
 import type { LogLine, LogOptions } from '../engine.js';
 import type { SwarmApi } from './swarm-api.js';
 
-/** The log of a host that was lost a moment ago neither comes nor ends. */
+/** If a host was just lost, the log stream of its service neither delivers lines nor ends. */
 const IDLE_TIMEOUT_MS = 10_000;
 
 export async function* readServiceLog(
@@ -12,7 +12,7 @@ export async function* readServiceLog(
 ): AsyncGenerator<LogLine, void, undefined> {
   const idle = new AbortController();
   const stopSignal = AbortSignal.any([idle.signal, ...(signal ? [signal] : [])]);
-  /** Counts only while the service is waited for, not while the reader is busy. */
+  // The timeout counts only the time spent waiting for the service, not the time that the reader takes.
   const withIdleTimeout = async <T>(work: Promise<T>): Promise<T> => {
     const timer = options.follow ? undefined : setTimeout(() => idle.abort(), IDLE_TIMEOUT_MS);
     return work.finally(() => clearTimeout(timer));

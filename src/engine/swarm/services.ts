@@ -1,6 +1,6 @@
 /**
- * Containers on the hosts of a swarm. Each is a service with at most one task, which stays on its host: its volumes are
- * there. The swarm starts a new container whenever one has ended, so the id of a container here is that of its service.
+ * Manages containers on the hosts of a swarm. Each is a service with at most one task, pinned to the host that has its
+ * volumes. The swarm replaces a container whenever it exits, so the service id serves as the container id.
  */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
@@ -46,7 +46,7 @@ export class Services {
     this.#files = new SwarmFiles(this.api);
   }
 
-  /** Undefined while the swarm is locked, and if the engine manages none; then it is asked only once. */
+  /** Runs `work`. Returns undefined if the swarm is locked or the engine is not a manager; the latter is remembered. */
   async ifManager<T>(work: () => Promise<T>): Promise<T | undefined> {
     if (this.#isNotManager) return undefined;
     try {
@@ -73,7 +73,7 @@ export class Services {
     return (await this.api.request<{ Swarm?: LocalNodeInfo }>('get its ID', (docker) => docker.info())).Swarm;
   }
 
-  /** A worker knows where the managers are. */
+  /** Rethrows an error. If the engine is a worker, adds the addresses of its managers as a suggestion. */
   async #rethrowWithManagers(error: unknown): Promise<never> {
     if (!(error instanceof ZkdError && hasReason(error, 'no-manager'))) throw error;
     const known = (await this.#localNode.peek())?.RemoteManagers ?? [];
@@ -104,7 +104,7 @@ export class Services {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
     const body = toServiceBody(spec, { sources, ...files }, { replicas: 0 });
     const id = await this.api.createService(body);
-    // After the service, so that a kill in between leaves no volumes without a container.
+    // The volumes are registered last, so that killing zkd in between leaves no volumes without a container.
     await this.volumes.register(spec, sources);
     return id;
   }
@@ -153,7 +153,7 @@ export class Services {
     await this.#replace(id, ({ Spec }) => Spec);
   }
 
-  /** Succeeds if it is gone. Its volumes stay. */
+  /** Removes a service, but not its volumes. Succeeds if the service does not exist. */
   async remove(id: string, force: boolean): Promise<void> {
     const service = await this.#find(id);
     if (!service) return;
@@ -183,7 +183,7 @@ export class Services {
     if (options.follow || (host && !isHostUnavailable(host))) yield* readServiceLog(this.api, id, options);
   }
 
-  /** The id of a container on this engine's own host. */
+  /** Returns the id of a service's running container. Rejects unless it is on this engine's host. */
   async findLocalContainerId(id: string): Promise<string> {
     const { Spec } = await this.#get(id);
     const [tasks, hosts] = await Promise.all([this.api.tasks([id]), this.hosts()]);
@@ -196,7 +196,7 @@ export class Services {
     return containerId;
   }
 
-  /** A container of this engine with the image and the volumes of one that is placed on its host. */
+  /** Returns the specification of a local container with the image and volumes of a service on this engine's host. */
   async describeVolumeHelper(id: string): Promise<ContainerSpec> {
     const [{ Spec }, hosts] = await Promise.all([this.#get(id), this.hosts()]);
     const host = findHostOf(Spec, hosts);
@@ -247,7 +247,7 @@ export class Services {
     }
   }
 
-  /** Other clients, and the swarm itself, may change a service at the same time. */
+  /** Updates a service, and retries if another client or the swarm itself has changed it at the same time. */
   async #update(id: string, change: (service: SwarmService) => ServiceSpec): Promise<void> {
     const update = async (): Promise<void> => {
       const service = await this.#get(id);
@@ -266,13 +266,13 @@ export class Services {
   }
 
   async #find(idOrName: string): Promise<SwarmService | undefined> {
-    // The call for a single one also accepts the beginning of an id.
+    // This lists services, because the inspect call would also match an id prefix.
     const found = await this.api.services({}, isServiceId(idOrName) ? { id: [idOrName] } : { name: [idOrName] });
     return found.find(({ ID, Spec }) => ID === idOrName || Spec.Name === idOrName);
   }
 }
 
-/** Ids of services have another form than those of containers. */
+/** Whether an id belongs to a service. Service ids have a different format from container ids. */
 export const isServiceId = (id: string): boolean => /^[0-9a-z]{25}$/.test(id);
 
 const isContainer = ({ Spec }: SwarmService): boolean => Spec.Labels?.[SERVICE_LABEL.host] !== undefined;

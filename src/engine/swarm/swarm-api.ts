@@ -1,4 +1,4 @@
-/** Requests to a swarm manager. Each has a time limit: without a majority of the managers they would wait for ever. */
+/** Sends requests to a swarm manager. Each has a timeout, because it would hang if the managers have no quorum. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { NO_CREDENTIALS } from '../docker/client.js';
 import { EngineApiError, isApiError, ignoreApiError } from '../docker/errors.js';
@@ -14,11 +14,11 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export type CallEngine = DockerLink['attempt'];
 
 const MAX_TIMEOUT_MS = 15_000;
-/** Managers that are well need less, and a shorter `--timeout` must not make them look lost. */
+/** Healthy managers respond within this time, and a shorter `--timeout` must not make them appear to be down. */
 const MIN_TIMEOUT_MS = 1000;
 
 export class SwarmApi {
-  /** Without a time limit. */
+  /** Sends a request without a timeout. */
   readonly attempt: CallEngine;
   readonly #timeoutMs: number;
 
@@ -53,12 +53,12 @@ export class SwarmApi {
     return service.id;
   }
 
-  /** Without credentials of this user, the service keeps those that it has. */
+  /** Updates a service. If this user has no registry credentials, the service keeps its existing ones. */
   async updateService({ ID, Version }: SwarmService, spec: ServiceSpec): Promise<void> {
     const credentials = await this.#credentialsFor(spec);
     const next = { ...spec, version: Version.Index };
     await this.request(`change service "${spec.Name}"`, (docker) => {
-      // The library's types lack the form with credentials.
+      // dockerode's types do not declare the overload with credentials.
       const service = docker.getService(ID) as unknown as {
         update(auth: object | undefined, body: object): Promise<unknown>;
       };
@@ -66,7 +66,7 @@ export class SwarmApi {
     });
   }
 
-  /** The swarm keeps them with the service, and hosts pull with them. */
+  /** Returns the registry credentials for a service's image. The swarm stores them, and hosts pull with them. */
   async #credentialsFor({ TaskTemplate }: ServiceSpec): Promise<object | undefined> {
     const { Image } = TaskTemplate.ContainerSpec;
     if (Image.startsWith('sha256:')) return undefined;
@@ -75,8 +75,8 @@ export class SwarmApi {
   }
 
   /**
-   * For a host that could not pull: the same task with the image's id, the only name that an image which was loaded by
-   * hand shares with one that was pulled. Throws any other error again.
+   * Returns the task template with the image id instead of the digest, if `error` says that a host could not pull the
+   * image. An image from `docker load` has no digest, but has the same id as a pulled one. Rethrows any other error.
    */
   async fallBackToImageId<Template extends { readonly ContainerSpec: { readonly Image: string } }>(
     template: Template,
@@ -91,14 +91,14 @@ export class SwarmApi {
     return { ...template, ContainerSpec: { ...template.ContainerSpec, Image: found.Id } };
   }
 
-  /** An error in the swarm's words, as if it had refused a request. */
+  /** Translates a message from the swarm into the error that a rejected request with this message would cause. */
   toApiError(action: string, message: string): Promise<unknown> {
     return this.attempt(action, () => Promise.reject(new EngineApiError(409, message))).catch(
       (error: unknown) => error,
     );
   }
 
-  /** What another zkd has removed in the meantime is removed. */
+  /** Removes a service, config or secret. Succeeds if another client has already removed it. */
   async remove(action: string, kind: 'Service' | 'Config' | 'Secret', id: string): Promise<void> {
     await this.request(action, (docker) => ignoreApiError(docker[`get${kind}`](id).remove(), /not found/i));
   }
@@ -121,7 +121,7 @@ export class SwarmApi {
   }
 }
 
-/** An engine that has no such calls is no manager either. */
+/** Rethrows an error. An engine that does not support the swarm calls is reported as not being a manager. */
 const rethrowAsNotManager = (error: unknown): never => {
   throw isApiError(error, UNSUPPORTED_CALL) ? new EngineApiError(503, 'This node is not a swarm manager') : error;
 };

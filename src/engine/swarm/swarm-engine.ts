@@ -1,6 +1,6 @@
 /**
- * Adds to a Docker engine what it can do for containers on the hosts of its swarm, if it manages one. Callers need not
- * know which containers, networks and volumes are on a swarm.
+ * Extends a Docker engine with support for containers on the hosts of its swarm, if it is a manager. Callers do not
+ * need to know which containers, networks and volumes are on a swarm.
  */
 import { hasReason } from '../../errors.js';
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
@@ -16,10 +16,10 @@ import type { SwarmContainerSpec } from './service-body.js';
 import { isServiceId, Services } from './services.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-/** An overlay network is gone some seconds after it was removed. Until then its name is taken. */
+/** An overlay network disappears a few seconds after it is removed. Until then, its name is still in use. */
 const NETWORK_REMOVAL_WAIT = { timeoutMs: 20_000, intervalMs: 200 };
 
-/** Connects at the first call. `answerMs`: how long the managers of the swarm may take for an answer. */
+/** Creates an engine that connects at its first call. */
 export function createSwarmEngine(
   connection: EngineConnection,
   findCredentials: FindCredentials,
@@ -48,7 +48,7 @@ export function createSwarmEngine(
 }
 
 function withSwarmContainers(services: Services, local: LocalEngine): Partial<LocalEngine> {
-  /** The id that this engine has for a container. Only the engine of its own host can look into one on a swarm. */
+  // A container on a swarm can be accessed only through the engine on its own host, by the id that it has there.
   const toLocalId = async (id: string): Promise<string> => (isServiceId(id) ? services.findLocalContainerId(id) : id);
   return {
     createContainer: (spec) => (isSwarmSpec(spec) ? services.create(spec) : local.createContainer(spec)),
@@ -57,7 +57,7 @@ function withSwarmContainers(services: Services, local: LocalEngine): Partial<Lo
     restartContainer: (id, options) => (isServiceId(id) ? services.restart(id) : local.restartContainer(id, options)),
     removeContainer: (id, options) =>
       isServiceId(id) ? services.remove(id, options?.force ?? false) : local.removeContainer(id, options),
-    // The policy of a service is there from the beginning.
+    // A service already gets its restart policy at creation.
     setRestartPolicy: async (id, policy) => (isServiceId(id) ? undefined : local.setRestartPolicy(id, policy)),
     async findContainer(idOrName) {
       const container = isServiceId(idOrName) ? undefined : await local.findContainer(idOrName);
@@ -76,7 +76,7 @@ function withSwarmContainers(services: Services, local: LocalEngine): Partial<Lo
     readFiles: async (id, path) => local.readFiles(await toLocalId(id), path),
     async writeArchive(id, folder, archive) {
       if (!isServiceId(id)) return local.writeArchive(id, folder, archive);
-      // A service has a container only while it runs.
+      // A service has a container only while it runs, so a helper container mounts its volumes.
       const helper = await services.describeVolumeHelper(id);
       const remove = () => local.removeContainer(helper.name, { force: true, anonymousVolumes: true });
       await remove();
@@ -122,7 +122,7 @@ const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<Netw
       const found = service === undefined ? undefined : await services.find(service);
       return found ? { containerId: found.id, containerName: found.name } : attachment;
     });
-    // The network's own end on this host.
+    // The `lb-` entry is the overlay network's own endpoint on this host, not a container.
     return (await Promise.all(known)).filter(({ containerId }) => !containerId.startsWith('lb-'));
   },
 

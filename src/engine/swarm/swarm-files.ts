@@ -1,6 +1,6 @@
 /**
- * Files of containers on a swarm, which it keeps as configs and secrets. Their content never changes: another content
- * has another name.
+ * Manages the files of containers on a swarm, which are stored as configs and secrets. These are immutable, so new
+ * content gets a new name.
  */
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../errors.js';
@@ -21,7 +21,7 @@ export class SwarmFiles {
     this.#api = api;
   }
 
-  /** Creates what the swarm does not have yet. */
+  /** Creates the configs and secrets of a container that do not exist yet, and returns references to all of them. */
   async create({ placement }: SwarmContainerSpec): Promise<Pick<ServiceReferences, 'configs' | 'secret'>> {
     const createFile = async (file: SwarmFile): Promise<[SwarmFile, ObjectReference]> => {
       const kind = file.isSecret ? 'Secret' : 'Config';
@@ -34,7 +34,7 @@ export class SwarmFiles {
     return { configs: new Map(configs), secret };
   }
 
-  /** Removes the files of a service that no other one uses. */
+  /** Removes the files of a service, unless another service uses them. */
   async remove({ TaskTemplate }: ServiceSpec): Promise<void> {
     const { Configs, Secrets } = TaskTemplate.ContainerSpec;
     // The swarm does not remove files that are in use.

@@ -11,7 +11,7 @@ export interface SwarmService {
   readonly Spec: ServiceSpec;
 }
 
-/** What is asked for. The rest of it is sent back unchanged. */
+/** The desired state of a service. Fields that are not declared here are sent back unchanged in an update. */
 export interface ServiceSpec {
   readonly Name: string;
   readonly Labels?: Nullable<Readonly<Record<string, string>>>;
@@ -75,7 +75,7 @@ export interface SwarmConfig {
   readonly Spec: {
     readonly Name: string;
     readonly Labels?: Nullable<Readonly<Record<string, string>>>;
-    /** In base64. */
+    /** The content, in base64. */
     readonly Data?: string;
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Volumes of containers on a swarm. A manager can neither list nor remove volumes on other hosts, nor read their
- * labels. So each has an entry that all managers know: a config of its name, with its labels and the place of its data.
+ * Tracks the volumes of containers on a swarm. A manager cannot list, inspect or remove volumes on other hosts. So each
+ * volume has an entry that all managers can read: a config with the volume's name, its labels and its location.
  */
 import { randomBytes } from 'node:crypto';
 import { hasReason } from '../../errors.js';
@@ -11,15 +11,15 @@ import type { SwarmContainerSpec } from './service-body.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { SwarmConfig } from './swarm-json.js';
 
-/** Marks the entries, and is removed from the labels that they show. */
+/** The label that marks a config as a volume entry. It is not reported as one of the volume's labels. */
 const VOLUME_LABEL = 'zkd.swarm.volume';
 
 /** Where the data of a volume is. */
 export interface VolumeLocation {
   readonly host: string;
-  /** The volume's name on the host. It has a random end: data of an earlier volume of this name is not used again. */
+  /** The volume's name on the host. A random suffix prevents reusing the data of an earlier volume of the same name. */
   readonly source: string;
-  /** An image that the host has, and the folders for which it would make volumes of its own. */
+  /** An image that the host has. `folders` are the paths for which that image would create anonymous volumes. */
   readonly image: string;
   readonly folders: readonly string[];
 }
@@ -42,7 +42,7 @@ export class SwarmVolumes {
     return (found as SwarmConfig[]).map(toVolumeEntry);
   }
 
-  /** Succeeds if there is one of this name. */
+  /** Creates the entry for a volume. Succeeds if one with this name already exists. */
   async create(name: string, labels: Labels, data: VolumeLocation | null): Promise<void> {
     const body = {
       Name: name,
@@ -56,7 +56,7 @@ export class SwarmVolumes {
     }
   }
 
-  /** The names on the host for the volumes of a container: those that exist, and new ones. */
+  /** Returns the name on the host for each volume of a container. A volume that has no entry yet gets a new name. */
   async sourcesFor({ mounts = [] }: SwarmContainerSpec): Promise<ReadonlyMap<string, string>> {
     const known = new Map((await this.list()).map(({ name, data }) => [name, data?.source]));
     return new Map(
@@ -64,7 +64,7 @@ export class SwarmVolumes {
     );
   }
 
-  /** Notes where the data of a container's volumes is. */
+  /** Records where the data of a container's volumes is stored. */
   async register(
     { mounts = [], tmpfs = {}, placement, image }: SwarmContainerSpec,
     sources: ReadonlyMap<string, string>,

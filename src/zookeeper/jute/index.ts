@@ -1,4 +1,4 @@
-/** ZooKeeper's encoding, for the files of a server. Apart from `../index.ts`, which every command loads. */
+/** ZooKeeper's binary encoding, for a server's files. It is separate from `../index.ts`, which every command loads. */
 export { permissionBits, toAcl } from '../acl.js';
 export type { RawAclEntry } from '../client.js';
 export { PacketWriter } from '../protocol/jute.js';

@@ -58,7 +58,7 @@ export class NpmClient implements Client, ClientRequests {
     children: this.#createWatchCallback('children'),
   };
 
-  /** Takes over a client that is connected at this moment. */
+  /** Takes over a library client that is currently connected. */
   constructor(client: NativeClient, askedAt: Timestamp, protocol: ProtocolSession) {
     const { client_id, client_password, timeout } = client.native;
     // A new library instance cannot tell the server which zxid the session has seen.
@@ -131,7 +131,7 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  /** The library does not know this request. */
+  /** Uses the second session, because the library does not support this request. */
   createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
     this.#protocol.createWithStat(path, data, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
@@ -151,7 +151,7 @@ export class NpmClient implements Client, ClientRequests {
     this.#send(done, (native) => native.a_delete_(path, version, (code) => done(normalizeCode(code))));
   }
 
-  /** The library does not return the node's new stat, and afterwards the session may have no permission to read it. */
+  /** Uses the second session. The library does not return the new stat, and the new ACL may forbid reading it. */
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
     this.#protocol.setAcl(path, acl, version, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
@@ -165,15 +165,15 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * The next reads of this session have to reflect what the other one has written. A `sync` does not ensure that if the
-   * server is the leader: it answers at once, although it may apply a transaction later than its followers. Writes are
-   * applied in order everywhere, and this one changes nothing, because the parent does not exist.
+   * Waits until this session's server has applied the writes of the second session. A `sync` is not enough on the
+   * leader, which replies immediately although it may apply a transaction later than its followers. Writes are applied
+   * in order everywhere, so this sends one that changes nothing, because its parent does not exist.
    */
   #awaitWrites(done: () => void): void {
     this.#send(done, (native) => native.a_delete_('/zkd-no-such-znode/x', -1, done));
   }
 
-  /** The library sends credentials only together with another request. */
+  /** Sends a credential followed by a dummy read, because the library sends credentials only with another request. */
   authenticate(scheme: string, credential: string, done: Callback): void {
     this.#protocol.authenticate(scheme, credential);
     this.#send(done, (native) => {
@@ -203,8 +203,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * Closing a connected instance would end the session, but this one is not connected. It must be closed before another
-   * socket is opened: that socket may get the same descriptor, which the event loop still has registered.
+   * Closes the disconnected library instance, which keeps the session. This must happen before another socket is opened,
+   * because that socket may get the same descriptor, which is still registered with the event loop.
    */
   drop(): void {
     if (this.#isClosed) return;
@@ -220,8 +220,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * The server may lag behind what the session has seen. If the connection is lost, the next client repeats this; only
-   * a request that was refused without execution is repeated here.
+   * Sends a `sync`, because the server may lag behind what the session has seen. This retries only if the server did not
+   * execute the request. After a connection loss, the next client sends its own.
    */
   #catchUp(): void {
     this.sync('/', (code) => {
@@ -236,8 +236,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * If the library cannot send a request, it closes its socket without reporting it. `send` returns the library's error
-   * code, or 0.
+   * Calls `send`, which returns the library's error code or 0, and then checks the connection: if the library cannot
+   * send a request, it closes its socket without reporting that.
    */
   #send(done: (code: number) => void, send: (native: NativeRequests) => number): void {
     const errorCode = this.#isLost ? CONNECTION_LOST : send(this.#client.native);
@@ -255,5 +255,5 @@ export class NpmClient implements Client, ClientRequests {
   }
 }
 
-/** A client that closes reports this code for all pending requests. */
+/** Maps CLOSING, which a closing library client reports for all pending requests, to a connection loss. */
 const normalizeCode = (code: number): number => (code === CLOSING ? CONNECTION_LOST : code);

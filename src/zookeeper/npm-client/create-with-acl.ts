@@ -2,7 +2,7 @@
  * Creates a node with restricted access through a client library that cannot set an ACL at creation. The node is
  * created empty, restricted to this session, filled, and finally given its own ACL. So no other client can ever read
  * the data without permission from the final ACL. Side effects: others may see an empty node first, its versions do not
- * begin at 0, and a process killed in between leaves an empty or inaccessible node.
+ * start at 0, and a process killed in between leaves an empty or inaccessible node.
  */
 import { randomBytes } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
@@ -14,8 +14,8 @@ import type { CreationSteps, WriteOptions } from '../session/writes.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /**
- * Returns the function for one session. That function returns the path. If a step fails, it deletes the node again; if
- * that fails, too, `details.left` names the node.
+ * Returns a function for one session that creates a node in steps and returns its path. If a step fails, the node is
+ * deleted again. If that fails too, `details.left` contains the path.
  */
 export function makeStepwiseCreate(): NonNullable<WriteOptions['createInSteps']> {
   const sessionAcl = new Lazy<readonly AclEntry[]>();
@@ -50,7 +50,7 @@ async function cleanUpAfter(steps: CreationSteps, path: string, error: unknown):
   }
 }
 
-/** Servers compare digests of the algorithm that they are set to, and clients cannot see which one that is. */
+/** All digest algorithms that servers may be configured with. A client cannot find out which one they use. */
 const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha3-256', 'sha3-512'];
 
 /** Returns an ACL that matches only this session, by adding a random credential to it. */

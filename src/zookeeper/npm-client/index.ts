@@ -10,7 +10,7 @@ import { maskInheritedSockets } from './inherited-sockets.js';
 import { makeOpenClient } from './open.js';
 import { ProtocolSession } from './protocol-session.js';
 
-/** Must be called once for each session. */
+/** Returns the client implementation for one session. Call it again for each new session. */
 export function npmClient(options: SessionOptions): ClientKind {
   setExtraStdioProvider(maskInheritedSockets);
   return { open: makeOpenClient(new ProtocolSession(options)), createInSteps: makeStepwiseCreate() };

@@ -4,7 +4,7 @@ import type { ExtraStdio } from '../../runtime/process/extra-stdio.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 const DESCRIPTOR_DIRECTORY = '/proc/self/fd';
-/** The value in Linux's `fcntl.h` on every architecture that Node supports. */
+/** `O_CLOEXEC` from Linux's `fcntl.h`. It is the same on every architecture that Node supports. */
 const CLOSE_ON_EXEC = 0o2000000;
 
 let devNull: number | undefined;

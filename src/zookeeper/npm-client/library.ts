@@ -51,9 +51,9 @@ export interface NativeRequests {
 export interface NativeClient {
   readonly native: NativeRequests;
   init(options: object): unknown;
-  /** Blocks for up to 1.5 s if the server does not answer. */
+  /** Closes the handle. Blocks for up to 1.5 s if the server does not respond. */
   close(): unknown;
-  /** `close` passes the final state as its second argument: -112 expired, -113 credentials refused. */
+  /** `close` passes the final state as its second argument: -112 expired, -113 credentials rejected. */
   on(event: 'connect' | 'connecting' | 'close', listener: (client: unknown, code?: number) => void): unknown;
   removeAllListeners(): unknown;
 }
@@ -63,7 +63,7 @@ export interface NativeOptions {
   readonly timeout: number;
   readonly debug_level: number;
   readonly response_counter_limit: number;
-  /** Set both to resume a session, and neither to begin a new one. */
+  /** Set both to resume a session, and neither to open a new one. */
   readonly client_id?: string;
   readonly client_password?: string;
 }

@@ -13,7 +13,7 @@ import type { ProtocolSession } from './protocol-session.js';
 const SESSION_TIMEOUT_MS = 10_000;
 /** With a shorter session timeout the library never connects. */
 const MIN_SESSION_TIMEOUT_MS = 1000;
-/** By default the library gives up a session after 10 partial reads, but a large answer needs more. */
+/** By default the library gives up a session after 10 partial reads, but a large reply needs more. */
 const MAX_PARTIAL_READS = 2 ** 31 - 1;
 
 const AUTH_FAILED = -113;

@@ -58,7 +58,7 @@ export class ProtocolSession {
     this.#write(done, 'set the ACL of', path, (client, onReply) => client.setAcl(path, acl, version, onReply));
   }
 
-  /** Uses the same credentials as the library's session. */
+  /** Adds a credential of the library's session, and closes this session so that it is reopened with the credential. */
   authenticate(scheme: string, credential: string): void {
     this.#credentials.push({ scheme, credential });
     void this.close();

@@ -11,7 +11,7 @@ export class Authentication {
   readonly #onRejected: () => void;
   readonly #waiting: Callback<SaslProblem>[] = [];
 
-  /** `onRejected`: the server refuses the credentials, and closes the connection. */
+  /** `onRejected` is called if the server rejects the credentials. The server then closes the connection. */
   constructor(queue: RequestQueue, onRejected: () => void) {
     this.#queue = queue;
     this.#onRejected = onRejected;
@@ -26,7 +26,7 @@ export class Authentication {
     }
   }
 
-  /** Handles the answer to a credential of any scheme but `sasl`. */
+  /** Handles the reply to a credential of any scheme but `sasl`. */
   handleReply(code: number): void {
     this.#waiting.shift()?.(code === 0 ? 0 : AUTH_FAILED);
     if (code !== 0) this.#onRejected();

@@ -75,7 +75,7 @@ export interface SessionKey {
 
 const NO_SESSION: SessionKey = { id: 0n, password: Buffer.alloc(16) };
 
-/** `ConnectRequest`. Requests a new session by default. A server that has not reached `lastZxid` refuses it. */
+/** Encodes a `ConnectRequest`, by default for a new session. A server that has not reached `lastZxid` rejects it. */
 export function connectPacket(
   timeoutMs: number,
   lastZxid: bigint,
@@ -85,9 +85,9 @@ export function connectPacket(
   return new PacketWriter().int(0).long(lastZxid).int(timeoutMs).long(id).buffer(password).bool(mayBeReadOnly).packet();
 }
 
-/** `ConnectResponse`. */
+/** The server's reply to a `ConnectRequest`. */
 export interface ConnectResponse extends SessionKey {
-  /** 0 or less if the session does not exist. */
+  /** The granted session timeout. It is 0 or less if the session does not exist. */
   readonly timeoutMs: number;
   readonly isReadOnly: boolean;
 }
@@ -107,22 +107,22 @@ export function authPacket(scheme: string, credential: string): Buffer {
 
 export const PING: Buffer = new PacketWriter().int(XID.ping).int(OP.ping).packet();
 
-/** A step of a SASL handshake. */
+/** Encodes one step of a SASL handshake. */
 export function saslPacket(xid: number, token: Uint8Array): Buffer {
   return new PacketWriter().int(xid).int(OP.sasl).buffer(token).packet();
 }
 
-/** A request that contains only a path. */
+/** Encodes a request that contains only a path. */
 export function pathPacket(xid: number, op: 'getAcl' | 'sync' | 'countBelow', path: string): Buffer {
   return new PacketWriter().int(xid).int(OP[op]).string(path).packet();
 }
 
-/** A read request that can set a watch. */
+/** Encodes a read request that can set a watch. */
 export function readPacket(xid: number, op: 'exists' | 'get' | 'children', path: string, isWatched: boolean): Buffer {
   return new PacketWriter().int(xid).int(OP[op]).string(path).bool(isWatched).packet();
 }
 
-/** Reads several nodes, without watches (from 3.6 on). */
+/** Encodes a request that reads several nodes without watches (ZooKeeper 3.6 and later). */
 export function multiReadPacket(xid: number, paths: readonly string[]): Buffer {
   const writer = new PacketWriter().int(xid).int(OP.multiRead);
   for (const path of paths) writer.int(OP.get).bool(false).int(-1).string(path).bool(false);
@@ -146,7 +146,7 @@ function createOpCode(flags: number, ttlMs: number | undefined): number {
   return flags === CONTAINER_FLAG ? OP.createContainer : OP.create;
 }
 
-/** Creates a persistent node that is open to everybody. The answer contains its stat (from 3.5 on). */
+/** Encodes a request that creates a persistent node with an open ACL and returns its stat (3.5 and later). */
 export function createWithStatPacket(xid: number, path: string, data: Uint8Array): Buffer {
   return writeAcl(new PacketWriter().int(xid).int(OP.create2).string(path).buffer(data), OPEN_ACL).int(0).packet();
 }
@@ -163,7 +163,7 @@ export function setAclPacket(xid: number, path: string, acl: readonly AclEntry[]
   return writeAcl(new PacketWriter().int(xid).int(OP.setAcl).string(path), acl).int(version).packet();
 }
 
-/** Sets a persistent watch on a path and everything below it (from 3.6 on). */
+/** Encodes a request that sets a persistent watch on a path and everything below it (3.6 and later). */
 export function watchTreePacket(xid: number, path: string): Buffer {
   return new PacketWriter().int(xid).int(OP.addWatch).string(path).int(RECURSIVE).packet();
 }
@@ -171,13 +171,14 @@ export function watchTreePacket(xid: number, path: string): Buffer {
 const RECURSIVE = 1;
 
 /**
- * Watched paths, grouped by the state of their nodes when the watches were set: existing, absent, or watched for
- * children; and by whole trees.
+ * Watched paths, grouped as `SetWatches` expects: data watches on nodes that existed, data watches on nodes that did
+ * not exist, child watches, and watches on trees.
  */
 export type WatchedPaths = Readonly<Record<'data' | 'absent' | 'children' | 'trees', readonly string[]>>;
 
 /**
- * `SetWatches`: the server fires watches at once if their nodes have changed since `zxid`, except for watches on trees.
+ * Encodes `SetWatches`. The server immediately fires the watches whose nodes have changed since `zxid`, except for
+ * watches on trees.
  */
 export function setWatchesPacket(xid: number, zxid: bigint, { data, absent, children, trees }: WatchedPaths): Buffer {
   const hasTrees = trees.length > 0;
@@ -185,7 +186,7 @@ export function setWatchesPacket(xid: number, zxid: bigint, { data, absent, chil
     .int(xid)
     .int(hasTrees ? OP.setWatches2 : OP.setWatches)
     .long(zxid);
-  // The empty list between them is for persistent watches on single nodes.
+  // The empty list before `trees` is for persistent watches on single nodes, which zkd does not use.
   for (const paths of [data, absent, children, ...(hasTrees ? [[], trees] : [])]) {
     writer.int(paths.length);
     for (const path of paths) writer.string(path);
@@ -196,7 +197,7 @@ export function setWatchesPacket(xid: number, zxid: bigint, { data, absent, chil
 /** The `CreateMode` flag of container nodes, which need a request type of their own. */
 export const CONTAINER_FLAG = 4;
 
-/** `MultiTransactionRecord`. */
+/** Encodes a transaction (`MultiTransactionRecord`). */
 export function transactionPacket(xid: number, steps: readonly TransactionStep[]): Buffer {
   const writer = new PacketWriter().int(xid).int(OP.multi);
   for (const step of steps) {

@@ -1,14 +1,14 @@
-/** Single attempts to connect with ZooKeeper's own protocol. */
+/** Makes single attempts to connect with zkd's own protocol client. */
 import type { ResolvedAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { createSupportCheck, type SupportCheck } from '../server-release.js';
 import { requestSession, SESSION_TIMEOUT_MS, type Outcome } from './handshake.js';
 
-/** How long to wait for one server before asking the next. Nearly always the first one answers within this time. */
+/** How long to wait for one server before also trying the next. The first one nearly always responds in this time. */
 const HEAD_START_MS = 300;
 
 /**
- * For a new session, asks another server if one is slow, and takes the first session that is granted. To resume a
- * session, asks the servers one after the other, because the session belongs to the last server that was asked.
+ * Connects a client. For a new session, it also tries the next server if one is slow, and takes the first session that
+ * is granted. To resume a session, it tries one server at a time, because the session moves to each one that gets it.
  */
 export const openProtocolClient: OpenClient = async (addresses, options, abortSignal) => {
   if (abortSignal.aborted || addresses.length === 0) return undefined;
@@ -69,7 +69,7 @@ async function resume(
   return undefined;
 }
 
-/** A probe asks for the server's release first, because that takes a connection of its own. */
+/** Connects to one server. A probe first checks the server's version, so that it never has two connections open. */
 function connectTo(
   address: ResolvedAddress,
   options: OpenClientOptions,

@@ -29,5 +29,5 @@ export const OP = {
   close: -11,
 } as const;
 
-/** Replies that answer no request have one of these values instead of a request number. */
+/** The reserved request numbers (xids) of watch events, pings and authentication replies. */
 export const XID = { event: -1, ping: -2, auth: -4 } as const;

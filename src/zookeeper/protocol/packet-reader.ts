@@ -1,4 +1,4 @@
-/** Reads answers in ZooKeeper's wire format, which `jute.ts` writes. Pure. */
+/** Reads replies in ZooKeeper's wire format, which `jute.ts` writes. Pure. */
 import type { RawAclEntry, RawNode } from '../client.js';
 import { copyData, NULL_DATA } from '../null-data.js';
 import { OP } from './operations.js';
@@ -52,7 +52,7 @@ export class PacketReader {
     return this.#view.getUint8(this.#offset - 1) !== 0;
   }
 
-  /** Returns a view into the packet, not a copy. */
+  /** Reads a byte array. The result is a view into the packet, not a copy. */
   buffer(): Buffer {
     const start = this.#offset;
     const length = this.#length();
@@ -72,7 +72,7 @@ export class PacketReader {
     return length;
   }
 
-  /** `GetACLResponse`. */
+  /** Reads a `GetACLResponse`. */
   acl(): { readonly acl: readonly RawAclEntry[]; readonly stat: RawStat } {
     return { acl: this.aclEntries(), stat: this.stat() };
   }
@@ -85,7 +85,7 @@ export class PacketReader {
     return acl;
   }
 
-  /** `GetChildren2Response`. */
+  /** Reads a `GetChildren2Response`. */
   children(): { readonly names: string[]; readonly stat: RawStat } {
     const count = Math.max(this.int(), 0);
     const names: string[] = [];
@@ -93,18 +93,18 @@ export class PacketReader {
     return { names, stat: this.stat() };
   }
 
-  /** `Create2Response`. */
+  /** Reads a `Create2Response`. */
   created(): { readonly path: string; readonly stat: RawStat } {
     return { path: this.string(), stat: this.stat() };
   }
 
-  /** `GetDataResponse`. Copies the data, so that it does not keep the whole packet in memory. */
+  /** Reads a `GetDataResponse`. The data is copied, so that it does not keep the entire packet in memory. */
   node(): RawNode {
     return { data: copyData(this.buffer()), stat: this.stat() };
   }
 
   /**
-   * One result of a `multiRead`. Returns the code of its error, or 0 if {@link node} follows.
+   * Reads the header of one result of a `multiRead`. Returns its error code, or 0 if a {@link node} follows.
    */
   readResult(): number {
     const type = this.int();
@@ -115,7 +115,7 @@ export class PacketReader {
     return this.int();
   }
 
-  /** `MultiResponse`: the step that was refused and its error code; undefined if all steps were executed. */
+  /** Reads a `MultiResponse`. Returns the failed step and its error code, or undefined if all steps succeeded. */
   failedStep(): { readonly index: number; readonly code: number } | undefined {
     for (let index = 0; ; index++) {
       const type = this.int();
@@ -126,12 +126,12 @@ export class PacketReader {
       if (type === OP.set) this.stat();
       if (type !== -1) continue;
       const code = this.int();
-      // The steps before the refused one have code 0.
+      // The steps before the failed one have code 0.
       if (code !== 0) return { index, code };
     }
   }
 
-  /** Called for every node that is read, so it creates nothing that it does not return. */
+  /** Reads a `Stat`. This runs for every node that is read, so it avoids temporary objects. */
   stat(): RawStat {
     const czxid = this.long();
     const mzxid = this.long();
@@ -150,8 +150,8 @@ export class PacketReader {
 }
 
 /**
- * Longer than any answer: even the names of a million children need only a quarter of it. So a server that announces
- * more does not speak the protocol.
+ * No real reply is this large: even the names of a million children need only a quarter of it. A server that announces
+ * a larger packet does not speak the protocol.
  */
 const MAX_PACKET_BYTES = 256 * MIB;
 

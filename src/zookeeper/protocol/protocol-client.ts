@@ -1,7 +1,7 @@
 /**
  * A client for ZooKeeper's own protocol: one connection that carries a session. Requests made in one turn of the event
- * loop are sent together, and are answered in order. The client sends heartbeats. If the server is silent for two
- * thirds of the session timeout, the connection counts as lost.
+ * loop are sent together, and replies arrive in order. The client sends heartbeats. If the server sends nothing for two
+ * thirds of the session timeout, the connection is considered lost.
  */
 import type { Socket } from 'node:net';
 import type { Timestamp } from '../../runtime/timestamp.js';
@@ -18,14 +18,14 @@ import { RequestQueue } from './request-queue.js';
 import type { SupportCheck } from '../server-release.js';
 import type { Watches, WatchKind } from '../watches.js';
 
-/** The session has moved to another server, or it must authenticate first. */
+/** The error codes for a session that has moved to another server, and for one that must authenticate first. */
 const SESSION_MOVED = -118;
 const NOT_AUTHENTICATED = -124;
 /** How long to wait for the end of a session that has ephemeral nodes. */
 const CLOSE_TIMEOUT_MS = 1500;
-/** The same with `awaitsEnd`: enough for a write to a slow disk. */
+/** How long to wait for the end of a session with `awaitsEnd`. This is enough for a write to a slow disk. */
 const AWAITED_CLOSE_TIMEOUT_MS = 5000;
-/** Bytes of paths in one request: few, because the servers' `jute.maxbuffer` may be far below its default. */
+/** The limit for the paths in one `SetWatches` request. It is low because `jute.maxbuffer` may have been lowered. */
 const MAX_WATCH_BATCH_BYTES = 3000;
 
 /** The protocol's event types, with the kinds of watches that they fire. */
@@ -45,7 +45,7 @@ export interface EstablishedConnection {
   readonly server: string;
   /** The latest zxid that the session has seen. */
   readonly zxid: bigint;
-  /** The signal aborts when the connection has ended. */
+  /** Creates the check for the requests that this server supports. `closed` aborts when the connection ends. */
   readonly supportCheckFor: (closed: AbortSignal) => SupportCheck;
   /** Whether `end` waits until the server has committed the end of the session, and has closed the connection. */
   readonly awaitsEnd?: boolean;
@@ -63,9 +63,9 @@ export class ProtocolClient implements Client {
   readonly #authentication: Authentication;
   readonly #closed = new AbortController();
   #events: ClientEvents | undefined;
-  /** The next server reports changes after this one only. So all events up to it must have arrived. */
+  /** The last zxid whose events have all arrived. After a reconnect, the server reports only later changes. */
   #zxid: bigint;
-  /** Unanswered requests that set the watches again. Their events are still to come. */
+  /** The number of pending `SetWatches` requests, whose events have not arrived yet. */
   #pendingRestores = 0;
   #lastReceivedAt = performance.now();
 
@@ -175,7 +175,7 @@ export class ProtocolClient implements Client {
     const xid = reader.int();
     const zxid = reader.long();
     const code = reader.int();
-    // From 3.9 on an event has the zxid of its transaction, which may have further events.
+    // Since 3.9, an event carries the zxid of its transaction. That transaction may have more events, so skip this zxid.
     if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
     if (xid === XID.event) this.#fire(reader);
@@ -206,7 +206,7 @@ export class ProtocolClient implements Client {
     if (change) this.#events?.onChange({ type: change, path });
   }
 
-  /** The server refuses the credentials. It closes the connection, and would refuse them again. */
+  /** Ends the session after the server has rejected the credentials. Reconnecting would only fail again. */
   #handleAuthFailure(): void {
     if (this.#queue.isStopped) return;
     this.#events?.onEnd('auth-failed');
@@ -214,8 +214,8 @@ export class ProtocolClient implements Client {
   }
 
   /**
-   * On a busy machine, received data may not have been processed yet. So let one turn of the event loop pass before
-   * giving up.
+   * Sends a ping when one is due, and gives up on a server that has been silent for too long. On a busy machine,
+   * received data may not have been processed yet, so one turn of the event loop passes before giving up.
    */
   #checkHeartbeat(): void {
     const idleMs = (): number => performance.now() - this.#lastReceivedAt;

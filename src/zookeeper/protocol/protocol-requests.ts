@@ -34,7 +34,7 @@ const MAX_GROUPED_PATH_LENGTH = 1000;
 export interface ProtocolConnection {
   readonly queue: RequestQueue;
   readonly authentication: Authentication;
-  /** Empty if there is none. */
+  /** The prefix of all paths. Empty if there is none. */
   readonly chroot: string;
   /** Returns the latest zxid that the session has seen. */
   readonly zxid: () => bigint;
@@ -184,7 +184,7 @@ export class ProtocolRequests implements ClientRequests {
     });
   }
 
-  /** Requests that are made while the server is asked for its release go first. */
+  /** Sends a request unless the server is known not to support it. Other requests may overtake it during the check. */
   #sendIfSupported(request: NewerRequest, done: (code: number) => void, send: () => void): void {
     void this.#connection
       .supports(request)

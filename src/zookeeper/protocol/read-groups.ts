@@ -1,14 +1,14 @@
 /**
- * Decides whether reads share requests, which servers know from 3.6 on. That takes the server and the client a small
- * part of the time of single answers. And the server keeps a copy of its last 400 answers to single reads, but none of
- * those to groups: reading large znodes one by one would double the heap that they take.
+ * Decides whether reads are grouped into `multiRead` requests (ZooKeeper 3.6 and later). Groups take much less time
+ * than single reads, on both the server and the client. The server also caches its last 400 replies to single reads,
+ * but not those to groups, so reading large znodes one by one would double the heap that they use.
  */
 import type { SupportCheck } from '../server-release.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The server needs about three times the size of an answer while it builds it. */
+/** The number of reads in a group. It is small because the server needs about three times a reply's size to build it. */
 export const GROUP_SIZE = 8;
-/** Groups are not worth another connection, to ask for the release, before so many reads or bytes. */
+/** Checking the server's version takes another connection, which pays off only after this many reads or bytes. */
 const MIN_READS = 256;
 const MIN_BYTES = 2 * MIB;
 
@@ -27,7 +27,7 @@ export class ReadGroups {
     return this.#areUsed;
   }
 
-  /** Counts the answer to a single read. */
+  /** Records the reply to a single read, and checks whether the server supports groups once there were enough. */
   count(bytes: number): void {
     this.#reads += 1;
     this.#bytes += bytes;

@@ -1,6 +1,6 @@
 /**
- * The requests of one connection. Those made in one turn of the event loop are sent together, and all are answered in
- * order.
+ * Queues the requests of one connection. Those made in one turn of the event loop are sent together, and their replies
+ * arrive in order.
  */
 import type { Socket } from 'node:net';
 import type { Callback, RawNode } from '../client.js';
@@ -29,10 +29,10 @@ interface Read {
 export class RequestQueue {
   readonly #socket: Socket;
   readonly #groups: ReadGroups;
-  /** Pending requests, in the order of their answers. */
+  /** Pending requests, in the order of their replies. */
   #waiting: PendingReply[] = [];
   #replyCount = 0;
-  /** Reads that were made after all other requests. They can share one. */
+  /** The reads that were queued since the last other request. They can be sent as a group. */
   #reads: Read[] = [];
   #unsent: Buffer[] = [];
   #isFlushScheduled = false;
@@ -56,7 +56,7 @@ export class RequestQueue {
     return this.#isStopped;
   }
 
-  /** Request numbers have 31 bits. */
+  /** Returns the next request number, which wraps around at 31 bits. */
   nextXid(): number {
     this.#xid = (this.#xid + 1) & 0x7fffffff;
     return this.#xid;
@@ -115,7 +115,7 @@ export class RequestQueue {
     }
   }
 
-  /** Passes on an answer. Throws a RangeError if it is malformed or belongs to no request. */
+  /** Passes a reply to its request. Throws a RangeError if it is malformed or does not match the next request. */
   handleReply(xid: number, code: number, reader: PacketReader): void {
     const next = this.#waiting[this.#replyCount];
     if (next?.xid !== xid) throw new RangeError(`Nobody has asked for the answer ${xid}`);
@@ -127,18 +127,18 @@ export class RequestQueue {
     try {
       next.onReply(code, reader);
     } catch (error) {
-      // The answer is malformed and was not passed on.
+      // The reply was malformed, so the request has no result yet.
       next.onReply(CONNECTION_LOST, EMPTY_REPLY);
       throw error;
     }
   }
 
-  /** Sends nothing any more, and answers further requests with a connection loss. */
+  /** Stops sending. Later requests fail with a connection loss. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** Answers all pending requests with a connection loss. */
+  /** Fails all pending requests with a connection loss. */
   fail(): void {
     const waiting = this.#waiting.splice(0).slice(this.#replyCount);
     for (const { onReply } of waiting) onReply(CONNECTION_LOST, EMPTY_REPLY);
@@ -178,10 +178,10 @@ export class RequestQueue {
   }
 
   #sendGroup(reads: readonly Read[]): void {
-    // After a malformed answer, this is called again for the other reads.
+    // After a malformed reply, `onReply` is called again and continues with the remaining reads.
     let next = 0;
     const onReply = (code: number, reader: PacketReader): void => {
-      // The server closes the connection after this refusal, so the reads are repeated on the next one.
+      // The server closes the connection after UNIMPLEMENTED, so the reads are retried on the next connection.
       const failure = code === UNIMPLEMENTED ? CONNECTION_LOST : code;
       while (next < reads.length) {
         const result = failure === 0 ? reader.readResult() : failure;

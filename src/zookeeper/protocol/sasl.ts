@@ -1,23 +1,23 @@
 /** The SASL mechanism DIGEST-MD5 (RFC 2831) as ZooKeeper servers implement it. Pure except for a random nonce. */
 import { createHash, randomBytes } from 'node:crypto';
 
-/** The same for every server, whatever its name. */
+/** The digest URI, which is the same for every server regardless of its name. */
 const URI = 'zookeeper/zk-sasl-md5';
 const NONCE_COUNT = '00000001';
 
-/** The response to a challenge, and the proof that the server returns if it knows the password, too. */
+/** The response to a challenge, and the `rspauth` value with which the server shows that it knows the password too. */
 export interface SaslResponse {
   readonly response: string;
   readonly proof: string;
 }
 
-/** Random by default; fixed only in tests. */
+/** Values that tests can fix. By default, the nonce is random. */
 interface SaslOverrides {
   readonly nonce?: string;
   readonly uri?: string;
 }
 
-/** `credential`: `user:password`. Returns undefined if the challenge is not for this mechanism. */
+/** Computes the response for the credential `user:password`. Returns undefined if the challenge is not DIGEST-MD5. */
 export function respondToChallenge(
   challenge: string,
   credential: string,

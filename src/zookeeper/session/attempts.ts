@@ -1,4 +1,4 @@
-/** One attempt to get a connection from any of the servers, and the error that says why none gives one. */
+/** Makes one attempt to connect to any of the servers, and builds the error that says why each of them failed. */
 import { ZkdError } from '../../errors.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -9,19 +9,19 @@ import type { ServerDiagnosis } from './probe-server.js';
 import { resolveServers, probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
 
 const SESSION_TIMEOUT_MS = 10_000;
-/** The default for connecting, and for each operation. */
+/** The default timeout for connecting, and for each operation. */
 export const DEFAULT_TIMEOUT_MS = 10_000;
-/** Time limit of the first attempt. It doubles with each attempt. */
+/** The timeout of the first attempt. It doubles with each attempt. */
 export const FIRST_ATTEMPT_TIMEOUT_MS = 1000;
 export const RETRY_DELAY_MS = 100;
-/** How long a server may refuse connections or stay silent, because it may still be starting. */
+/** How long to tolerate a server that refuses connections or does not respond, because it may still be starting. */
 export const STARTUP_GRACE_MS = 2500;
 
 const MAX_RAISED_ATTEMPT_MS = 40_000;
 
 /**
- * Time limit of the longest attempt, of which a probe gets a quarter. A timeout above the default raises it for a busy
- * server.
+ * Returns the timeout of the longest attempt, of which each probe gets a quarter. A `timeoutMs` above the default
+ * raises it, for busy servers.
  */
 export function maxAttemptTimeoutMs({
   sessionTimeoutMs = SESSION_TIMEOUT_MS,
@@ -32,9 +32,9 @@ export function maxAttemptTimeoutMs({
 }
 
 interface TimeLimit {
-  /** Time limit that does not count periods in which this process was blocked. */
+  /** The time limit, not counting periods in which this process was blocked. */
   readonly timeMs: number;
-  /** Time limit in any case. */
+  /** The time limit that applies even if this process was blocked. */
   readonly hardLimitMs?: number | undefined;
 }
 
@@ -63,14 +63,14 @@ export async function withTimeLimit<T>(
 interface AttemptResult {
   readonly client: Client | EndReason | undefined;
   readonly diagnoses: Diagnoses;
-  /** Whether more time may help: a server was asked for a session, or has not finished its TLS handshake. */
+  /** Whether a longer timeout may help: a session was requested, or a server did not finish its TLS handshake. */
   readonly mayNeedMoreTime: boolean;
 }
 
 interface AttemptOptions extends TimeLimit {
   /** How long there has been no connection. */
   readonly waitedMs: number;
-  /** The first attempt skips the probe, because nearly all servers grant a session at once. */
+  /** Whether this is the first attempt. It skips the probes, because nearly all servers grant a session immediately. */
   readonly isFirst?: boolean;
   readonly resumeToken?: ResumeToken;
 }
@@ -88,7 +88,7 @@ export async function attemptConnection(
   const maxAttemptMs = maxAttemptTimeoutMs(options);
   return await withTimeLimit(round, options.signal, async (over) => {
     const results = await (isFirst ? resolveServers(options.servers, over) : probeServers(options, timeMs / 2, over));
-    // A server that accepts connections but does not answer four-letter words may still grant a session.
+    // A server that accepts connections but does not respond to four-letter words may still grant a session.
     const mayServe = waitedMs < STARTUP_GRACE_MS ? ['yes'] : ['yes', 'maybe'];
     const addressesOf = (matches: (diagnosis: ServerDiagnosis | undefined) => boolean): ResolvedAddress[] =>
       results.flatMap(({ server, address, diagnosis }) =>

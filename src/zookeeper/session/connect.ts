@@ -27,7 +27,7 @@ import { SessionConnection } from './session-connection.js';
 import { Session } from './session.js';
 import type { WriteOptions } from './writes.js';
 
-/** Codes of a client for a request that the server did not answer. */
+/** The codes that a client reports for a request that got no reply. */
 const NO_REPLY_CODES: readonly number[] = [-2, -4, -7];
 /** The size of an `exists` request without its path. */
 const EXISTS_REQUEST_BYTES = 13;
@@ -53,8 +53,8 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
 }
 
 /**
- * Tries a harmless request of this size on a connection of its own, because a server closes the connection if it is too
- * large.
+ * Checks whether the servers accept a request of this size. It sends a harmless one on a separate connection, because a
+ * server closes the connection if a request is too large.
  */
 async function probeRequestSize(options: SessionOptions, requestSize: number): Promise<boolean> {
   const { openProtocolClient } = await import('../protocol/open-protocol-client.js');
@@ -64,7 +64,7 @@ async function probeRequestSize(options: SessionOptions, requestSize: number): P
     const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const reply = await connection.requestReply((client, done) => client.exists(path, false, done), deadline);
     if (reply === undefined) throw new ZkdError('zookeeper-unavailable', 'ZooKeeper does not answer');
-    // Any answer, also a refusal for another reason, shows that the server has read the request.
+    // Any reply, even an error, shows that the server has read the request.
     return !NO_REPLY_CODES.includes(reply.code);
   } finally {
     await connection.close();
@@ -127,7 +127,7 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
 }
 
 /**
- * Probes the servers once more if no attempt has brought any result, as on a busy machine, so that the error names a
+ * Probes the servers once more if no attempt has produced a result, as on a busy machine, so that the error names a
  * cause.
  */
 async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
@@ -140,7 +140,7 @@ async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<
   return diagnosesByServer(results);
 }
 
-/** Whether waiting cannot solve the problem. */
+/** Whether a server has a problem that waiting will not solve. */
 function isPermanentFailure(verdict: ServerDiagnosis | undefined, waitedMs: number): boolean {
   const permanentProblems = [
     'unresolved',

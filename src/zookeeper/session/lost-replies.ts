@@ -1,6 +1,6 @@
 /**
  * Determines whether a write was applied although its reply was lost, from the state of the node. The node must be read
- * after the session has reconnected and caught up with the leader (`sync`): from then on the server refuses delayed
+ * after the session has reconnected and caught up with the leader (`sync`): from then on the server rejects delayed
  * requests of the old connection. Pure.
  */
 import type { Stat } from '../port.js';
@@ -15,12 +15,12 @@ export interface NodeState {
   readonly data: Uint8Array | null;
 }
 
-/** Whether a node was created before the request was sent, judging by the last zxid that the session had seen. */
+/** Whether a node was created before the request was sent, based on the last zxid that the session had seen. */
 const isOlderThan = (stat: Stat, zxid: bigint): boolean => BigInt(stat.czxid) <= zxid;
 
 /**
- * For a set with an expected version. If two writers set the same bytes with the same expected version, they cannot be
- * distinguished, but the node is as both requested.
+ * Evaluates a set with an expected version. Two writers that set the same bytes with the same expected version cannot
+ * be distinguished, but the node is then as both requested.
  */
 export function evaluateSet(
   request: { readonly version: number; readonly data: Uint8Array },
@@ -32,7 +32,7 @@ export function evaluateSet(
   return Buffer.compare(current.data, request.data) === 0 ? 'applied' : 'not-applied';
 }
 
-/** For a delete with an expected version. If the node is missing, this does not show who deleted it. */
+/** Evaluates a delete with an expected version. A missing node does not show who deleted it. */
 export function evaluateDelete(
   request: { readonly version: number; readonly knownZxid: bigint },
   current: Stat | null,
@@ -51,8 +51,8 @@ export interface CreateRequest {
 }
 
 /**
- * For a create with a fixed name. An ephemeral node names its session. Any other node counts as created by the request
- * if it is new, unmodified and as requested.
+ * Evaluates a create with a fixed name. An ephemeral node identifies its session. Any other node counts as created by
+ * the request if it is new, unmodified and as requested.
  */
 export function evaluateCreate(request: CreateRequest, current: NodeState | null): WriteOutcome {
   if (current === null) return 'not-applied';
@@ -68,8 +68,8 @@ export function evaluateCreate(request: CreateRequest, current: NodeState | null
 const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
 
 /**
- * The children that a sequential create may have created, newest first: their names are the requested name followed by
- * a sequence number.
+ * Returns the children that a sequential create may have created, newest first. Their names are the requested name
+ * followed by a sequence number.
  */
 export function sequentialCandidates(name: string, children: readonly string[]): string[] {
   return children

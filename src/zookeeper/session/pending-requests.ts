@@ -1,11 +1,11 @@
-/** A request that has no answer yet. */
+/** A request that has no reply yet. */
 export interface PendingRequest {
-  /** By `performance.now()`. */
+  /** The time at which the request is abandoned, by `performance.now()`. */
   readonly deadline: number;
   readonly abandon: () => void;
 }
 
-/** Ends requests that are not answered in time. One timer serves all, because nearly all have the same time limit. */
+/** Abandons requests that get no reply in time. They share one timer, because nearly all have the same timeout. */
 export class PendingRequests {
   readonly #all = new Set<PendingRequest>();
   #timer: NodeJS.Timeout | undefined;
@@ -16,7 +16,7 @@ export class PendingRequests {
     if (request.deadline < this.#timerEndsAt) this.#wakeAt(request.deadline);
   }
 
-  /** Returns false if the request has been abandoned. */
+  /** Removes a request. Returns false if it has already been abandoned. */
   delete(request: PendingRequest): boolean {
     return this.#all.delete(request);
   }
@@ -42,7 +42,7 @@ export class PendingRequests {
     this.#timerEndsAt = time;
     if (time === Infinity) return;
     const leftMs = Math.max(1, Math.ceil(time - performance.now()));
-    // The connection keeps the process alive, not this timer: it may outlast the requests.
+    // The timer may outlive the requests, so it must not keep the process alive. The connection does that.
     this.#timer = setTimeout(() => this.#abandonUntil(performance.now()), leftMs).unref();
   }
 }

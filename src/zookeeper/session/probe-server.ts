@@ -1,4 +1,4 @@
-/** Finds out over a separate socket why a server grants no session. */
+/** Finds out over a separate socket why a server does not grant a session. */
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { KEEPER_VERSION, NOT_SERVING } from '../four-letter-words.js';
 import type { TlsOptions } from '../port.js';
@@ -7,22 +7,22 @@ import { describeTlsFailure, loadTls, NO_TLS, openSocket, TLS_ONLY, type SocketA
 export type ServerProblem =
   | 'unresolved'
   | 'refused'
-  | 'foreign' // speaks another protocol than ZooKeeper's
+  | 'foreign' // speaks a protocol other than ZooKeeper's
   | 'tls-only' // requires TLS, but the client did not use it
   | 'no-tls' // does not support TLS, but the client used it
   | 'tls-failed' // client or server rejects the other's certificate
   | 'no-quorum'
   | 'silent'
-  | 'hangs-up' // accepts connections and closes them at once: a port proxy without a server behind it, or a server at its limit
-  | 'no-session'; // a ZooKeeper server that answers, but has granted no session
+  | 'hangs-up' // closes connections immediately: a port proxy with no server behind it, or a server at its limit
+  | 'no-session'; // responds as a ZooKeeper server, but has not granted a session
 
 export interface ServerDiagnosis {
   readonly problem: ServerProblem;
   /** Completes "127.0.0.1:2181 ...". */
   readonly description: string;
-  /** Whether the server grants sessions; `maybe` if it accepts connections but does not answer the four-letter word. */
+  /** Whether the server grants sessions; `maybe` if it accepts connections but does not respond to `srvr`. */
   readonly serves: 'yes' | 'maybe' | 'no';
-  /** The server has no quorum, but accepts read-only clients. */
+  /** Whether the server has no quorum but accepts read-only clients. */
   readonly isReadOnly?: true;
 }
 
@@ -71,7 +71,7 @@ const SERVES: ProbeResponse = {
   diagnosis: { problem: 'no-session', description: 'answers, but does not open a session in time', serves: 'yes' },
 };
 
-/** Sends the only four-letter word that every server allows by default. */
+/** Sends `srvr`, the only four-letter word that every server allows by default, and evaluates the response. */
 function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): Promise<ProbeResponse> {
   return new Promise((resolve) => {
     const socket = openSocket(server, tls, () => {
@@ -114,7 +114,7 @@ function evaluateConnectError({ code, message }: NodeJS.ErrnoException, tls: Tls
 }
 
 function evaluateResponse(response: Buffer): ProbeResponse {
-  // A TLS server answers other protocols with an alert record.
+  // A TLS server responds to other protocols with an alert record.
   if (response.length === 0 || (response[0] === 0x15 && response[1] === 0x03)) return CLOSES_CONNECTION;
   const text = response.toString('latin1');
   const noQuorum = notServing('no-quorum', 'is up but has no quorum');
@@ -125,7 +125,7 @@ function evaluateResponse(response: Buffer): ProbeResponse {
   return notServing('foreign', 'does not speak the ZooKeeper protocol');
 }
 
-/** Whether this is a TLS server: it completes a handshake, or answers one with an alert. */
+/** Whether this is a TLS server: it completes a handshake, or responds to one with an alert. */
 function detectTls(server: SocketAddress, { timeoutMs, signal }: ProbeOptions): Promise<boolean> {
   return new Promise((resolve) => {
     // This connection only makes a handshake and sends no data, so the certificate does not matter.

@@ -5,22 +5,22 @@ import { resolveHost } from '../../runtime/resolve-host.js';
 import { probeServer, type ServerProblem, type ServerDiagnosis } from './probe-server.js';
 
 /**
- * How long to wait for other servers after one has answered that it serves. Otherwise the fastest server would get all
- * clients.
+ * How long to wait for other servers after one has reported that it is serving. Otherwise the fastest server would get
+ * all clients.
  */
 const OTHER_SERVERS_WAIT_MS = 10;
 
 /** How long to wait for the addresses of other servers once one is known. The names of lost hosts may not resolve. */
 const OTHER_NAMES_WAIT_MS = 500;
 
-/** One address of a server; null if its host does not resolve. The verdict is undefined if the probe did not finish. */
+/** One address of a server. `address` is null if the host does not resolve; an unfinished probe has no diagnosis. */
 export interface ProbeResult {
   readonly server: ServerAddress;
   readonly address: ServerAddress | null;
   readonly diagnosis: ServerDiagnosis | undefined;
 }
 
-/** Probe results of the servers that have one. */
+/** The diagnosis of each server that has one. */
 export type Diagnoses = ReadonlyMap<ServerAddress, ServerDiagnosis>;
 
 const UNRESOLVED: ServerDiagnosis = { problem: 'unresolved', description: 'does not resolve', serves: 'no' };

@@ -1,16 +1,16 @@
 /**
- * Bounds the bytes of the answers that a session has asked for, because the server holds them in its heap. The size of
- * an answer is not known beforehand. So the window begins small, grows while answers are small, and shrinks at the
- * first large one. Reads wait in their order; other requests do not wait.
+ * Limits the total size of the replies that a session is waiting for, because the server holds them in its heap. The
+ * size of a reply is not known in advance, so the window starts small, grows while replies are small, and shrinks at
+ * the first large one. Reads wait in order; other requests do not wait.
  */
 import { MIB } from '../../runtime/bytes.js';
 
 const MAX_BYTES_IN_FLIGHT = 4 * MIB;
-/** The bound in the worst case: large znodes that follow a long row of small ones. */
+/** Limits the worst case, in which large znodes follow a long run of small ones. */
 const MAX_READS_IN_FLIGHT = 32;
-/** The largest znode with the servers' default settings. */
+/** The first estimate of a reply's size: the largest znode that the servers allow by default. */
 const INITIAL_ESTIMATE_BYTES = MIB;
-/** How much of the estimate remains after a smaller answer. */
+/** How much of the estimate remains after a smaller reply. */
 const DECAY = 0.9;
 
 export class ReadWindow {
@@ -20,19 +20,19 @@ export class ReadWindow {
   #waiting: (() => void)[] = [];
   #next = 0;
 
-  /** When the server has last answered a read, by `performance.now()`. */
+  /** The time of the last reply to a read, by `performance.now()`. */
   get lastReplyAt(): number {
     return this.#lastReplyAt;
   }
 
-  /** Returns undefined if the read may begin at once. Each call needs one of {@link leave}. */
+  /** Reserves room for a read. Returns undefined if it may start now. Each call must be matched by {@link leave}. */
   enter(): Promise<void> | undefined {
     if (!this.#hasRoom) return new Promise((resolve) => this.#waiting.push(resolve));
     this.#inFlight += 1;
     return undefined;
   }
 
-  /** `bytes`: the size of the answer; undefined if there was none. */
+  /** Releases the room of a finished read. `bytes` is the size of its reply, or undefined if there was none. */
   leave(bytes: number | undefined): void {
     this.#inFlight -= 1;
     if (bytes !== undefined) {

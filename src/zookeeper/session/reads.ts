@@ -9,7 +9,7 @@ import { toStat } from '../stat.js';
 import { watchedState } from '../watches.js';
 
 const NO_NODE = -101;
-/** Servers before 3.6 do not know the request. With `WatchManagerOptimized` they call it malformed. */
+/** The codes for unsupported tree watches: -6 before 3.6, and -5 (malformed request) with `WatchManagerOptimized`. */
 const NO_TREE_WATCHES: readonly number[] = [-6, -5];
 
 export class Reads {
@@ -82,7 +82,7 @@ export class Reads {
         deadline,
         send: (client, done) =>
           client.get(path, true, (code, found) => {
-            // Register the watch before the next answer is processed, which may be its event.
+            // Register the watch now, because the next packet may already be its event.
             if (code === 0) watch = this.#connection.watches.add('node', path, watchedState('node', found?.stat));
             done(code, found);
           }),
@@ -127,7 +127,7 @@ export class Reads {
     return { children: response.names.sort(), stat: toStat(response.stat), watch };
   }
 
-  /** Returns null if the server or the client does not support such watches. */
+  /** Sets a watch on a tree. Returns null if the server or the client does not support such watches. */
   async watchTree(
     operation: ZnodeOperation,
     deadline: number,
@@ -141,7 +141,7 @@ export class Reads {
       deadline,
       send: (client, done) =>
         client.watchTree(path, (code, zxid) => {
-          // Register the watch before the next answer is processed, which may be its event.
+          // Register the watch now, because the next packet may already be its event.
           if (code === 0) connection = watches.addTree(path, onChange);
           done(code, zxid);
         }),

@@ -1,4 +1,4 @@
-/** Brings the access of a session up to date between two attempts to connect. */
+/** Refreshes the servers, TLS files and credentials of a session between two attempts to connect. */
 import { sharesServer } from '../connect-string.js';
 import type { SessionOptions } from '../port.js';
 

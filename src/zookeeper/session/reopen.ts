@@ -13,17 +13,17 @@ import type { ServerDiagnosis } from './probe-server.js';
 import { refreshOptions } from './refresh.js';
 import type { ReopenRequest } from './session-connection.js';
 
-/** Pauses grow with the outage, but leave a session time to be resumed when the servers are back. */
+/** Returns the delay before the next attempt. It grows with the outage, but stays well below the session timeout. */
 const retryDelayMs = (waitedMs: number, timeoutMs: number): number =>
   Math.max(RETRY_DELAY_MS, Math.min(waitedMs / 20, timeoutMs / 10));
 
-/** A server that has been converted to TLS serves, too, and will never take this session. */
+/** Whether a server is serving. That includes one that now requires TLS, although it will never accept this session. */
 const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 'yes' || problem === 'tls-only';
 
 /**
- * Tries until it succeeds or the session has ended. A session outlasts any time without a quorum. But it has expired if
- * the servers have served for its whole timeout without taking it: those of a recreated ensemble never say so, and only
- * close the connection, because the session has seen a later zxid than they have.
+ * Reconnects until that succeeds or the session has ended. A session survives any period without a quorum. But it is
+ * considered expired if the servers have served for its entire timeout without accepting it. The servers of a recreated
+ * ensemble never report the expiry: they only close the connection, because the session has seen a later zxid.
  */
 export async function reopen(
   open: OpenClient,

@@ -1,4 +1,4 @@
-/** Refuses requests that the client library or the server would misinterpret. Pure. */
+/** Rejects requests that the client library or the server would misinterpret. Pure. */
 import { ZkdError } from '../../errors.js';
 import type { AclEntry, CreateOptions, TransactionStep, ZooKeeperSession } from '../port.js';
 import { sessionError, type ZnodeOperation } from '../errors.js';
@@ -14,11 +14,11 @@ const MARGIN = 100;
 /** Versions are signed 32-bit numbers in the client library; a larger one would overflow. */
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** The size of a request with this path and data in bytes, estimated slightly high. */
+/** Returns a slight overestimate of the size in bytes of a request with this path and data. */
 export const requestSize = (serverPath: string, data: Uint8Array): number =>
   MARGIN + Buffer.byteLength(serverPath) + data.byteLength;
 
-/** The error for a request of this size that the servers do not take. */
+/** Returns the error for a request that is larger than the servers accept. */
 export const requestTooLargeError = (operation: ZnodeOperation, size: number): ZkdError =>
   sessionError('too-large', operation, {
     explanation: `a request of ${size} bytes is more than the servers take`,
@@ -30,7 +30,7 @@ export const requestTooLargeError = (operation: ZnodeOperation, size: number): Z
 const STEP_MARGIN = 40;
 const ENTRY_MARGIN = 12;
 
-/** The size of a step within a request in bytes, estimated slightly high. */
+/** Returns a slight overestimate of the size in bytes of one step in a transaction. */
 export function stepSize(step: TransactionStep, chroot = ''): number {
   const baseSize = STEP_MARGIN + Buffer.byteLength(chroot) + Buffer.byteLength(step.path);
   if (step.kind === 'set') return baseSize + step.data.length;
@@ -45,14 +45,14 @@ export function stepSize(step: TransactionStep, chroot = ''): number {
 /** The maximum total of {@link stepSize} in one transaction, by the servers' default limit. */
 export const MAX_TRANSACTION_BYTES = MAX_REQUEST_BYTES - MARGIN;
 
-/** What a step really has in place of {@link STEP_MARGIN}. */
+/** The exact overhead of each kind of step, which {@link STEP_MARGIN} only estimates. */
 const STEP_BYTES = { create: 25, set: 21, delete: 17, check: 17 } as const;
 
-/** The size of a transaction in bytes, at most {@link MARGIN} too high. */
+/** Returns the size of a transaction in bytes, overestimated by at most {@link MARGIN}. */
 export const transactionSize = (steps: readonly TransactionStep[], chroot: string): number =>
   steps.reduce((sum, step) => sum + stepSize(step, chroot) - STEP_MARGIN + STEP_BYTES[step.kind], MARGIN);
 
-/** Whom the ACL scheme `auth` would stand for. */
+/** The identity that the ACL scheme `auth` would refer to. */
 type Identity = Pick<ZooKeeperSession, 'hasCredentials' | 'isSuperUser'>;
 
 /** Throws `usage` if a step has an invalid path, version or ACL. */
@@ -97,7 +97,7 @@ function findAclProblem(acl: readonly AclEntry[], identity: Identity): string | 
     if (scheme === '' || `${scheme}${id}`.includes('\0'))
       return 'an entry of the access control list has no scheme, or contains a NUL character';
     if (permissions.length === 0) return 'an entry of the access control list has no permissions';
-    // The servers would store the hash of its password, which the next rotation replaces.
+    // The servers would store the hash of the super user's password, which the next rotation replaces.
     if (scheme === 'auth' && identity.isSuperUser)
       return 'the entry "auth" would stand for the super user; name a user instead, as in x509:CN=NAME:cdrwa';
     if (scheme === 'auth' && !identity.hasCredentials)

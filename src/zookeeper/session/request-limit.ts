@@ -1,16 +1,16 @@
 /**
- * What is known of the largest request that the servers take: their `jute.maxbuffer`, which may be above or below its
- * default. Servers do not tell it, and only close the connection at a larger request. So sizes are tried out.
+ * Tracks the largest request that the servers accept: their `jute.maxbuffer`, which may be above or below its default.
+ * Servers do not report that limit, and just close the connection on a larger request, so sizes have to be probed.
  */
 import { MAX_REQUEST_BYTES } from './request-checks.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Sends a harmless request of this size, and returns whether it was answered. Rejects if it cannot be sent. */
+/** Sends a harmless request of this size, and returns whether it got a reply. Rejects if it cannot be sent. */
 export type SizeProbe = (size: number) => Promise<boolean>;
 
 export class RequestLimit {
   readonly #probe: SizeProbe;
-  /** No server works with less. */
+  /** The largest size that is known to be accepted. No server works with less than the initial value. */
   #maxAccepted = 1024;
   #minRejected = Infinity;
   #probeQueue: Promise<unknown> = Promise.resolve();
@@ -19,12 +19,15 @@ export class RequestLimit {
     this.#probe = probe;
   }
 
-  /** Whether a request of this size is sent without asking {@link acceptsRequestSize} first. */
+  /** Whether a request of this size is sent without calling {@link acceptsRequestSize} first. */
   isLikelyAccepted(size: number): boolean {
     return size <= this.#maxAccepted || (size <= MAX_REQUEST_BYTES && size < this.#minRejected);
   }
 
-  /** Trials run one after the other, because one often settles the next. Without a trial the default counts. */
+  /**
+   * Checks whether the servers accept a request of this size. Probes run one at a time, because one often makes the next
+   * unnecessary. If a probe cannot be sent, the default limit applies.
+   */
   async acceptsRequestSize(size: number): Promise<boolean> {
     if (!this.#isKnown(size)) {
       this.#probeQueue = this.#probeQueue
@@ -41,7 +44,7 @@ export class RequestLimit {
 
   async #probeSize(size: number): Promise<void> {
     if (this.#isKnown(size)) return;
-    // One connection may also be lost by chance.
+    // Probe twice, because a single connection may be lost for another reason.
     if ((await this.#probe(size)) || (await this.#probe(size))) this.#maxAccepted = size;
     else this.#minRejected = size;
   }

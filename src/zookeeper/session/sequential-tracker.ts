@@ -8,7 +8,7 @@ export class SequentialTracker {
   readonly #claimedPaths = new Set<string>();
   readonly #inFlight = new Map<string, number>();
 
-  /** The view of a pending request with this name. */
+  /** Returns what a pending request with this name needs to know about the session's other requests. */
   own(name: string): OwnSequentials {
     return {
       isClaimed: (path) => this.#claimedPaths.has(path),

@@ -32,16 +32,16 @@ export interface Reply<Response> {
   readonly response: Response | undefined;
 }
 
-/** Passes one request to a client, which calls `done` with the answer. */
+/** Passes one request to a client, which calls `done` with the reply. */
 export type Send<Response> = (requests: ClientRequests, done: Callback<Response>) => void;
 
 const SHORT_CONNECTION_MS = 1000;
 const CONNECTION_LOST = -4;
-/** Refused without execution: the session has just moved to this server, or the server is too busy. */
+/** The codes for a request that was not executed: the session has just moved, or the server is too busy. */
 export const NOT_EXECUTED: readonly number[] = [-118, -127];
 
 export class SessionConnection {
-  /** Hexadecimal without prefix. */
+  /** The session id, in hexadecimal without a prefix. */
   readonly id: string;
   readonly watches = new Watches((notify) => this.#defer(notify));
   readonly #reopen: Reopen;
@@ -58,7 +58,7 @@ export class SessionConnection {
   #endReason: EndReason | undefined;
   #saslProblem: SaslProblem | undefined;
 
-  /** Takes over a client that is connected at this moment. */
+  /** Takes over a client that is currently connected. */
   constructor(client: Client, reopen: Reopen) {
     this.id = client.resumeToken.id;
     this.#reopen = reopen;
@@ -87,12 +87,12 @@ export class SessionConnection {
     return this.#state;
   }
 
-  /** Undefined while the session is alive. */
+  /** Why the session has ended, or undefined while it is alive. */
   get endReason(): EndReason | undefined {
     return this.#endReason;
   }
 
-  /** Set if the session has ended because a later server did not check the SASL password. */
+  /** The problem that ended the session, if a server did not check the SASL password after a reconnect. */
   get saslProblem(): SaslProblem | undefined {
     return this.#saslProblem;
   }
@@ -109,8 +109,8 @@ export class SessionConnection {
   }
 
   /**
-   * Calls `done` once: with the code and the answer, or with undefined if there was no reply in time, or if the session
-   * ended first. Without a connection the reply is a connection loss.
+   * Sends a request, and calls `done` once: with the code and the response, or with undefined if there was no reply in
+   * time or the session ended first. While the session is disconnected, the code is a connection loss.
    */
   request<Response>(
     send: Send<Response>,
@@ -130,7 +130,7 @@ export class SessionConnection {
     }
   }
 
-  /** Like {@link request}. Returns undefined if there was no reply. */
+  /** Sends a request like {@link request}, and returns its reply, or undefined if there was none. */
   requestReply<Response>(send: Send<Response>, deadline: number): Promise<Reply<Response> | undefined> {
     return new Promise((resolve) =>
       this.request<Response>(send, deadline, (code, response) =>
@@ -177,7 +177,7 @@ export class SessionConnection {
     });
   }
 
-  /** Backs off if servers grant connections and end them at once, as they do for a request that they cannot take. */
+  /** Reconnects. Backs off if servers keep closing new connections, as they do after a request they cannot handle. */
   async #replace({ resumeToken, requestedAt }: Client): Promise<Client | EndReason> {
     const { signal } = this.#ended;
     const wasShort = elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS;
@@ -186,7 +186,7 @@ export class SessionConnection {
     return this.#reopen({ resumeToken, timeoutMs: this.#timeoutMs, signal, remember: this.remember.bind(this) });
   }
 
-  /** All later requests are answered after the ones sent here. */
+  /** Restores the credentials and watches on a new client. The server handles them before any later request. */
   #resume(client: Client): void {
     this.#adopt(client);
     for (const { scheme, credential } of this.#credentials)

@@ -14,14 +14,14 @@ import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './session-connection.js';
 import type { RawStat } from '../stat.js';
 
-/** The result of a write whose reply was lost: applied, with this answer; not applied; or unknown. */
+/** The result of a write whose reply was lost: applied, with this response; not applied; or unknown. */
 export type LookupResult<Response> = { readonly response: Response } | 'not-applied' | 'unknown';
 
 export interface Request<Response> extends ZnodeOperation {
   readonly deadline: number;
   readonly send: Send<Response>;
   readonly isWrite?: boolean;
-  /** Called after the reply to a write was lost. Rejects if the write has cost the connection by its size. */
+  /** Called after the reply to a write was lost. Rejects if the connection was closed because the write is too large. */
   readonly checkSize?: () => Promise<void>;
   /**
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
@@ -37,17 +37,17 @@ export interface FinalReply<Response> {
   readonly wasRepeated: boolean;
 }
 
-/** An attempt that was made already. */
+/** An attempt that the caller has already made. */
 interface FirstAttempt<Response> {
   readonly reply: Reply<Response> | undefined;
 }
 
 /**
- * The connection was lost while the request was pending: connection loss, no answer within two thirds of the session
- * timeout, or a malformed answer.
+ * The codes for a connection that was lost while the request was pending: connection loss, no reply within two thirds
+ * of the session timeout, or a malformed reply.
  */
 const CONNECTION_LOST_CODES: readonly number[] = [-4, -7, -2];
-/** The session has ended, possibly before the request: invalid state, expired, closing. */
+/** The codes for a session that has ended, possibly before the request: invalid state, expired, closing. */
 const SESSION_ENDED_CODES: readonly number[] = [-9, -112, -116];
 const NOT_SENT = -9;
 const MIN_BACKOFF_MS = 20;
@@ -69,12 +69,12 @@ export class SessionRequests {
     return BigInt(this.#knownZxid);
   }
 
-  /** The deadline of an operation that begins now. */
+  /** Returns the deadline of an operation that starts now. */
   deadline(): number {
     return performance.now() + this.#timeoutMs;
   }
 
-  /** The deadline of a read that has waited for others. Throws if the server has been silent for too long. */
+  /** Extends the deadline of a read that has waited for others. Throws if the server has not replied for too long. */
   extend(operation: ZnodeOperation, deadline: number, answeredAt: number): number {
     const extended = Math.max(deadline, answeredAt + this.#timeoutMs);
     if (extended <= performance.now() && this.#connection.state === 'connected')
@@ -83,8 +83,8 @@ export class SessionRequests {
   }
 
   /**
-   * Returns what `convert` makes of the answer. Rejects if the request fails. Nearly every request is answered at the
-   * first attempt, so that one needs only a single promise.
+   * Sends a request and returns the converted response. Rejects if the request fails. Nearly every request succeeds at
+   * the first attempt, so that path allocates only a single promise.
    */
   requireResponse<Response, Result>(
     request: Request<Response>,
@@ -139,7 +139,7 @@ export class SessionRequests {
       }
       const logEnd = this.#log?.(`${request.verb} ${request.path}`);
       const reply = previous ? previous.reply : await this.#connection.requestReply(send, deadline);
-      logEnd?.(reply ? `code ${reply.code}` : 'no answer');
+      logEnd?.(reply ? `code ${reply.code}` : 'no reply');
       previous = undefined;
       if (reply === undefined || SESSION_ENDED_CODES.includes(reply.code))
         throw this.#noReplyError(request, reply?.code === NOT_SENT && !mayBeDone);
@@ -155,7 +155,7 @@ export class SessionRequests {
     }
   }
 
-  /** Waits until the server has caught up with the leader, and ignores the reply otherwise. */
+  /** Waits until the server has caught up with the leader. The code of the reply is ignored. */
   async catchUp(operation: ZnodeOperation, deadline: number): Promise<void> {
     const { verb, path } = operation;
     await this.send({ verb, path, deadline, send: (client, done) => client.sync(path, done) });

@@ -186,7 +186,7 @@ export class Session implements ZooKeeperSession {
     await this.#connection.close();
   }
 
-  /** An operation whose answer may be large. The time in which the server answers earlier reads does not count. */
+  /** Runs a read whose reply may be large. Its timeout does not run while the server replies to earlier reads. */
   #read<T>(
     verb: string,
     path: string,
@@ -233,7 +233,7 @@ export class Session implements ZooKeeperSession {
 const dataBytes = ({ data }: NodeData): number => data.length;
 const nameBytes = ({ children }: NodeChildren): number => children.reduce((sum, { length }) => sum + length, 0);
 
-/** Checks the beginning of a sequential node's name, which may be empty. */
+/** Validates the path of a sequential node, whose name before the sequence number may be empty. */
 function checkPrefix(path: string): string {
   checkPath(path.endsWith('/') ? `${path}0` : path);
   return path;

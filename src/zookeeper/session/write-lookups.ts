@@ -18,7 +18,7 @@ import type { AclEntry, CreateMode, Stat } from '../port.js';
 import type { Reads } from './reads.js';
 import type { LookupResult } from './session-requests.js';
 
-/** The node to read. */
+/** The operation whose node is read, and the means to read it. */
 export interface LookupContext {
   readonly operation: ZnodeOperation;
   readonly deadline: number;
@@ -34,7 +34,7 @@ export interface CreateLookupContext extends LookupContext {
 interface Creation {
   readonly mode: CreateMode;
   readonly data: Buffer;
-  /** The node was created with its own ACL, which may prevent this session from reading its data. */
+  /** Whether the node was created with its own ACL, which may prevent this session from reading its data. */
   readonly hasAcl: boolean;
 }
 
@@ -55,7 +55,7 @@ async function readNodeState({ operation, deadline, reads }: LookupContext): Pro
 const toLookupResult = <Response>(outcome: WriteOutcome, response: Response): LookupResult<Response> =>
   outcome === 'applied' ? { response } : outcome;
 
-/** Returns the node's current stat. */
+/** Finds out whether a set was applied. If so, the result contains the node's current stat. */
 export async function lookUpSet(
   context: LookupContext,
   request: { readonly version: number; readonly data: Buffer },
@@ -93,8 +93,8 @@ export async function lookUpSetAcl(
 const normalizeAcl = (acl: readonly AclEntry[]): string => acl.map(formatAclEntry).sort().join();
 
 /**
- * Returns the node's current stat. `isStrict`: the node only counts as this session's own if no other client can have
- * created it, so a persistent one does not.
+ * Finds out whether a create was applied. If so, the result contains the node's current stat. With `isStrict`, a node
+ * counts only if no other client can have created it, so the result for a persistent node is `unknown`.
  */
 export async function lookUpCreate(
   context: CreateLookupContext,
@@ -121,9 +121,9 @@ export interface OwnSequentials {
 }
 
 /**
- * Any child newer than the request may be the one it created. An ephemeral child certainly is if it belongs to this
- * session, has the same data, and no other request can have created it. For all other kinds of nodes this cannot be
- * determined.
+ * Finds out whether a sequential create was applied. Any child that is newer than the request may be its result. An
+ * ephemeral child certainly is if it belongs to this session, has the same data, and no other request can have created
+ * it. For all other kinds of nodes, this cannot be determined.
  */
 export async function lookUpSequential(
   context: CreateLookupContext,

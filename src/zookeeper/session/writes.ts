@@ -41,7 +41,7 @@ const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
   'ttl-sequential': 6,
 };
 
-/** The single requests with which a node is created in several steps. */
+/** The individual requests that create a node in several steps. */
 export interface CreationSteps {
   /** Creates an empty node that is accessible to everybody, and returns its path. */
   createEmpty(): Promise<string>;
@@ -171,7 +171,7 @@ export class Writes {
       isWrite: true,
       checkSize: () => this.#checkSize(operation, size),
       send: (client, done) => client.transact(steps, done),
-      // By the time this is called, the session has reconnected and caught up, so the server refuses a delayed
+      // By the time this is called, the session has reconnected and caught up, so the server rejects a delayed
       // transaction.
       lookUp: () => Promise.resolve('unknown'),
     });
@@ -273,7 +273,7 @@ export class Writes {
     return requestSize(`${this.#options.chroot ?? ''}${path}`, data);
   }
 
-  /** Returns undefined for a size that servers usually take, so that requests are sent in the order of the calls. */
+  /** Checks an unusually large size. Returns no promise for other sizes, so that requests are sent in call order. */
   #checkUnusualSize(operation: ZnodeOperation, size: number): Promise<void> | undefined {
     return this.#options.limit.isLikelyAccepted(size) ? undefined : this.#checkSize(operation, size);
   }
@@ -283,7 +283,7 @@ export class Writes {
   }
 }
 
-/** Names the schemes of an ACL that the servers refuse, because they may not know them. */
+/** Adds the schemes of a rejected ACL to the error, because the servers may not support them. */
 function withSchemeHint(error: unknown, operation: ZnodeOperation, acl: readonly AclEntry[] = []): unknown {
   const schemes = [...new Set(acl.map(({ scheme }) => scheme))].filter((scheme) => !['world', 'auth'].includes(scheme));
   if (!hasReason(error, 'invalid-acl') || schemes.length === 0) return error;
@@ -291,7 +291,7 @@ function withSchemeHint(error: unknown, operation: ZnodeOperation, acl: readonly
   return sessionError('invalid-acl', operation, { explanation, outcome: 'not-applied' });
 }
 
-/** The stat that the server returned with its answer, or the one that was read because the answer was lost. */
+/** The stat that the server returned in its reply, or the one that was read because the reply was lost. */
 type StatResponse = WithStat | { readonly seen: Stat };
 
 const statOf = (response: StatResponse): Stat => ('seen' in response ? response.seen : toStat(response.stat));
