@@ -120,7 +120,7 @@ function unknownContextError(name: string, contexts: string, machine: Machine): 
     .map((id) => getProperty(readJson(join(contexts, 'meta', id, 'meta.json'), machine), 'Name'))
     .filter((known): known is string => typeof known === 'string');
   const names = ['default', ...known.sort()];
-  return new ZkdError('usage', `There is no docker context "${name}"; known here: ${names.join(', ')}`, {
+  return new ZkdError('usage', `Docker context "${name}" does not exist. Available contexts: ${names.join(', ')}`, {
     suggestions: [cmd`docker context ls`],
     details: { context: name, known: names },
   });
@@ -177,10 +177,10 @@ function parseRemoteUrl(text: string, source: string): RemoteAddress {
   // enough in an http: URL.
   const httpText = text.replace(/^[a-z]+:/, 'http:');
   if (!/^(?:tcp|http|https|ssh):\/\//.test(text) || !URL.canParse(text) || !URL.canParse(httpText))
-    throw invalidUrlError(source, 'it is not a URL that zkd supports');
+    throw invalidUrlError(source, 'it is malformed or has an unsupported scheme');
   const url = new URL(httpText);
-  if (url.password !== '') throw invalidUrlError(source, 'a password in it is not supported');
-  if (url.search !== '' || url.hash !== '') throw invalidUrlError(source, 'it has a query or a fragment');
+  if (url.password !== '') throw invalidUrlError(source, 'it must not contain a password');
+  if (url.search !== '' || url.hash !== '') throw invalidUrlError(source, 'it must not have a query or a fragment');
   const scheme = text.slice(0, text.indexOf(':'));
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   // The port is read from the text, because the parser drops port 80.
@@ -192,7 +192,7 @@ function toSshTransport({ host, port, url }: RemoteAddress, source: string): Eng
   const user = decodeURIComponent(url.username);
   // ssh(1) would interpret a leading dash as an option.
   if (host.startsWith('-') || user.startsWith('-'))
-    throw invalidUrlError(source, 'host and user must not start with a dash');
+    throw invalidUrlError(source, 'the host and the user must not start with a dash');
   const socketPath = url.pathname === '/' ? undefined : url.pathname;
   return { kind: 'ssh', host, ...(port && { port }), ...(user && { user }), ...(socketPath && { socketPath }) };
 }
@@ -203,8 +203,8 @@ function toTcpTransport(
   configuredTls: TlsMaterial | undefined,
   verifyByDefault: boolean,
 ): EngineTransport {
-  if (url.username !== '') throw invalidUrlError(source, 'a user in it is not supported');
-  if (url.pathname !== '/') throw invalidUrlError(source, 'it has a path');
+  if (url.username !== '') throw invalidUrlError(source, 'it must not contain a user name');
+  if (url.pathname !== '/') throw invalidUrlError(source, 'it must not have a path');
   const defaultTls = scheme === 'https' ? { verify: verifyByDefault } : undefined;
   const tls = scheme === 'http' ? undefined : (configuredTls ?? defaultTls);
   const defaultPort = tls === undefined ? 2375 : 2376;
@@ -222,9 +222,9 @@ export function remoteHostOf(host: string): string | null {
 
 /** Returns the error for an invalid engine URL. The message omits the URL, because it may contain a password. */
 function invalidUrlError(source: string, problem: string): ZkdError {
-  return new ZkdError('usage', `The engine's URL (${source}) cannot be used: ${problem}`, {
+  return new ZkdError('usage', `The engine URL (${source}) is not valid: ${problem}`, {
     suggestions: [
-      `Give it as unix:///var/run/docker.sock, tcp://host:2376 or ssh://user@host (also: http, https, npipe)`,
+      `Use unix:///var/run/docker.sock, tcp://host:2376 or ssh://user@host (also: http, https, npipe)`,
       cmd`docker context ls`,
     ],
     details: { source },
@@ -239,7 +239,7 @@ export function readJson(path: string, machine: Machine): unknown {
     // Falling back to the default socket could modify a different engine than the user intended.
     // A syntax error quotes the text around it, which may be a password.
     const problem = error instanceof SyntaxError ? 'it is not valid JSON' : messageOf(error);
-    throw new ZkdError('usage', `The docker configuration ${path} cannot be read: ${problem}`);
+    throw new ZkdError('usage', `Cannot read the Docker configuration ${path}: ${problem}`);
   }
 }
 

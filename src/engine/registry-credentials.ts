@@ -101,7 +101,7 @@ async function queryHelper(
   try {
     found = JSON.parse(stdout);
   } catch {
-    throw new Error(`the credential helper ${program} did not answer with JSON`);
+    throw new Error(`the credential helper ${program} did not return valid JSON`);
   }
   const username = getProperty(found, 'Username');
   const password = getProperty(found, 'Secret');

@@ -54,20 +54,19 @@ export function parseAclEntry(text: string): AclEntry {
   if (first < 1 || first === last) throw invalidEntryError(text, 'it does not have the form scheme:id:permissions');
   const letters = text.slice(last + 1);
   const unknown = Array.from(letters).find((character) => !PERMISSIONS.some(({ letter }) => letter === character));
-  if (unknown !== undefined)
-    throw invalidEntryError(text, `"${unknown}" is not a permission; the permissions are c, d, r, w and a`);
-  if (letters === '') throw invalidEntryError(text, 'it has no permissions; the permissions are c, d, r, w and a');
+  if (unknown !== undefined) throw invalidEntryError(text, `"${unknown}" is not a permission; use c, d, r, w or a`);
+  if (letters === '') throw invalidEntryError(text, 'it has no permissions; use c, d, r, w or a');
   const entry = {
     scheme: text.slice(0, first),
     id: text.slice(first + 1, last),
     permissions: PERMISSIONS.filter(({ letter }) => letters.includes(letter)).map(({ name }) => name),
   };
   if (entry.scheme === 'world' && entry.id !== 'anyone')
-    throw invalidEntryError(text, 'the only id of the scheme world is anyone');
+    throw invalidEntryError(text, 'the scheme "world" allows only the id "anyone"');
   if (entry.scheme === 'digest' && !DIGEST_ID.test(entry.id)) {
     throw invalidEntryError(
       text,
-      'the id of a digest is user:hash, where hash is the SHA-1 of user:password in base64, or the digest that the servers are set to',
+      "a digest id must be user:hash, where hash is the base64 digest of user:password (SHA-1, or the servers' digest algorithm)",
     );
   }
   return entry;

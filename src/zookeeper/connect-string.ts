@@ -24,7 +24,7 @@ export function parseConnectString(text: string): ConnectTarget {
   const slash = connectString.indexOf('/');
   const hosts = slash === -1 ? connectString : connectString.slice(0, slash);
   const chroot = slash === -1 ? '' : connectString.slice(slash).trim();
-  if (chroot.startsWith('//')) throw invalidConnectStringError(text, 'give host:port, not a URL');
+  if (chroot.startsWith('//')) throw invalidConnectStringError(text, 'use host:port, not a URL');
   return {
     servers: hosts.split(',').map((part) => parseServer(part.trim(), text)),
     chroot: chroot === '' || chroot === '/' ? null : checkPath(chroot),
@@ -45,7 +45,7 @@ function withOneChroot(text: string): string {
   const hasEarlyChroot = parts.every(isHost) && parts.slice(0, -1).some((part) => chrootOf(part) !== '');
   if (parts.length < 2 || (!isRepeated && !hasEarlyChroot)) return text;
   const [chroot = ''] = chroots;
-  if (chroots.size > 1) throw invalidConnectStringError(text, 'give one chroot for all hosts, at the end');
+  if (chroots.size > 1) throw invalidConnectStringError(text, 'use one chroot for all hosts, at the end');
   return `${parts.map((part) => part.slice(0, part.length - chroot.length)).join()}${chroot}`;
 }
 
@@ -59,19 +59,19 @@ function parseServer(part: string, connectString: string): ServerAddress {
     const problem =
       part.split(':').length > 2 && !part.includes('[')
         ? 'an IPv6 address needs brackets, as in [::1]:2181'
-        : 'it is not host:port';
+        : 'use host:port';
     throw invalidConnectStringError(connectString, `"${part}": ${problem}`);
   }
   if (port === undefined) return { host, port: DEFAULT_PORT };
   const number = Number(port);
   if (!/^\d+$/.test(port) || number < 1 || number > 65_535)
-    throw invalidConnectStringError(connectString, `"${part}": the port is a number from 1 to 65535`);
+    throw invalidConnectStringError(connectString, `"${part}": the port must be a number from 1 to 65535`);
   return { host, port: number };
 }
 
 function invalidConnectStringError(text: string, problem: string): ZkdError {
   return new ZkdError('usage', `"${text}" is not a valid connection string: ${problem}`, {
-    suggestions: ['A connection string is host:port,host:port/chroot, for example 127.0.0.1:2181'],
+    suggestions: ['Use host:port,host:port/chroot, for example 127.0.0.1:2181'],
   });
 }
 

@@ -80,19 +80,19 @@ export function reasonOf(code: number): SessionReason | undefined {
 
 const NODE_MESSAGES: Readonly<Partial<Record<SessionReason, (operation: ZnodeOperation) => string>>> = {
   'no-node': ({ path }) => `Znode "${path}" does not exist`,
-  'node-exists': ({ path }) => `Znode "${path}" exists already`,
-  'bad-version': ({ path }) => `Znode "${path}" has another version than the one asked for`,
+  'node-exists': ({ path }) => `Znode "${path}" already exists`,
+  'bad-version': ({ path }) => `Znode "${path}" does not have the expected version`,
   'not-empty': ({ path }) => `Znode "${path}" has children`,
   'no-children-for-ephemerals': ({ path }) =>
-    `Znode "${path}" cannot be created: its parent is ephemeral and can have no children`,
+    `Znode "${path}" cannot be created: its parent is ephemeral and cannot have children`,
 };
 
 const EXPLANATIONS: Readonly<Partial<Record<SessionReason, string>>> = {
-  'no-auth': 'access control denies it',
-  'auth-failed': 'ZooKeeper refuses the credentials',
-  'invalid-acl': 'ZooKeeper refuses the access control list',
+  'no-auth': 'permission denied by the ACL',
+  'auth-failed': 'ZooKeeper rejected the credentials',
+  'invalid-acl': 'ZooKeeper rejected the ACL',
   'invalid-path': 'ZooKeeper does not allow the path',
-  unsupported: 'the server cannot do this',
+  unsupported: 'the server does not support this operation',
   'connection-lost': 'the connection to ZooKeeper was lost',
   'session-expired': 'the session has expired',
   closed: 'the session is closed',
@@ -105,8 +105,8 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
   'bad-version': (path) => cmd`zkd znode stat ${path}`,
   'not-empty': (path) => cmd`zkd znode ls ${path}`,
   'no-children-for-ephemerals': (path) => cmd`zkd znode stat ${parentPath(path) ?? '/'}`,
-  'no-auth': () => 'Give credentials with --auth-file or ZKD_AUTH',
-  'auth-failed': () => 'Check the credentials in ZKD_AUTH or --auth-file: scheme:credential',
+  'no-auth': () => 'Pass credentials with --auth-file or ZKD_AUTH',
+  'auth-failed': () => 'Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)',
   unsupported: () => 'Check the version and the settings of the servers',
   'connection-lost': () => cmd`zkd cluster status`,
   'session-expired': () => cmd`zkd cluster status`,
@@ -129,7 +129,7 @@ export function sessionError(
   const isUnknown = options.outcome === 'unknown';
   const suggestion = options.suggestion ?? SUGGESTIONS[reason]?.(path);
   const suggestions = suggestion === undefined ? [] : [suggestion];
-  const text = isUnknown ? `${message}; whether it was done is not known` : message;
+  const text = isUnknown ? `${message}; the change may or may not have been applied` : message;
   return new RequestError(verb, EXIT_CODES[reason], text, {
     details: { reason, path, ...(options.outcome !== undefined && { outcome: options.outcome }) },
     suggestions: isUnknown ? [...suggestions, cmd`zkd znode stat ${path}`] : suggestions,
@@ -138,28 +138,31 @@ export function sessionError(
 
 /** The explanation and suggestion for codes that are more specific than their reason, or that have no reason. */
 const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggestion: Suggestion]>([
-  [-1, ['the server has an internal error', cmd`zkd cluster logs`]],
-  [-3, ['the server finds its data inconsistent', cmd`zkd cluster logs`]],
-  [-5, ['the server cannot read the request', cmd`zkd cluster logs`]],
+  [-1, ['the server reported an internal error', cmd`zkd cluster logs`]],
+  [-3, ['the server found an inconsistency in its data', cmd`zkd cluster logs`]],
+  [-5, ['the server could not parse the request', cmd`zkd cluster logs`]],
   [-13, ['the new members would have no quorum', cmd`zkd cluster status`]],
-  [-14, ['the members of the ensemble are being changed', 'Run the command again when that has ended']],
-  [-100, ['the server reports a wrong use of its interface', cmd`zkd cluster logs`]],
-  [-113, ['the server reports a wrong callback', cmd`zkd cluster logs`]],
+  [-14, ['a reconfiguration of the ensemble is in progress', 'Run the command again when it has finished']],
+  [-100, ['the server reported an API error', cmd`zkd cluster logs`]],
+  [-113, ['the server reported an invalid callback', cmd`zkd cluster logs`]],
   [-118, ['the session has moved to another server', 'Run the command again']],
   [-119, ['the server is read-only, because it has no quorum', cmd`zkd cluster status`]],
   [
     -120,
     [
-      'the session is known to one server only, and can have no ephemeral znodes',
+      'the session is local to one server and cannot create ephemeral znodes',
       'Set localSessionsUpgradingEnabled=true on the servers',
     ],
   ],
   [-121, ['the server has no such watch', 'Run the command again']],
   [-122, ['the servers did not complete the request in time', cmd`zkd cluster status`]],
-  [-123, ['the servers do not allow changes of their members', 'Set reconfigEnabled=true on the servers']],
-  [-124, ['the servers require SASL', 'Give credentials with ZKD_AUTH=sasl:user:password, or --auth-file']],
-  [-125, ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota: setquota in "zkd cluster shell"']],
-  [-127, ['the server has too many requests, and has refused this one', 'Run the command again later']],
+  [-123, ['reconfiguration is disabled on the servers', 'Set reconfigEnabled=true on the servers']],
+  [-124, ['the servers require SASL', 'Pass credentials with ZKD_AUTH=sasl:user:password or --auth-file']],
+  [
+    -125,
+    ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota with setquota in "zkd cluster shell"'],
+  ],
+  [-127, ['the server is overloaded and throttled this request', 'Run the command again later']],
 ]);
 
 /** Creates an error for any code, including those that {@link reasonOf} does not know. */
@@ -169,7 +172,7 @@ export function codeError(code: number, operation: ZnodeOperation, outcome?: Out
   if (reason !== undefined)
     return sessionError(reason, operation, { outcome, ...(cause && { explanation: cause[0], suggestion: cause[1] }) });
   const [explanation, suggestion] = cause ?? [
-    `the server answers with error ${code}, which zkd does not know`,
+    `the server returned the unknown error code ${code}`,
     cmd`zkd cluster logs`,
   ];
   return new ZkdError('failure', `Cannot ${operation.verb} znode "${operation.path}": ${explanation}`, {
@@ -181,7 +184,7 @@ export function codeError(code: number, operation: ZnodeOperation, outcome?: Out
 /** Creates the error for a request that got no reply in time. */
 export function timeoutError(operation: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
   return sessionError('timeout', operation, {
-    explanation: `no answer within ${timeoutMs} ms`,
+    explanation: `no response within ${timeoutMs} ms`,
     ...(outcome !== undefined && { outcome }),
   });
 }

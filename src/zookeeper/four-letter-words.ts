@@ -56,7 +56,7 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
     });
     if (signal) addAbortSignal(signal, socket);
     const timer = setTimeout(
-      () => fail('silent', `${server} does not answer "${word}" within ${timeoutMs} ms`),
+      () => fail('silent', `${server} did not respond to "${word}" within ${timeoutMs} ms`),
       timeoutMs,
     );
     const chunks: Buffer[] = [];
@@ -77,7 +77,7 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
       clearTimeout(timer);
       if (signal?.aborted) return reject(signal.reason as Error);
       const text = Buffer.concat(chunks).toString('utf8');
-      if (text === '') return fail('closed', `${server} closes the connection without an answer`);
+      if (text === '') return fail('closed', `${server} closed the connection without a response`);
       if (NOT_SERVING.test(text)) {
         return fail('not-serving', `${server} is up but does not serve requests: it has no quorum`);
       }

@@ -22,7 +22,7 @@ export function checkPath(path: string): string {
   });
 }
 
-const NOT_ABSOLUTE = 'it does not begin with "/"';
+const NOT_ABSOLUTE = 'it does not start with "/"';
 
 function findPathProblem(path: string): string | undefined {
   if (!path.startsWith('/')) return NOT_ABSOLUTE;

@@ -6,10 +6,10 @@ import { ZkdError } from '../errors.js';
 import { advice, cmd, type Advice, type Suggestion } from '../runtime/text/suggestion.js';
 import type { SaslProblem } from './client.js';
 
-const FIPS_MODE = 'From 3.9.6 on, FIPS mode (the default) rejects SASL passwords';
+const FIPS_MODE = 'Since ZooKeeper 3.9.6, FIPS mode (the default) rejects SASL passwords';
 const USE_JAAS = 'Start the servers with a JAAS file that has a DigestLoginModule. ';
 const EDIT_ZOO_CFG = `${FIPS_MODE}. To accept them, set fips-mode=false in zoo.cfg and restart the servers`;
-const DISABLE_FIPS_MODE = advice`${EDIT_ZOO_CFG}. For an ensemble of zkd: ${cmd`zkd cluster up --set fips-mode=false`}`;
+const DISABLE_FIPS_MODE = advice`${EDIT_ZOO_CFG}. If zkd manages the ensemble: ${cmd`zkd cluster up --set fips-mode=false`}`;
 const CONFIGURE_SASL = advice`${USE_JAAS}${DISABLE_FIPS_MODE}`;
 
 export const SASL_PROBLEMS: Readonly<

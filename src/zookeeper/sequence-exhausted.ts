@@ -1,6 +1,7 @@
 /** The error for a queue whose parent has used up its sequence numbers. Pure. */
 import { ZkdError } from '../errors.js';
 import { cmd } from '../runtime/text/suggestion.js';
+import { pluralize } from '../runtime/text/plural.js';
 
 /**
  * Returns the error for an exhausted counter. No client can reset a counter, but a recreated znode starts at 0.
@@ -11,11 +12,11 @@ export function sequenceExhaustedError(path: string, removals: readonly string[]
   const problem = `"${path}" has no sequence numbers left, so two clients could hold it at once`;
   const details = { reason: 'out-of-numbers', path } as const;
   if (removals.length === 0) {
-    const fix = 'It cannot be reset without removing other znodes: move all its clients to another path';
+    const fix = 'The counter cannot be reset without removing other znodes: move all its clients to another path';
     return new ZkdError('conflict', `${problem}. ${fix}`, { details, suggestions: [cmd`zkd znode ls ${path}`] });
   }
-  const target = removals.length === 1 ? 'the znode with its' : 'all these znodes, in this order, with their';
-  const fix = `To start again at 0, stop its clients and remove ${target} data and ACL`;
+  const target = pluralize(removals.length, 'the znode with its', 'all these znodes, in this order, with their');
+  const fix = `To restart the counter at 0, stop all clients and remove ${target} data and ACL`;
   const suggestions = removals.map((node) => cmd`zkd znode rm ${node}`);
   return new ZkdError('conflict', `${problem}. ${fix}`, { details, suggestions });
 }

@@ -73,14 +73,14 @@ export function describeTlsFailure(
   { code = '', message }: NodeJS.ErrnoException,
   { cert }: TlsOptions,
 ): string | undefined {
-  if (code === 'CERT_HAS_EXPIRED') return 'has a certificate that has expired';
+  if (code === 'CERT_HAS_EXPIRED') return 'has an expired certificate';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return `has a certificate for another name: ${message.replace(/^.*?: /s, '')}`;
+    return `has a certificate for a different name: ${message.replace(/^.*?: /s, '')}`;
   if (/SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY|CERT_SIGNATURE_FAILURE/.test(code))
-    return 'has a certificate of an authority that --tls-ca does not contain';
+    return 'has a certificate from a CA that is not in --tls-ca';
   if (/ALERT_CERTIFICATE|CERTIFICATE_REQUIRED|ALERT_BAD_CERT|HANDSHAKE_FAILURE|UNKNOWN_CA/i.test(code))
     return cert
-      ? `rejects the client certificate: it is unknown there, removed or expired (${code})`
+      ? `rejected the client certificate, which may be unknown, removed or expired (${code})`
       : `requires a client certificate: use --tls-cert and --tls-key (${code})`;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH|UNEXPECTED_MESSAGE/.test(code)) return NO_TLS;
   return undefined;

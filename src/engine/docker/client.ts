@@ -92,7 +92,7 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
     if (error instanceof EngineApiError) return new DockerClient(createSender(modem));
     agent.destroy();
     if (!signal.aborted) throw error;
-    throw Object.assign(new Error(`no answer within ${pingTimeoutMs / 1000} s`), {
+    throw Object.assign(new Error(`no response within ${pingTimeoutMs / 1000} s`), {
       code: 'ETIMEDOUT',
       cause: error,
     });
@@ -124,7 +124,7 @@ function negotiateApiVersion(engineVersion: string | string[] | undefined): stri
   const minor = Number(/^1\.(\d+)$/.exec(String(engineVersion))?.[1] ?? Number.NaN);
   if (Number.isNaN(minor)) return undefined;
   if (minor >= MIN_API_MINOR) return `1.${Math.min(minor, MAX_API_MINOR)}`;
-  throw new ZkdError('engine-unavailable', `The container engine is too old: its API has version 1.${minor}`, {
+  throw new ZkdError('engine-unavailable', `The container engine is too old: its API version is 1.${minor}`, {
     details: { reason: 'unreachable' },
     suggestions: [`Use Docker Engine 20.10 or later (API 1.${MIN_API_MINOR})`],
   });

@@ -89,7 +89,7 @@ function tlsOptions({ ca, cert, key, verify }: TlsMaterial): {
       return readFileSync(path);
     } catch (error) {
       const details = { reason: 'permission-denied' as const, path };
-      throw new ZkdError('engine-unavailable', `Cannot read the TLS file ${path} of the engine: ${messageOf(error)}`, {
+      throw new ZkdError('engine-unavailable', `Cannot read the engine's TLS file ${path}: ${messageOf(error)}`, {
         cause: error,
         details,
       });
@@ -111,7 +111,7 @@ function withConnectTimeout<A extends HttpAgent>(agent: A): A {
     const socket = connect(...args);
     const timer = setTimeout(() => {
       socket.destroy(
-        Object.assign(new Error(`no answer within ${CONNECT_TIMEOUT_MS / 1000} s`), { code: 'ETIMEDOUT' }),
+        Object.assign(new Error(`no response within ${CONNECT_TIMEOUT_MS / 1000} s`), { code: 'ETIMEDOUT' }),
       );
     }, CONNECT_TIMEOUT_MS);
     for (const event of ['connect', 'close']) socket.once(event, () => clearTimeout(timer));

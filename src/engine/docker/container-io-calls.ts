@@ -5,7 +5,7 @@ import { runExec } from './exec.js';
 import * as files from './files.js';
 import type { DockerLink } from './link.js';
 
-const describeRead = (id: string, path: string): string => `read ${path} of container "${id}"`;
+const describeRead = (id: string, path: string): string => `read ${path} in container "${id}"`;
 const describeWrite = (id: string): string => `write files into container "${id}"`;
 const describeExec = (id: string, [program = 'nothing']: readonly string[]): string =>
   `run ${program} in container "${id}"`;
@@ -15,7 +15,7 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
   writeArchive: (id, folder, tar) =>
     link.execute(describeWrite(id), (docker) => files.writeArchive(docker, id, folder, tar)),
   findFile: (id, path) =>
-    link.attempt(`look at ${path} of container "${id}"`, (docker) => files.findFile(docker, id, path)),
+    link.attempt(`inspect ${path} in container "${id}"`, (docker) => files.findFile(docker, id, path)),
   findChangeTime: (id, path) =>
     link.attempt(describeRead(id, path), (docker) => files.findChangeTime(docker, id, path)),
   readFile: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFile(docker, id, path)),

@@ -157,7 +157,7 @@ function fromApiError(error: EngineApiError, operation: EngineOperation): ZkdErr
     if (port !== undefined) {
       details['port'] = port;
       const binding = address === undefined ? port : `${address}:${port}`;
-      message = `Cannot ${action}: port ${binding} is taken`;
+      message = `Cannot ${action}: port ${binding} is already in use`;
     }
     if (address !== undefined) details['address'] = address;
   }
@@ -181,7 +181,7 @@ function fromConnectionError(error: unknown, operation: EngineOperation): ZkdErr
   const where = `the container engine at ${endpoint.url} (${endpoint.source})`;
   const message = withShortIds(
     denied
-      ? `No permission to use ${where} to ${action}`
+      ? `Permission denied while connecting to ${where} to ${action}`
       : `Cannot reach ${where} to ${action}: ${describeConnectionError(error, code, endpoint)}`,
   );
   const details = {
@@ -198,13 +198,13 @@ function fromConnectionError(error: unknown, operation: EngineOperation): ZkdErr
 }
 
 function describeConnectionError(error: unknown, code: string | undefined, { kind }: EngineEndpoint): string {
-  if (code === 'ENOENT') return kind === 'ssh' ? 'the command ssh is not installed' : 'there is no such socket';
+  if (code === 'ENOENT') return kind === 'ssh' ? 'ssh is not installed' : 'the socket does not exist';
   if (code !== undefined && UNTRUSTED_CERTIFICATE_CODES.includes(code))
     return `its certificate is not trusted (${messageOf(error)})`;
-  if (code === 'EPROTO' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'it does not speak TLS';
+  if (code === 'EPROTO' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'it does not use TLS';
   if (/^ERR_SSL_\w*ALERT/.test(code ?? '')) return `it rejects the client certificate, or requires one (${code})`;
   if (code === 'ECONNREFUSED') return 'nothing is listening there';
-  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'the host name is unknown';
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'the host name does not resolve';
   if (code === 'ECONNRESET' || code === 'EPIPE') return 'it closed the connection';
   if (error instanceof SyntaxError) return 'the server there is not a container engine';
   return messageOf(error);
@@ -243,13 +243,16 @@ function suggestFixes(
         return [
           suggestEngineStart(endpoint.url, platform),
           cmd`docker context ls`,
-          'Name another engine with --docker-host or --context',
+          'Select another engine with --docker-host or --context',
         ];
       if (endpoint.kind === 'ssh')
-        return [`ssh ${sshLogin(endpoint.url)} docker version`, 'Name another engine with --docker-host or --context'];
+        return [
+          `ssh ${sshLogin(endpoint.url)} docker version`,
+          'Select another engine with --docker-host or --context',
+        ];
       return [
         'If the engine uses TLS, set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH',
-        'Name another engine with --docker-host or --context',
+        'Select another engine with --docker-host or --context',
       ];
     case 'permission-denied':
       return endpoint.kind === 'unix' ? suggestSocketAccess(platform) : [cmd`docker context ls`];

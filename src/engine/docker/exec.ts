@@ -51,5 +51,5 @@ export async function waitForExitCode(exec: Exec): Promise<number> {
     exec.inspect().then(({ Running, ExitCode }) => (Running ? undefined : (ExitCode ?? undefined)));
   const exitCode = await retryUntil(readExitCode, { timeoutMs: 5000, intervalMs: 20 });
   if (exitCode !== undefined) return exitCode;
-  throw new EngineApiError(500, 'the output of the command has ended, but the command has not');
+  throw new EngineApiError(500, 'the command closed its output but did not exit');
 }

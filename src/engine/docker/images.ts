@@ -54,7 +54,7 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
 export function pullCancelledError(image: string, reason: unknown): ZkdError {
   if (reason instanceof ZkdError) return reason;
   const details = { reason: 'image-unavailable' as const, image };
-  return new ZkdError('engine-unavailable', `Pulling image "${image}" was cancelled`, { cause: reason, details });
+  return new ZkdError('engine-unavailable', `The pull of image "${image}" was cancelled`, { cause: reason, details });
 }
 
 /** The messages that may mean missing credentials. Registries often use the same ones for an unknown image. */

@@ -62,7 +62,7 @@ export class DockerLink {
   }
 
   async #connect(): Promise<DockerClient> {
-    if (this.#isClosed) throw new Error('The connection was closed before it was made');
+    if (this.#isClosed) throw new Error('The connection was closed before it was established');
     this.#connection = createDockerConnection(this.#transport);
     return negotiateClient(this.#connection);
   }

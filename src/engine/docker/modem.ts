@@ -38,7 +38,7 @@ export function createSender(modem: Modem, version?: string): SendRequest {
   return async (request, signal) => {
     const path = request.path.replace(/\?$/, '');
     const logEnd = log?.(`${request.method} ${path}`);
-    let outcome = 'no answer';
+    let outcome = 'no response';
     try {
       const response = (await dial({
         ...request,

@@ -134,7 +134,7 @@ async function waitForLogin(socket: ChildSocket): Promise<void> {
  */
 export function summarizeSshError(stderr: string): string {
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr))
-    return 'its host key has changed: another machine may be answering there';
+    return 'its host key has changed: this may be a different machine';
   if (/Host key verification failed|No \S+ host key is known/.test(stderr)) return 'its host key is unknown';
   const lines = stderr.split(/\r?\n/).map((line) => line.trim());
   return lines.filter((line) => line !== '' && !/^(Warning: Permanently added|Pseudo-terminal)/.test(line)).join('; ');
@@ -169,7 +169,7 @@ class ChildSocket extends Duplex {
     child.on('error', (error) => this.destroy(error));
     child.on('close', (status) => {
       if (status === 0 && hasOutputEnded) this.push(null);
-      else this.destroy(new Error(summarizeSshError(stderr) || `${command} ended with status ${status ?? 'unknown'}`));
+      else this.destroy(new Error(summarizeSshError(stderr) || `${command} exited with code ${status ?? 'unknown'}`));
     });
   }
 

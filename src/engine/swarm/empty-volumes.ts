@@ -84,11 +84,12 @@ export class VolumeEmptier {
     );
     if (!result) return;
     const { exitCode, stderr } = result;
-    if (exitCode !== 0) throw new ZkdError('failure', `The data cannot be removed: ${stderr.toString('utf8').trim()}`);
+    if (exitCode !== 0)
+      throw new ZkdError('failure', `Cannot remove the data of the volumes: ${stderr.toString('utf8').trim()}`);
   }
 }
 
 const hostUnavailableError = (name: string, reason: string): ZkdError =>
-  new ZkdError('failure', `its data is on host ${name}, which is ${reason}`, {
-    suggestions: [advice`If the host is gone for good: ${cmd`docker node rm --force ${name}`}`],
+  new ZkdError('failure', `Cannot remove the data on host ${name}, which is ${reason}`, {
+    suggestions: [advice`If the host is permanently gone: ${cmd`docker node rm --force ${name}`}`],
   });

@@ -72,7 +72,7 @@ export class Jobs {
       const task = await retryUntil(findTask, { timeoutMs, intervalMs: POLL_INTERVAL_MS });
       const container = task?.Status.ContainerStatus;
       if (container?.ContainerID) return await work(ID, container);
-      const error = await this.#api.toApiError(`run "${name}"`, task?.Status.Err ?? 'no host has run it in time');
+      const error = await this.#api.toApiError(`run "${name}"`, task?.Status.Err ?? 'no host ran it in time');
       const fallbackTemplate = await this.#api.fallBackToImageId(template, error);
       return await this.#runUntil({ name, timeoutMs, template: fallbackTemplate }, isReached, work);
     } finally {

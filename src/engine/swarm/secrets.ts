@@ -49,8 +49,8 @@ async function readSecret(
   if (localHost?.unavailableReason !== null)
     throw new ZkdError(
       'refused',
-      `Cannot read secret "${name}": host ${localHost?.name} is ${localHost?.unavailableReason}, and runs no containers`,
-      { suggestions: ['Name another manager with --docker-host'] },
+      `Cannot read secret "${name}": host ${localHost?.name} is ${localHost?.unavailableReason} and cannot run containers`,
+      { suggestions: ['Select another manager with --docker-host'] },
     );
   const ContainerSpec = {
     Image: image,
@@ -66,7 +66,7 @@ async function readSecret(
   const { stdout, exitCode } = await services.jobs.whileRunning(job, (container) =>
     local.exec(container, { command: ['cat', SECRET_PATH] }),
   );
-  if (exitCode !== 0) throw new ZkdError('failure', `Cannot read secret "${name}": cat has ended with ${exitCode}`);
+  if (exitCode !== 0) throw new ZkdError('failure', `Cannot read secret "${name}": cat exited with code ${exitCode}`);
   return stdout.toString();
 }
 

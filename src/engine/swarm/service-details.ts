@@ -135,7 +135,7 @@ function swarmErrorOf(newest: SwarmTask | undefined, host: SwarmHost | undefined
 export const onAnotherHostError = (name: string, host: SwarmHost | undefined): ZkdError =>
   new ZkdError(
     'refused',
-    `Cannot look into container "${name}": it is on host ${host?.name}, and only the engine there can do this`,
+    `Cannot access container "${name}": it is on host ${host?.name}, and only the engine on that host can access it`,
     {
       suggestions: [`On ${host?.name}: docker exec -it $(docker ps -q -f name=${name}) bash`],
       details: { reason: 'on-another-host', host: host?.name },

@@ -192,7 +192,7 @@ export class Services {
     const host = hosts.find((candidate) => candidate.id === hostId);
     if (!host?.isLocal) throw onAnotherHostError(Spec.Name, host);
     const containerId = task?.Status.ContainerStatus?.ContainerID;
-    if (!containerId) throw await this.api.toApiError(`look into container "${Spec.Name}"`, 'it is not running');
+    if (!containerId) throw await this.api.toApiError(`access container "${Spec.Name}"`, 'it is not running');
     return containerId;
   }
 

@@ -57,7 +57,7 @@ export class SwarmApi {
   async updateService({ ID, Version }: SwarmService, spec: ServiceSpec): Promise<void> {
     const credentials = await this.#credentialsFor(spec);
     const next = { ...spec, version: Version.Index };
-    await this.request(`change service "${spec.Name}"`, (docker) => {
+    await this.request(`update service "${spec.Name}"`, (docker) => {
       // dockerode's types do not declare the overload with credentials.
       const service = docker.getService(ID) as unknown as {
         update(auth: object | undefined, body: object): Promise<unknown>;
@@ -109,13 +109,9 @@ export class SwarmApi {
       return await this.attempt(action, (docker) => request(docker.withSignal(signal)).catch(rethrowAsNotManager));
     } catch (error) {
       if (signal.aborted)
-        throw noQuorumError(
-          action,
-          `the managers of the swarm do not answer within ${this.#timeoutMs / 1000} s`,
-          error,
-        );
+        throw noQuorumError(action, `the swarm managers did not respond within ${this.#timeoutMs / 1000} s`, error);
       if (/swarm does not have a leader/i.test(messageOf(error)))
-        throw noQuorumError(action, 'the managers of the swarm have no leader', error);
+        throw noQuorumError(action, 'the swarm managers have no leader', error);
       throw error;
     }
   }
@@ -127,8 +123,8 @@ const rethrowAsNotManager = (error: unknown): never => {
 };
 
 const noQuorumError = (action: string, problem: string, cause: unknown): ZkdError =>
-  new ZkdError('engine-unavailable', `Cannot ${action}: ${problem}. More than half of them have to run`, {
+  new ZkdError('engine-unavailable', `Cannot ${action}: ${problem}. More than half of them must be running`, {
     cause,
-    suggestions: [cmd`docker node ls`, 'Name another manager with --docker-host'],
+    suggestions: [cmd`docker node ls`, 'Select another manager with --docker-host'],
     details: { reason: 'unreachable' },
   });

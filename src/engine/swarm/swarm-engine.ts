@@ -40,7 +40,7 @@ export function createSwarmEngine(
       execInSidecar: (id, options) => services.execInSidecar(id, options),
       findLocalMounts: async (id) => (await services.describeVolumeHelper(id)).mounts ?? [],
       async changeContainer(id, spec, signal) {
-        if (!isSwarmSpec(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
+        if (!isSwarmSpec(spec)) throw new TypeError(`Container "${spec.name}" has no swarm placement`);
         await services.change(id, spec, signal);
       },
     },

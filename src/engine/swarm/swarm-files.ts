@@ -50,7 +50,7 @@ export class SwarmFiles {
 
   async #ensureExists(kind: Kind, name: string, { content }: SwarmFile): Promise<ObjectReference> {
     const body = { Name: name, Labels: {}, Data: Buffer.from(content).toString('base64') };
-    const action = `give the swarm the file "${name}"`;
+    const action = `store file "${name}" in the swarm`;
     try {
       const { id } = await this.#api.request<{ id: string }>(action, (docker) => docker[`create${kind}`](body));
       return { id, name };

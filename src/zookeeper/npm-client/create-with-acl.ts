@@ -42,7 +42,7 @@ async function cleanUpAfter(steps: CreationSteps, path: string, error: unknown):
   } catch (removalError) {
     logIgnoredError('The error that caused the cleanup is reported instead', removalError);
     if (!(error instanceof ZkdError)) return error;
-    return new ZkdError(error.code, `${error.message}; the znode "${path}" is left behind`, {
+    return new ZkdError(error.code, `${error.message}; the znode "${path}" was left behind`, {
       cause: error,
       suggestions: [...error.suggestions, cmd`zkd znode rm ${path}`],
       details: { ...error.details, left: path },

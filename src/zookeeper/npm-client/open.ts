@@ -30,7 +30,7 @@ async function loadClient(): Promise<NativeClientClass> {
   } catch (error) {
     throw new ZkdError(
       'failure',
-      `ZKD_CLIENT=zookeeper needs the npm package "zookeeper": ${messageOf(error).split('\n', 1).join('')}`,
+      `ZKD_CLIENT=zookeeper requires the npm package "zookeeper": ${messageOf(error).split('\n', 1).join('')}`,
       {
         cause: error,
         details: { reason: 'unsupported' },
@@ -43,7 +43,7 @@ async function loadClient(): Promise<NativeClientClass> {
 export const makeOpenClient =
   (protocol: ProtocolSession): OpenClient =>
   async (addresses, { chroot = '', sessionTimeoutMs = SESSION_TIMEOUT_MS, resumeToken, tls }, signal) => {
-    if (tls) throw new ZkdError('usage', 'ZKD_CLIENT=zookeeper cannot use TLS: unset it');
+    if (tls) throw new ZkdError('usage', 'ZKD_CLIENT=zookeeper does not support TLS: unset ZKD_CLIENT');
     const Client = await loadClient();
     if (signal.aborted || addresses.length === 0) return undefined;
     return await new Promise((resolve) => {

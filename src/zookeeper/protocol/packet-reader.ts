@@ -111,7 +111,7 @@ export class PacketReader {
     const isEnd = this.bool();
     this.int();
     if (type === OP.get) return 0;
-    if (type !== -1 || isEnd) throw new RangeError('A result of a read is missing');
+    if (type !== -1 || isEnd) throw new RangeError('The reply to a group of reads is incomplete');
     return this.int();
   }
 
@@ -174,7 +174,7 @@ export class PacketSplitter {
     this.#requiredBytes = 4;
     while (bytes.length - offset >= 4) {
       const length = bytes.readInt32BE(offset);
-      if (length < 0 || length > MAX_PACKET_BYTES) throw new RangeError(`No packet has ${length} bytes`);
+      if (length < 0 || length > MAX_PACKET_BYTES) throw new RangeError(`Invalid packet length: ${length} bytes`);
       const end = offset + 4 + length;
       if (bytes.length < end) {
         this.#requiredBytes = 4 + length;

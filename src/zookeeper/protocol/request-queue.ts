@@ -118,7 +118,7 @@ export class RequestQueue {
   /** Passes a reply to its request. Throws a RangeError if it is malformed or does not match the next request. */
   handleReply(xid: number, code: number, reader: PacketReader): void {
     const next = this.#waiting[this.#replyCount];
-    if (next?.xid !== xid) throw new RangeError(`Nobody has asked for the answer ${xid}`);
+    if (next?.xid !== xid) throw new RangeError(`Unexpected reply with xid ${xid}`);
     this.#replyCount += 1;
     if (this.#replyCount === this.#waiting.length || this.#replyCount > 1024) {
       this.#waiting = this.#waiting.slice(this.#replyCount);

@@ -109,7 +109,7 @@ export async function attemptConnection(
 export function unreachableError(servers: readonly ServerAddress[], verdicts: Diagnoses): ZkdError {
   const problems = servers.map((server) => ({
     server: formatServer(server),
-    ...(verdicts.get(server) ?? { problem: 'silent', description: 'does not answer' }),
+    ...(verdicts.get(server) ?? { problem: 'silent', description: 'does not respond' }),
   }));
   const why = problems.map(({ server, description }) => `${server} ${description}`).join('; ');
   return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper: ${why}`, {
@@ -124,8 +124,7 @@ export function unreachableError(servers: readonly ServerAddress[], verdicts: Di
 
 function suggestions(problems: readonly string[]): Suggestion[] {
   if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
-  if (problems.includes('tls-only'))
-    return ['--tls-ca FILE, with the authority that has signed the certificates of the servers'];
+  if (problems.includes('tls-only')) return ["Pass --tls-ca FILE with the CA that signed the servers' certificates"];
   if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];
-  return ['Check --connect, or ZKD_CONNECT', cmd`zkd cluster ls`];
+  return ['Check --connect or ZKD_CONNECT', cmd`zkd cluster ls`];
 }

@@ -63,7 +63,7 @@ async function probeRequestSize(options: SessionOptions, requestSize: number): P
     const path = '/'.padEnd(requestSize - EXISTS_REQUEST_BYTES - Buffer.byteLength(options.chroot ?? ''), 'x');
     const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const reply = await connection.requestReply((client, done) => client.exists(path, false, done), deadline);
-    if (reply === undefined) throw new ZkdError('zookeeper-unavailable', 'ZooKeeper does not answer');
+    if (reply === undefined) throw new ZkdError('zookeeper-unavailable', 'ZooKeeper did not respond');
     // Any reply, even an error, shows that the server has read the request.
     return !NO_REPLY_CODES.includes(reply.code);
   } finally {
@@ -90,11 +90,11 @@ export async function openConnection(open: OpenClient, options: SessionOptions):
 }
 
 function checkOptions({ servers, chroot, auth = [] }: SessionOptions): void {
-  if (servers.length === 0) throw new ZkdError('usage', 'No ZooKeeper server is named');
+  if (servers.length === 0) throw new ZkdError('usage', 'No ZooKeeper server was specified');
   if (chroot !== undefined) checkPath(chroot);
   for (const { scheme, credential } of auth) {
     if (scheme === '' || `${scheme}${credential}`.includes('\0'))
-      throw new ZkdError('usage', 'Credentials need a scheme and cannot contain a NUL character');
+      throw new ZkdError('usage', 'Credentials must have a scheme and cannot contain a NUL character');
   }
 }
 
@@ -169,7 +169,7 @@ async function authenticate(
     // The client reports the reason of a session's end just after the reply.
     await nextTurn();
     if (reply === undefined && connection.endReason === undefined) {
-      throw new ZkdError('zookeeper-unavailable', 'ZooKeeper does not confirm the credentials in time', {
+      throw new ZkdError('zookeeper-unavailable', 'ZooKeeper did not confirm the credentials in time', {
         details: { reason: 'timeout', path: null },
       });
     }
@@ -181,9 +181,9 @@ async function authenticate(
         suggestions: [suggestion],
       });
     }
-    throw new ZkdError('denied', `ZooKeeper refuses the credentials of the scheme "${scheme}"`, {
+    throw new ZkdError('denied', `ZooKeeper rejected the credentials for the scheme "${scheme}"`, {
       details,
-      suggestions: ['Check ZKD_AUTH or --auth-file: scheme:credential'],
+      suggestions: ['Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)'],
     });
   }
 }

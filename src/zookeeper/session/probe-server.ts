@@ -58,17 +58,17 @@ const CLOSES_CONNECTION: ProbeResponse = {
   isConclusive: false,
   diagnosis: {
     problem: 'hangs-up',
-    description: 'closes connections at once: it has no server behind it, or too many connections',
+    description: 'closes connections immediately: either no server is behind this port, or it has too many connections',
     serves: 'no',
   },
 };
 const NO_RESPONSE: ProbeResponse = {
   isConclusive: false,
-  diagnosis: { problem: 'silent', description: 'accepts connections but does not answer', serves: 'maybe' },
+  diagnosis: { problem: 'silent', description: 'accepts connections but does not respond', serves: 'maybe' },
 };
 const SERVES: ProbeResponse = {
   isConclusive: true,
-  diagnosis: { problem: 'no-session', description: 'answers, but does not open a session in time', serves: 'yes' },
+  diagnosis: { problem: 'no-session', description: 'responds, but did not open a session in time', serves: 'yes' },
 };
 
 /** Sends `srvr`, the only four-letter word that every server allows by default, and evaluates the response. */
@@ -90,7 +90,7 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     const evaluate = (): ProbeResponse => evaluateResponse(Buffer.concat(chunks));
     const onTimeout = (): void => {
       if (chunks.length > 0) end(evaluate());
-      else end(isConnected ? NO_RESPONSE : notServing('silent', 'does not answer'));
+      else end(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
     };
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     // Servers of line-based protocols, such as HTTP, identify themselves after the end of a line.

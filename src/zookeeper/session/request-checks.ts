@@ -21,8 +21,8 @@ export const requestSize = (serverPath: string, data: Uint8Array): number =>
 /** Returns the error for a request that is larger than the servers accept. */
 export const requestTooLargeError = (operation: ZnodeOperation, size: number): ZkdError =>
   sessionError('too-large', operation, {
-    explanation: `a request of ${size} bytes is more than the servers take`,
-    suggestion: 'Write less, or raise jute.maxbuffer on all servers and clients',
+    explanation: `a request of ${size} bytes exceeds the servers' limit`,
+    suggestion: 'Write less data, or raise jute.maxbuffer on all servers and clients',
     outcome: 'not-applied',
   });
 
@@ -70,11 +70,13 @@ export function checkTtl({ mode = 'persistent', ttlMs }: CreateOptions): void {
   if (needsTtl !== (ttlMs !== undefined)) {
     throw new ZkdError(
       'usage',
-      needsTtl ? `A znode of mode ${mode} needs a time to live` : `A znode of mode ${mode} can have no time to live`,
+      needsTtl
+        ? `A znode of mode ${mode} requires a time to live`
+        : `A znode of mode ${mode} cannot have a time to live`,
     );
   }
   if (ttlMs !== undefined && !(Number.isInteger(ttlMs) && ttlMs >= 1 && ttlMs <= MAX_INT32)) {
-    throw new ZkdError('usage', `A time to live is 1 ms to ${MAX_INT32} ms, not ${ttlMs} ms`);
+    throw new ZkdError('usage', `The time to live must be from 1 ms to ${MAX_INT32} ms, not ${ttlMs} ms`);
   }
 }
 
@@ -82,7 +84,7 @@ export function checkTtl({ mode = 'persistent', ttlMs }: CreateOptions): void {
 export function toVersionNumber(version: number | undefined): number {
   if (version === undefined) return -1;
   if (Number.isInteger(version) && version >= 0 && version <= MAX_INT32) return version;
-  throw new ZkdError('usage', `A version is a number from 0 to ${MAX_INT32}, not ${version}`);
+  throw new ZkdError('usage', `The version must be a number from 0 to ${MAX_INT32}, not ${version}`);
 }
 
 /** Throws `usage` with reason `invalid-acl` if the list is empty, or if the client library would truncate it. */
@@ -92,16 +94,16 @@ export function checkAcl(operation: ZnodeOperation, acl: readonly AclEntry[], id
 }
 
 function findAclProblem(acl: readonly AclEntry[], identity: Identity): string | undefined {
-  if (acl.length === 0) return 'the access control list is empty';
+  if (acl.length === 0) return 'the ACL is empty';
   for (const { scheme, id, permissions } of acl) {
     if (scheme === '' || `${scheme}${id}`.includes('\0'))
-      return 'an entry of the access control list has no scheme, or contains a NUL character';
-    if (permissions.length === 0) return 'an entry of the access control list has no permissions';
+      return 'an ACL entry has no scheme, or contains a NUL character';
+    if (permissions.length === 0) return 'an ACL entry has no permissions';
     // The servers would store the hash of the super user's password, which the next rotation replaces.
     if (scheme === 'auth' && identity.isSuperUser)
-      return 'the entry "auth" would stand for the super user; name a user instead, as in x509:CN=NAME:cdrwa';
+      return 'the entry "auth" would refer to the super user; specify a user instead, as in x509:CN=NAME:cdrwa';
     if (scheme === 'auth' && !identity.hasCredentials)
-      return 'the entry "auth" stands for the authenticated user, but no credentials are given';
+      return 'the entry "auth" refers to the authenticated user, but no credentials were passed';
   }
   return undefined;
 }

@@ -287,7 +287,7 @@ export class Writes {
 function withSchemeHint(error: unknown, operation: ZnodeOperation, acl: readonly AclEntry[] = []): unknown {
   const schemes = [...new Set(acl.map(({ scheme }) => scheme))].filter((scheme) => !['world', 'auth'].includes(scheme));
   if (!hasReason(error, 'invalid-acl') || schemes.length === 0) return error;
-  const explanation = `ZooKeeper refuses the access control list; check whether the servers support ${schemes.join(' and ')}`;
+  const explanation = `ZooKeeper rejected the ACL; check whether the servers support ${schemes.join(' and ')}`;
   return sessionError('invalid-acl', operation, { explanation, outcome: 'not-applied' });
 }
 
