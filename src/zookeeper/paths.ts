@@ -5,14 +5,14 @@ import { ZkdError } from '../errors.js';
  * The characters that the server rejects in a name: control characters, surrogates, and the Unicode blocks Private Use
  * and Specials. A NUL would silently truncate the path.
  */
-const FORBIDDEN = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
+const FORBIDDEN_CHARACTER = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 
 /** Matches invalid absolute paths, and also the root. This is the fast check that runs for every request. */
-const INVALID = new RegExp(`${FORBIDDEN.source}|/\\.{0,2}(?:/|$)`);
+const INVALID_PATH = new RegExp(`${FORBIDDEN_CHARACTER.source}|/\\.{0,2}(?:/|$)`);
 
 /** Returns a valid path unchanged. Otherwise throws `usage` with reason `invalid-path` and an explanation. */
 export function checkPath(path: string): string {
-  if (path.startsWith('/') && !INVALID.test(path)) return path;
+  if (path.startsWith('/') && !INVALID_PATH.test(path)) return path;
   const problem = findPathProblem(path);
   if (problem === undefined) return path;
   const isOnlySlashMissing = problem === NOT_ABSOLUTE && path !== '' && findPathProblem(`/${path}`) === undefined;
@@ -28,7 +28,7 @@ function findPathProblem(path: string): string | undefined {
   if (!path.startsWith('/')) return NOT_ABSOLUTE;
   if (path === '/') return undefined;
   if (path.endsWith('/')) return 'it ends with "/"';
-  const forbidden = FORBIDDEN.exec(path)?.[0];
+  const forbidden = FORBIDDEN_CHARACTER.exec(path)?.[0];
   if (forbidden !== undefined)
     return `it contains the character ${codePointName(forbidden)}, which ZooKeeper does not allow`;
   for (const name of path.slice(1).split('/')) {

@@ -17,7 +17,7 @@ const INTRODUCED_IN_MINOR = {
 } as const;
 /** Keeper is treated as 3.4, because its support for newer requests depends on its version and settings. */
 const KEEPER_MINOR = 4;
-const TIMEOUT_MS = 1000;
+const VERSION_QUERY_TIMEOUT_MS = 1000;
 
 export type NewerRequest = keyof typeof INTRODUCED_IN_MINOR;
 
@@ -32,7 +32,7 @@ export function createSupportCheck(
 ): SupportCheck {
   let minorVersion: Promise<number | undefined> | undefined;
   return async (request) => {
-    const options = { timeoutMs: TIMEOUT_MS, signal };
+    const options = { timeoutMs: VERSION_QUERY_TIMEOUT_MS, signal };
     minorVersion ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
       parseMinorVersion,
       ignoreError('The version of the server is treated as unknown'),

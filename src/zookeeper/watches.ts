@@ -8,22 +8,22 @@ export type WatchKind = 'node' | 'children';
 /** A watch that queues its signals until they are read. */
 class PendingWatch implements Watch {
   /** The state of the node when the watch was set. */
-  readonly seen: string;
+  readonly initialState: string;
   readonly path: string;
   readonly #signals: WatchSignal[] = [];
   readonly #waiting: { resolve: (signal: WatchSignal) => void; reject: (error: Error) => void }[] = [];
-  #end: Error | undefined;
+  #endError: Error | undefined;
   sawDeletion = false;
 
-  constructor(path: string, seen: string) {
+  constructor(path: string, initialState: string) {
     this.path = path;
-    this.seen = seen;
+    this.initialState = initialState;
   }
 
   next(): Promise<WatchSignal> {
     const signal = this.#signals.shift();
     if (signal !== undefined) return Promise.resolve(signal);
-    if (this.#end !== undefined) return Promise.reject(this.#end);
+    if (this.#endError !== undefined) return Promise.reject(this.#endError);
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
@@ -36,7 +36,7 @@ class PendingWatch implements Watch {
   }
 
   end(error: Error): void {
-    this.#end ??= error;
+    this.#endError ??= error;
     for (const { reject } of this.#waiting.splice(0)) reject(error);
   }
 }
@@ -70,9 +70,9 @@ export class Watches {
     this.#defer = defer;
   }
 
-  /** Adds a watch. `seen` is the result of {@link watchedState} at the time when it was set. */
-  add(kind: WatchKind, path: string, seen: string): Watch {
-    const watch = new PendingWatch(path, seen);
+  /** Adds a watch. `initialState` is the result of {@link watchedState} at the time when it was set. */
+  add(kind: WatchKind, path: string, initialState: string): Watch {
+    const watch = new PendingWatch(path, initialState);
     const paths = this.#byKind[kind];
     const others = paths.get(path);
     if (others) others.add(watch);
@@ -96,9 +96,9 @@ export class Watches {
     this.#fireMatching(kind, path, () => true, sawDeletion);
   }
 
-  /** Fires the watches whose node was in a state other than `now` when they were set. */
-  compare(kind: WatchKind, path: string, now: string): void {
-    this.#fireMatching(kind, path, ({ seen }) => seen !== now);
+  /** Fires the watches whose node was in a state other than `currentState` when they were set. */
+  compare(kind: WatchKind, path: string, currentState: string): void {
+    this.#fireMatching(kind, path, ({ initialState }) => initialState !== currentState);
   }
 
   /** Returns each watched path once for each kind. `isAbsent`: the node did not exist when the watch was set. */
@@ -107,7 +107,7 @@ export class Watches {
       Array.from(this.#byKind[kind], ([path, watches]) => ({
         kind,
         path,
-        isAbsent: [...watches].some(({ seen }) => seen === ABSENT),
+        isAbsent: [...watches].some(({ initialState }) => initialState === ABSENT),
       })),
     );
   }

@@ -118,7 +118,7 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
     Labels: spec.labels,
     Hostname: spec.hostname,
     User: spec.user,
-    Healthcheck: spec.healthCheck && healthCheck(spec.healthCheck),
+    Healthcheck: spec.healthCheck && toHealthCheckBody(spec.healthCheck),
     ExposedPorts: Object.fromEntries(ports.map(({ containerPort }) => [`${containerPort}/tcp`, {}])),
     HostConfig: omitUndefined({
       Mounts: spec.mounts?.map(toMountBody),
@@ -160,9 +160,9 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
     createdAt: new Date(listed.Created * 1000).toISOString(),
     ports: publishedPorts(listed.Ports),
     exposedPorts: listedPorts(listed.Ports),
-    networks: networks(listed.NetworkSettings?.Networks),
+    networks: toNetworks(listed.NetworkSettings?.Networks),
     networkMode: listed.HostConfig?.NetworkMode ?? '',
-    volumes: volumes(listed.Mounts),
+    volumes: toVolumes(listed.Mounts),
     health: toContainerHealth(/\((?:health: )?(healthy|unhealthy|starting)\)$/.exec(listed.Status ?? '')?.[1]),
   };
 }
@@ -184,9 +184,9 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     createdAt: toUtc(inspected.Created),
     ports: toPortBindings(net.Ports),
     exposedPorts: exposedPorts(net.Ports),
-    networks: networks(net.Networks),
+    networks: toNetworks(net.Networks),
     networkMode: host.NetworkMode ?? '',
-    volumes: volumes(inspected.Mounts),
+    volumes: toVolumes(inspected.Mounts),
     restarts: inspected.RestartCount ?? 0,
     exitCode: status === 'running' || status === 'paused' || status === 'created' ? null : state.ExitCode,
     outOfMemory: state.OOMKilled ?? false,
@@ -203,7 +203,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     tty: config.Tty ?? false,
     declaredPorts: exposedPorts(config.ExposedPorts),
     stopSignal: config.StopSignal || 'SIGTERM',
-    lastHealthCheck: lastHealthCheck(state.Health?.Log?.at(-1)),
+    lastHealthCheck: toLastHealthCheck(state.Health?.Log?.at(-1)),
     hasOwnPidNamespace: !host.PidMode,
     command: config.Cmd ?? [],
     configuredPorts: toPortBindings(host.PortBindings),
@@ -213,10 +213,10 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
 const aliasesByNetwork = (attached: Networks): ContainerDetails['networkAliases'] =>
   Object.fromEntries(Object.entries(attached ?? {}).map(([name, { Aliases }]) => [name, Aliases ?? []]));
 
-const toContainerHealth = (word: string | undefined): ContainerHealth | null =>
-  word === 'healthy' || word === 'unhealthy' || word === 'starting' ? word : null;
+const toContainerHealth = (text: string | undefined): ContainerHealth | null =>
+  text === 'healthy' || text === 'unhealthy' || text === 'starting' ? text : null;
 
-function lastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
+function toLastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
   return last ? { startedAt: toUtc(last.Start), hasPassed: last.ExitCode === 0 } : null;
 }
 
@@ -260,9 +260,9 @@ export function formatEnv(env: Readonly<Record<string, string>>): string[] {
 }
 
 /** Splits `NAME=value` into a pair. */
-export function parseEnvEntry(word: string): [string, string] {
-  const equals = word.indexOf('=');
-  return equals === -1 ? [word, ''] : [word.slice(0, equals), word.slice(equals + 1)];
+export function parseEnvEntry(text: string): [string, string] {
+  const equals = text.indexOf('=');
+  return equals === -1 ? [text, ''] : [text.slice(0, equals), text.slice(equals + 1)];
 }
 
 /**
@@ -284,7 +284,13 @@ function toMountBody({ volume, hostPath, target, labels, noCopy, readOnly }: Vol
   });
 }
 
-function healthCheck({ test, intervalMs, timeoutMs, startPeriodMs, retries }: HealthCheck): Record<string, unknown> {
+function toHealthCheckBody({
+  test,
+  intervalMs,
+  timeoutMs,
+  startPeriodMs,
+  retries,
+}: HealthCheck): Record<string, unknown> {
   const nanoseconds = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : ms * 1e6);
   const times = {
     Interval: nanoseconds(intervalMs),
@@ -294,7 +300,7 @@ function healthCheck({ test, intervalMs, timeoutMs, startPeriodMs, retries }: He
   return omitUndefined({ Test: test, ...times, Retries: retries });
 }
 
-function networks(attached: Networks): ContainerNetwork[] {
+function toNetworks(attached: Networks): ContainerNetwork[] {
   return Object.entries(attached ?? {}).map(([name, { NetworkID, IPAddress, Gateway, IPAMConfig }]) => {
     const fixedAddress = IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address;
     const address = IPAddress ?? '';
@@ -309,14 +315,14 @@ function networks(attached: Networks): ContainerNetwork[] {
   });
 }
 
-function volumes(mounts: Mounts): Record<string, string> {
+function toVolumes(mounts: Mounts): Record<string, string> {
   const named = (mounts ?? []).flatMap(({ Type, Name, Destination }) =>
     Type === 'volume' && Name ? [[Destination, Name] as const] : [],
   );
   return Object.fromEntries(named);
 }
 
-function toContainerState(word: string): ContainerState {
+function toContainerState(text: string): ContainerState {
   const known: readonly string[] = [
     'created',
     'running',
@@ -326,7 +332,7 @@ function toContainerState(word: string): ContainerState {
     'exited',
     'dead',
   ] satisfies ContainerState[];
-  return known.includes(word) ? (word as ContainerState) : 'dead';
+  return known.includes(text) ? (text as ContainerState) : 'dead';
 }
 
 function stripLeadingSlash(name: string): string {

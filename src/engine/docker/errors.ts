@@ -176,13 +176,13 @@ function withShortIds(text: string): string {
 function fromConnectionError(error: unknown, operation: EngineOperation): ZkdError {
   const { action, endpoint } = operation;
   const code = errorCode(error);
-  const denied = code === 'EACCES' || code === 'EPERM';
-  const reason: EngineErrorReason = denied ? 'permission-denied' : 'unreachable';
-  const where = `the container engine at ${endpoint.url} (${endpoint.source})`;
+  const isDenied = code === 'EACCES' || code === 'EPERM';
+  const reason: EngineErrorReason = isDenied ? 'permission-denied' : 'unreachable';
+  const engine = `the container engine at ${endpoint.url} (${endpoint.source})`;
   const message = withShortIds(
-    denied
-      ? `Permission denied while connecting to ${where} to ${action}`
-      : `Cannot reach ${where} to ${action}: ${describeConnectionError(error, code, endpoint)}`,
+    isDenied
+      ? `Permission denied while connecting to ${engine} to ${action}`
+      : `Cannot reach ${engine} to ${action}: ${describeConnectionError(error, code, endpoint)}`,
   );
   const details = {
     reason,

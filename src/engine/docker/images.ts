@@ -16,13 +16,13 @@ export type FindCredentials = (reference: string, signal?: AbortSignal) => Promi
 
 export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): ImageCalls => ({
   async pullImage(reference, { signal, onRequest, onProgress } = {}) {
-    const found = await findCredentials(reference, signal);
+    const lookup = await findCredentials(reference, signal);
     const tracker = new PullTracker();
     const pull = async (docker: DockerClient): Promise<void> => {
       onRequest?.();
       const response = await docker
         .withSignal(signal)
-        .createImage(found.credentials ?? NO_CREDENTIALS, toPullQuery(reference));
+        .createImage(lookup.credentials ?? NO_CREDENTIALS, toPullQuery(reference));
       for await (const line of readLines(response as AsyncIterable<Buffer>)) {
         const message = JSON.parse(line) as PullMessage;
         const { error, errorDetail } = message;
@@ -33,7 +33,9 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
       }
     };
     await link.attempt(`pull image "${reference}"`, pull, 'image-unavailable').catch((error: unknown) => {
-      throw signal?.aborted === true ? pullCancelledError(reference, signal.reason) : withCredentialsHint(error, found);
+      throw signal?.aborted === true
+        ? pullCancelledError(reference, signal.reason)
+        : withCredentialsHint(error, lookup);
     });
   },
 

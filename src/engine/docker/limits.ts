@@ -43,14 +43,14 @@ export function toHostLimits({ memoryBytes, cpus, pidsLimit, tuning = {} }: Limi
 }
 
 export function readLimits(host: HostLimits): Limits {
-  const { Memory: memoryBytes, MemorySwap: total, NanoCpus: nanoCpus, PidsLimit: pidsLimit } = host;
-  const set = Object.entries(FIELDS).flatMap(([key, field]) => (host[field] ? [[key, host[field]]] : []));
-  if (memoryBytes && total && total !== memoryBytes)
-    set.push(['swapBytes', total === UNLIMITED ? UNLIMITED : total - memoryBytes]);
+  const { Memory: memoryBytes, MemorySwap: memoryWithSwap, NanoCpus: nanoCpus, PidsLimit: pidsLimit } = host;
+  const tuningEntries = Object.entries(FIELDS).flatMap(([key, field]) => (host[field] ? [[key, host[field]]] : []));
+  if (memoryBytes && memoryWithSwap && memoryWithSwap !== memoryBytes)
+    tuningEntries.push(['swapBytes', memoryWithSwap === UNLIMITED ? UNLIMITED : memoryWithSwap - memoryBytes]);
   return {
     ...(memoryBytes ? { memoryBytes } : {}),
     ...(nanoCpus ? { cpus: nanoCpus / 1e9 } : {}),
     ...(pidsLimit ? { pidsLimit } : {}),
-    ...(set.length > 0 && { tuning: Object.fromEntries(set) as ResourceTuning }),
+    ...(tuningEntries.length > 0 && { tuning: Object.fromEntries(tuningEntries) as ResourceTuning }),
   };
 }

@@ -47,8 +47,8 @@ export function hasLabels({ labels }: VolumeSummary, filter: LabelFilter = {}): 
 
 /** Lists a container's mount points. Podman bypasses a volume if an archive is unpacked above its mount point. */
 export async function listMountPoints(docker: DockerClient, containerId: string): Promise<string[]> {
-  type Mounted = { Mounts?: { Destination: string }[] | null };
-  const { Mounts } = (await docker.getContainer(containerId).inspect()) as Mounted;
+  type ContainerMounts = { Mounts?: { Destination: string }[] | null };
+  const { Mounts } = (await docker.getContainer(containerId).inspect()) as ContainerMounts;
   return (Mounts ?? []).map(({ Destination }) => Destination);
 }
 

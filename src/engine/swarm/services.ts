@@ -113,14 +113,14 @@ export class Services {
   async change(id: string, spec: SwarmContainerSpec, signal?: AbortSignal): Promise<void> {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
     await this.volumes.register(spec, sources);
-    const before = await this.#get(id);
-    const changed = ({ Spec }: SwarmService): ServiceSpec => {
+    const previous = await this.#get(id);
+    const applySpec = ({ Spec }: SwarmService): ServiceSpec => {
       const started = Spec.Labels?.[SERVICE_LABEL.started];
       const replicas = Spec.Mode?.Replicated?.Replicas ?? 0;
       return toServiceBody(spec, { sources, ...files }, { replicas, started }) as unknown as ServiceSpec;
     };
-    await this.#replace(id, changed, signal);
-    await this.#files.remove(before.Spec);
+    await this.#replace(id, applySpec, signal);
+    await this.#files.remove(previous.Spec);
   }
 
   /** See `ContainerCalls.startContainer`. */
@@ -219,7 +219,7 @@ export class Services {
   /** Recreates a running container, and waits for the new one. */
   async #replace(id: string, change: (service: SwarmService) => ServiceSpec, signal?: AbortSignal): Promise<void> {
     const service = await this.#get(id);
-    const before = await this.api.tasks([id]);
+    const previous = await this.api.tasks([id]);
     await this.#update(id, (current) => {
       const spec = change(current);
       const ForceUpdate = (current.Spec.TaskTemplate.ForceUpdate ?? 0) + 1;
@@ -227,7 +227,7 @@ export class Services {
     });
     const host = findHostOf(service.Spec, await this.hosts());
     // An unavailable host starts the new container when it comes back.
-    if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#waitForStart(service, before, signal);
+    if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#waitForStart(service, previous, signal);
   }
 
   /** Waits until a new container runs. If the host cannot pull the image, starts it again with the image's id. */

@@ -117,13 +117,13 @@ function withSwarmVolumes(services: Services, local: LocalEngine): VolumeCalls {
 const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<NetworkCalls> => ({
   /** On an overlay network the engine lists its own containers only, by the names of their tasks. */
   async listAttachments(networkId) {
-    const known = (await local.listAttachments(networkId)).map(async (attachment) => {
+    const attachments = (await local.listAttachments(networkId)).map(async (attachment) => {
       const [, service] = /^(.+)\.\d+\.[0-9a-z]{25}$/.exec(attachment.containerName) ?? [];
       const found = service === undefined ? undefined : await services.find(service);
       return found ? { containerId: found.id, containerName: found.name } : attachment;
     });
     // The `lb-` entry is the overlay network's own endpoint on this host, not a container.
-    return (await Promise.all(known)).filter(({ containerId }) => !containerId.startsWith('lb-'));
+    return (await Promise.all(attachments)).filter(({ containerId }) => !containerId.startsWith('lb-'));
   },
 
   async removeNetwork(id) {

@@ -59,12 +59,12 @@ export class NpmClient implements Client, ClientRequests {
   };
 
   /** Takes over a library client that is currently connected. */
-  constructor(client: NativeClient, askedAt: Timestamp, protocol: ProtocolSession) {
+  constructor(client: NativeClient, requestedAt: Timestamp, protocol: ProtocolSession) {
     const { client_id, client_password, timeout } = client.native;
     // A new library instance cannot tell the server which zxid the session has seen.
     this.resumeToken = { id: client_id, password: Buffer.from(client_password), server: undefined, zxid: 0n };
     this.timeoutMs = timeout;
-    this.requestedAt = askedAt;
+    this.requestedAt = requestedAt;
     this.#client = client;
     this.#protocol = protocol;
     client.on('connecting', () => this.#handleLoss());

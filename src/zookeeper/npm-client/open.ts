@@ -47,7 +47,7 @@ export const makeOpenClient =
     const Client = await loadClient();
     if (signal.aborted || addresses.length === 0) return undefined;
     return await new Promise((resolve) => {
-      const askedAt = currentTimestamp();
+      const requestedAt = currentTimestamp();
       const client = new Client({
         // The library takes everything after the last colon as the port, so IPv6 addresses need no brackets.
         connect: `${addresses.map(({ host, port }) => `${host}:${port}`).join()}${chroot}`,
@@ -71,7 +71,7 @@ export const makeOpenClient =
         setImmediate(() => resolve(settled));
       };
       signal.addEventListener('abort', giveUp, { once: true });
-      client.on('connect', () => settle(() => new NpmClient(client, askedAt, protocol)));
+      client.on('connect', () => settle(() => new NpmClient(client, requestedAt, protocol)));
       client.on('close', (_client, code) =>
         settle(() => resumeToken && (code === AUTH_FAILED ? 'auth-failed' : 'session-expired')),
       );

@@ -119,7 +119,7 @@ class Handshake {
 
   #handleLoss(): void {
     if (this.#client) {
-      this.#client.lose();
+      this.#client.handleLoss();
       return;
     }
     // No session can arrive on this connection any more.

@@ -24,35 +24,35 @@ async function openNewSession(
   abortSignal: AbortSignal,
 ): Promise<Outcome> {
   const attempts = new AbortController();
-  const end = (): void => attempts.abort();
-  abortSignal.addEventListener('abort', end, { once: true });
+  const abortAttempts = (): void => attempts.abort();
+  abortSignal.addEventListener('abort', abortAttempts, { once: true });
   try {
     return await new Promise<Outcome>((resolve) => {
-      const waiting = [...addresses];
+      const untried = [...addresses];
       let inFlight = 0;
-      const next = (): void => {
+      const tryNextServer = (): void => {
         clearTimeout(timer);
-        const address = attempts.signal.aborted ? undefined : waiting.shift();
+        const address = attempts.signal.aborted ? undefined : untried.shift();
         if (!address) {
           if (inFlight === 0) resolve(undefined);
           return;
         }
         inFlight += 1;
-        if (!options.isProbe) timer = setTimeout(next, HEAD_START_MS);
+        if (!options.isProbe) timer = setTimeout(tryNextServer, HEAD_START_MS);
         void connectTo(address, options, attempts.signal).then((outcome) => {
           inFlight -= 1;
           if (outcome !== undefined) {
             resolve(outcome);
-            end();
-          } else next();
+            abortAttempts();
+          } else tryNextServer();
         });
       };
       let timer: NodeJS.Timeout | undefined;
       attempts.signal.addEventListener('abort', () => clearTimeout(timer));
-      next();
+      tryNextServer();
     });
   } finally {
-    abortSignal.removeEventListener('abort', end);
+    abortSignal.removeEventListener('abort', abortAttempts);
   }
 }
 

@@ -118,7 +118,7 @@ export class ProtocolClient implements Client {
     // Without its watches, the session would miss changes. So drop the connection and let the next one try again.
     const onRestored = (code: number): void => {
       if (code === 0) this.#pendingRestores -= 1;
-      else this.lose();
+      else this.handleLoss();
     };
     const flush = (): void => {
       if (size === 0 && paths.trees.length === 0) return;
@@ -183,13 +183,13 @@ export class ProtocolClient implements Client {
     else {
       this.#queue.handleReply(xid, code, reader);
       // This connection is no longer usable: the session has moved to another one, or needs to.
-      if (code === SESSION_MOVED) this.lose();
+      if (code === SESSION_MOVED) this.handleLoss();
       else if (code === NOT_AUTHENTICATED) this.#handleAuthFailure();
     }
   }
 
   /** Handles the loss of the connection, or gives it up if it is unusable. */
-  lose(): void {
+  handleLoss(): void {
     if (this.#queue.isStopped) return;
     this.drop();
     this.#events?.onLost();
@@ -210,7 +210,7 @@ export class ProtocolClient implements Client {
   #handleAuthFailure(): void {
     if (this.#queue.isStopped) return;
     this.#events?.onEnd('auth-failed');
-    this.lose();
+    this.handleLoss();
   }
 
   /**
@@ -223,7 +223,7 @@ export class ProtocolClient implements Client {
     const pingIntervalMs = this.timeoutMs / 3 - this.timeoutMs / 12;
     if (idleMs() > maxIdleMs) {
       setImmediate(() => {
-        if (idleMs() > maxIdleMs) this.lose();
+        if (idleMs() > maxIdleMs) this.handleLoss();
       });
     } else if (performance.now() - this.#queue.sentAt >= pingIntervalMs) {
       this.#queue.write(PING);

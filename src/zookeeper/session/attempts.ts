@@ -38,24 +38,24 @@ interface TimeLimit {
   readonly hardLimitMs?: number | undefined;
 }
 
-/** Runs `work` with a signal that aborts when the work is done, when its time is up, or when `over` aborts. */
+/** Runs `work` with a signal that aborts when the work is done, when its time is up, or when `parentSignal` aborts. */
 export async function withTimeLimit<T>(
   { timeMs, hardLimitMs }: TimeLimit,
-  over: AbortSignal | undefined,
+  parentSignal: AbortSignal | undefined,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const round = new AbortController();
-  const end = (): void => round.abort();
-  const stop = setLoopAwareTimeout(timeMs, end);
+  const controller = new AbortController();
+  const end = (): void => controller.abort();
+  const cancelTimeout = setLoopAwareTimeout(timeMs, end);
   const timer = hardLimitMs === undefined ? undefined : setTimeout(end, Math.ceil(hardLimitMs));
-  over?.addEventListener('abort', end, { once: true });
-  if (over?.aborted) end();
+  parentSignal?.addEventListener('abort', end, { once: true });
+  if (parentSignal?.aborted) end();
   try {
-    return await work(round.signal);
+    return await work(controller.signal);
   } finally {
-    stop();
+    cancelTimeout();
     clearTimeout(timer);
-    over?.removeEventListener('abort', end);
+    parentSignal?.removeEventListener('abort', end);
     end();
   }
 }
@@ -82,12 +82,14 @@ interface AttemptOptions extends TimeLimit {
 export async function attemptConnection(
   open: OpenClient,
   options: SessionOptions,
-  round: AttemptOptions,
+  attempt: AttemptOptions,
 ): Promise<AttemptResult> {
-  const { timeMs, waitedMs, isFirst = false, resumeToken } = round;
+  const { timeMs, waitedMs, isFirst = false, resumeToken } = attempt;
   const maxAttemptMs = maxAttemptTimeoutMs(options);
-  return await withTimeLimit(round, options.signal, async (over) => {
-    const results = await (isFirst ? resolveServers(options.servers, over) : probeServers(options, timeMs / 2, over));
+  return await withTimeLimit(attempt, options.signal, async (parentSignal) => {
+    const results = await (isFirst
+      ? resolveServers(options.servers, parentSignal)
+      : probeServers(options, timeMs / 2, parentSignal));
     // A server that accepts connections but does not respond to four-letter words may still grant a session.
     const mayServe = waitedMs < STARTUP_GRACE_MS ? ['yes'] : ['yes', 'maybe'];
     const addressesOf = (matches: (diagnosis: ServerDiagnosis | undefined) => boolean): ResolvedAddress[] =>
@@ -98,31 +100,33 @@ export async function attemptConnection(
     // Accept a read-only server only if no other one serves.
     const mayBeReadOnly = options.mayBeReadOnly === true && serving.length === 0;
     const candidates = mayBeReadOnly ? addressesOf((diagnosis) => diagnosis?.isReadOnly === true) : serving;
-    const client = await withTimeLimit({ timeMs: maxAttemptMs, hardLimitMs: maxAttemptMs }, over, (openSignal) =>
-      open(candidates, { ...options, mayBeReadOnly, resumeToken }, openSignal),
+    const client = await withTimeLimit(
+      { timeMs: maxAttemptMs, hardLimitMs: maxAttemptMs },
+      parentSignal,
+      (openSignal) => open(candidates, { ...options, mayBeReadOnly, resumeToken }, openSignal),
     );
     const isSlow = options.tls !== undefined && results.some(({ diagnosis }) => diagnosis?.problem === 'silent');
     return { client, diagnoses: diagnosesByServer(results), mayNeedMoreTime: candidates.length > 0 || isSlow };
   });
 }
 
-export function unreachableError(servers: readonly ServerAddress[], verdicts: Diagnoses): ZkdError {
+export function unreachableError(servers: readonly ServerAddress[], diagnoses: Diagnoses): ZkdError {
   const problems = servers.map((server) => ({
     server: formatServer(server),
-    ...(verdicts.get(server) ?? { problem: 'silent', description: 'does not respond' }),
+    ...(diagnoses.get(server) ?? { problem: 'silent', description: 'does not respond' }),
   }));
-  const why = problems.map(({ server, description }) => `${server} ${description}`).join('; ');
-  return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper: ${why}`, {
+  const causes = problems.map(({ server, description }) => `${server} ${description}`).join('; ');
+  return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper: ${causes}`, {
     details: {
       reason: 'connection-lost',
       path: null,
       servers: problems.map(({ server, problem }) => ({ server, problem })),
     },
-    suggestions: suggestions(problems.map(({ problem }) => problem)),
+    suggestions: suggestFixes(problems.map(({ problem }) => problem)),
   });
 }
 
-function suggestions(problems: readonly string[]): Suggestion[] {
+function suggestFixes(problems: readonly string[]): Suggestion[] {
   if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
   if (problems.includes('tls-only')) return ["Pass --tls-ca FILE with the CA that signed the servers' certificates"];
   if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];

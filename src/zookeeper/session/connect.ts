@@ -104,10 +104,11 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
   const maxAttemptMs = maxAttemptTimeoutMs(options);
   const fullAttemptMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, maxAttemptMs);
   let attemptMs = options.isProbe ? maxAttemptMs : Math.min(fullAttemptMs, (deadline - startedAt) / 2);
-  let verdicts: Diagnoses = new Map();
+  let diagnoses: Diagnoses = new Map();
   for (let isFirst = true; ; isFirst = false) {
     const remainingMs = deadline - performance.now();
-    if (remainingMs <= 1) throw unreachableError(servers, verdicts.size > 0 ? verdicts : await runFinalProbe(options));
+    if (remainingMs <= 1)
+      throw unreachableError(servers, diagnoses.size > 0 ? diagnoses : await runFinalProbe(options));
     const waitedMs = performance.now() - startedAt;
     const timeMs = Math.ceil(Math.min(attemptMs, remainingMs));
     const current = isFirst ? options : await refreshOptions(options);
@@ -116,11 +117,11 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
     signal?.throwIfAborted();
     // If the last attempt was short, "silent" does not replace an earlier and more informative result.
     const updates = [...attempt.diagnoses].filter(
-      ([server, { problem }]) => timeMs >= fullAttemptMs || problem !== 'silent' || !verdicts.has(server),
+      ([server, { problem }]) => timeMs >= fullAttemptMs || problem !== 'silent' || !diagnoses.has(server),
     );
-    verdicts = new Map([...verdicts, ...updates]);
-    if (servers.every((server) => isPermanentFailure(verdicts.get(server), performance.now() - startedAt)))
-      throw unreachableError(servers, verdicts);
+    diagnoses = new Map([...diagnoses, ...updates]);
+    if (servers.every((server) => isPermanentFailure(diagnoses.get(server), performance.now() - startedAt)))
+      throw unreachableError(servers, diagnoses);
     if (attempt.mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await sleep(Math.max(0, Math.min(RETRY_DELAY_MS, deadline - performance.now())));
   }
@@ -141,7 +142,7 @@ async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<
 }
 
 /** Whether a server has a problem that waiting will not solve. */
-function isPermanentFailure(verdict: ServerDiagnosis | undefined, waitedMs: number): boolean {
+function isPermanentFailure(diagnosis: ServerDiagnosis | undefined, waitedMs: number): boolean {
   const permanentProblems = [
     'unresolved',
     'foreign',
@@ -150,7 +151,7 @@ function isPermanentFailure(verdict: ServerDiagnosis | undefined, waitedMs: numb
     'tls-failed',
     ...(waitedMs >= STARTUP_GRACE_MS ? ['refused'] : []),
   ];
-  return verdict !== undefined && permanentProblems.includes(verdict.problem);
+  return diagnosis !== undefined && permanentProblems.includes(diagnosis.problem);
 }
 
 async function authenticate(
@@ -159,7 +160,7 @@ async function authenticate(
   deadline: number,
 ): Promise<void> {
   for (const { scheme, credential } of auth) {
-    connection.remember(scheme, credential);
+    connection.addCredential(scheme, credential);
     const reply = await connection.requestReply<SaslProblem>(
       (client, done) => client.authenticate(scheme, credential, done),
       deadline,

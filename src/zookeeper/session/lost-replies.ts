@@ -65,7 +65,7 @@ export function evaluateCreate(request: CreateRequest, current: NodeState | null
   return Buffer.compare(data, request.data) === 0 ? 'applied' : 'not-applied';
 }
 
-const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
+const SEQUENCE_SUFFIX = new RegExp(`^${SEQUENCE_NUMBER}$`);
 
 /**
  * Returns the children that a sequential create may have created, newest first. Their names are the requested name
@@ -73,6 +73,6 @@ const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
  */
 export function sequentialCandidates(name: string, children: readonly string[]): string[] {
   return children
-    .filter((child) => child.startsWith(name) && NUMBER.test(child.slice(name.length)))
+    .filter((child) => child.startsWith(name) && SEQUENCE_SUFFIX.test(child.slice(name.length)))
     .sort((a, b) => compareSequence(b.slice(name.length), a.slice(name.length)));
 }

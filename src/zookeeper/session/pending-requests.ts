@@ -41,8 +41,8 @@ export class PendingRequests {
     clearTimeout(this.#timer);
     this.#timerEndsAt = time;
     if (time === Infinity) return;
-    const leftMs = Math.max(1, Math.ceil(time - performance.now()));
+    const remainingMs = Math.max(1, Math.ceil(time - performance.now()));
     // The timer may outlive the requests, so it must not keep the process alive. The connection does that.
-    this.#timer = setTimeout(() => this.#abandonUntil(performance.now()), leftMs).unref();
+    this.#timer = setTimeout(() => this.#abandonUntil(performance.now()), remainingMs).unref();
   }
 }

@@ -34,16 +34,16 @@ export interface ProbeOptions {
 
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */
 export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
-  const half = { ...options, timeoutMs: options.timeoutMs / 2 };
-  const first = await sendSrvr(server, half);
+  const halfTimeout = { ...options, timeoutMs: options.timeoutMs / 2 };
+  const first = await sendSrvr(server, halfTimeout);
   if (first.isConclusive) return first.diagnosis;
   if (options.tls) {
-    const plain = await sendSrvr(server, { ...half, tls: undefined });
+    const plain = await sendSrvr(server, { ...halfTimeout, tls: undefined });
     return plain.diagnosis.serves === 'yes'
       ? { problem: 'no-tls', description: NO_TLS, serves: 'no' }
       : first.diagnosis;
   }
-  const speaksTls = await detectTls(server, half);
+  const speaksTls = await detectTls(server, halfTimeout);
   return speaksTls ? { problem: 'tls-only', description: TLS_ONLY, serves: 'no' } : first.diagnosis;
 }
 

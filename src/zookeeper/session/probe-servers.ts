@@ -55,7 +55,7 @@ export async function probeServers(
   signal: AbortSignal,
 ): Promise<ProbeResult[]> {
   const results = await resolveServers(servers, signal);
-  const verdicts = new Map<ProbeResult, ServerDiagnosis>();
+  const diagnoses = new Map<ProbeResult, ServerDiagnosis>();
   let onServing = (): void => undefined;
   const serving = new Promise<void>((resolve) => {
     onServing = resolve;
@@ -66,11 +66,11 @@ export async function probeServers(
       { ...result.address, name: result.server.host },
       { timeoutMs: timeMs, tls, signal },
     );
-    verdicts.set(result, diagnosis);
+    diagnoses.set(result, diagnosis);
     if (diagnosis.serves === 'yes') onServing();
   });
   await Promise.race([Promise.all(probes), serving.then(() => sleep(OTHER_SERVERS_WAIT_MS))]);
-  return results.map((result) => ({ ...result, diagnosis: verdicts.get(result) ?? result.diagnosis }));
+  return results.map((result) => ({ ...result, diagnosis: diagnoses.get(result) ?? result.diagnosis }));
 }
 
 async function resolveUntil({ host }: ServerAddress, signal: AbortSignal): Promise<string[]> {
@@ -94,12 +94,12 @@ export function diagnosesByServer(results: readonly ProbeResult[]): Diagnoses {
     'refused',
     'unresolved',
   ];
-  const verdicts = new Map<ServerAddress, ServerDiagnosis>();
+  const diagnoses = new Map<ServerAddress, ServerDiagnosis>();
   for (const { server, diagnosis } of results) {
     if (!diagnosis) continue;
-    const known = verdicts.get(server);
+    const known = diagnoses.get(server);
     if (!known || priority.indexOf(diagnosis.problem) < priority.indexOf(known.problem))
-      verdicts.set(server, diagnosis);
+      diagnoses.set(server, diagnosis);
   }
-  return verdicts;
+  return diagnoses;
 }

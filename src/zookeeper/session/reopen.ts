@@ -28,7 +28,7 @@ const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 
 export async function reopen(
   open: OpenClient,
   options: SessionOptions,
-  { resumeToken, timeoutMs, signal, remember }: ReopenRequest,
+  { resumeToken, timeoutMs, signal, addCredential }: ReopenRequest,
 ): Promise<Client | EndReason> {
   const maxAttemptMs = maxAttemptTimeoutMs({ sessionTimeoutMs: timeoutMs });
   const startedAt = performance.now();
@@ -38,7 +38,7 @@ export async function reopen(
   const isAborted = (): boolean => signal.aborted;
   while (!isAborted()) {
     const current = await refreshOptions(options);
-    for (const { scheme, credential } of current.auth ?? []) remember(scheme, credential);
+    for (const { scheme, credential } of current.auth ?? []) addCredential(scheme, credential);
     const { client, mayNeedMoreTime, diagnoses } = await attemptConnection(
       open,
       { ...current, sessionTimeoutMs: timeoutMs, signal },

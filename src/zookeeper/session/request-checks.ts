@@ -10,13 +10,13 @@ import { checkPath } from '../paths.js';
  */
 export const MAX_REQUEST_BYTES = 1_048_575;
 /** Space for everything in a request except its path and data. */
-const MARGIN = 100;
+const REQUEST_MARGIN = 100;
 /** Versions are signed 32-bit numbers in the client library; a larger one would overflow. */
 const MAX_INT32 = 2 ** 31 - 1;
 
 /** Returns a slight overestimate of the size in bytes of a request with this path and data. */
 export const requestSize = (serverPath: string, data: Uint8Array): number =>
-  MARGIN + Buffer.byteLength(serverPath) + data.byteLength;
+  REQUEST_MARGIN + Buffer.byteLength(serverPath) + data.byteLength;
 
 /** Returns the error for a request that is larger than the servers accept. */
 export const requestTooLargeError = (operation: ZnodeOperation, size: number): ZkdError =>
@@ -43,14 +43,14 @@ export function stepSize(step: TransactionStep, chroot = ''): number {
 }
 
 /** The maximum total of {@link stepSize} in one transaction, by the servers' default limit. */
-export const MAX_TRANSACTION_BYTES = MAX_REQUEST_BYTES - MARGIN;
+export const MAX_TRANSACTION_BYTES = MAX_REQUEST_BYTES - REQUEST_MARGIN;
 
 /** The exact overhead of each kind of step, which {@link STEP_MARGIN} only estimates. */
 const STEP_BYTES = { create: 25, set: 21, delete: 17, check: 17 } as const;
 
-/** Returns the size of a transaction in bytes, overestimated by at most {@link MARGIN}. */
+/** Returns the size of a transaction in bytes, overestimated by at most {@link REQUEST_MARGIN}. */
 export const transactionSize = (steps: readonly TransactionStep[], chroot: string): number =>
-  steps.reduce((sum, step) => sum + stepSize(step, chroot) - STEP_MARGIN + STEP_BYTES[step.kind], MARGIN);
+  steps.reduce((sum, step) => sum + stepSize(step, chroot) - STEP_MARGIN + STEP_BYTES[step.kind], REQUEST_MARGIN);
 
 /** The identity that the ACL scheme `auth` would refer to. */
 type Identity = Pick<ZooKeeperSession, 'hasCredentials' | 'isSuperUser'>;

@@ -9,10 +9,10 @@ export class SequentialTracker {
   readonly #inFlight = new Map<string, number>();
 
   /** Returns what a pending request with this name needs to know about the session's other requests. */
-  own(name: string): OwnSequentials {
+  forRequest(name: string): OwnSequentials {
     return {
       isClaimed: (path) => this.#claimedPaths.has(path),
-      isAlone: () => this.#inFlight.get(name) === 1,
+      isOnlyPending: () => this.#inFlight.get(name) === 1,
     };
   }
 

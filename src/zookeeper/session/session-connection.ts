@@ -17,7 +17,7 @@ export interface ReopenRequest {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   /** Adds a credential to those that are sent on the new connection. */
-  readonly remember: (scheme: string, credential: string) => void;
+  readonly addCredential: (scheme: string, credential: string) => void;
 }
 
 /**
@@ -98,7 +98,7 @@ export class SessionConnection {
   }
 
   /** Resolves with true when requests can be sent, and with false when the session has ended or the time is up. */
-  async connected(deadline: number): Promise<boolean> {
+  async waitUntilConnected(deadline: number): Promise<boolean> {
     for (;;) {
       if (this.#endReason !== undefined) return false;
       if (this.#state === 'connected') return true;
@@ -140,7 +140,7 @@ export class SessionConnection {
   }
 
   /** Stores a credential, which is sent again on each new connection. */
-  remember(scheme: string, credential: string): void {
+  addCredential(scheme: string, credential: string): void {
     const isKnown = this.#credentials.some((known) => known.scheme === scheme && known.credential === credential);
     if (!isKnown) this.#credentials.push({ scheme, credential });
   }
@@ -183,7 +183,12 @@ export class SessionConnection {
     const wasShort = elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS;
     this.#shortConnections = wasShort ? this.#shortConnections + 1 : 0;
     if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), signal);
-    return this.#reopen({ resumeToken, timeoutMs: this.#timeoutMs, signal, remember: this.remember.bind(this) });
+    return this.#reopen({
+      resumeToken,
+      timeoutMs: this.#timeoutMs,
+      signal,
+      addCredential: this.addCredential.bind(this),
+    });
   }
 
   /** Restores the credentials and watches on a new client. The server handles them before any later request. */
@@ -201,14 +206,14 @@ export class SessionConnection {
     this.#client.defer(task);
   }
 
-  #waitForStateChange(atMostMs: number): Promise<void> {
+  #waitForStateChange(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
         this.#wakeups.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, atMostMs);
+      const timer = setTimeout(wake, timeoutMs);
       this.#wakeups.add(wake);
     });
   }

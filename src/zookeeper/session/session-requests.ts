@@ -75,8 +75,8 @@ export class SessionRequests {
   }
 
   /** Extends the deadline of a read that has waited for others. Throws if the server has not replied for too long. */
-  extend(operation: ZnodeOperation, deadline: number, answeredAt: number): number {
-    const extended = Math.max(deadline, answeredAt + this.#timeoutMs);
+  extendDeadline(operation: ZnodeOperation, deadline: number, lastReplyAt: number): number {
+    const extended = Math.max(deadline, lastReplyAt + this.#timeoutMs);
     if (extended <= performance.now() && this.#connection.state === 'connected')
       throw timeoutError(operation, this.#timeoutMs);
     return extended;
@@ -123,32 +123,32 @@ export class SessionRequests {
   async send<Response>(request: Request<Response>, first?: FirstAttempt<Response>): Promise<FinalReply<Response>> {
     const { deadline, send, isWrite, lookUp, checkSize } = request;
     let previous = first;
-    let mayBeDone = false;
+    let mayBeApplied = false;
     let wasRepeated = false;
     for (let attempt = 1; ; attempt += 1) {
       const isConnected =
         previous !== undefined ||
         this.#connection.state === 'connected' ||
-        (await this.#connection.connected(deadline));
-      if (!isConnected) throw this.#notConnectedError(request, mayBeDone);
-      if (mayBeDone && checkSize) await waitAtMost(Math.max(0, deadline - performance.now()), checkSize());
-      if (mayBeDone && lookUp) {
+        (await this.#connection.waitUntilConnected(deadline));
+      if (!isConnected) throw this.#notConnectedError(request, mayBeApplied);
+      if (mayBeApplied && checkSize) await waitAtMost(Math.max(0, deadline - performance.now()), checkSize());
+      if (mayBeApplied && lookUp) {
         const found = await this.#lookUp(request, lookUp);
         if (found !== 'not-applied') return { code: 0, response: found.response, wasRepeated };
-        mayBeDone = false;
+        mayBeApplied = false;
       }
       const logEnd = this.#log?.(`${request.verb} ${request.path}`);
       const reply = previous ? previous.reply : await this.#connection.requestReply(send, deadline);
       logEnd?.(reply ? `code ${reply.code}` : 'no reply');
       previous = undefined;
       if (reply === undefined || SESSION_ENDED_CODES.includes(reply.code))
-        throw this.#noReplyError(request, reply?.code === NOT_SENT && !mayBeDone);
+        throw this.#noReplyError(request, reply?.code === NOT_SENT && !mayBeApplied);
       if (!CONNECTION_LOST_CODES.includes(reply.code) && !NOT_EXECUTED.includes(reply.code)) {
         this.#recordZxids(reply.response);
         return { ...reply, wasRepeated };
       }
       if (CONNECTION_LOST_CODES.includes(reply.code)) {
-        mayBeDone = isWrite ?? false;
+        mayBeApplied = isWrite ?? false;
         wasRepeated = true;
       }
       await sleep(backoffMs(attempt, MIN_BACKOFF_MS, MAX_BACKOFF_MS));
@@ -177,8 +177,8 @@ export class SessionRequests {
     return found;
   }
 
-  #notConnectedError(request: Request<unknown>, mayBeDone: boolean): ZkdError {
-    const outcome = outcomeOf(request, !mayBeDone);
+  #notConnectedError(request: Request<unknown>, mayBeApplied: boolean): ZkdError {
+    const outcome = outcomeOf(request, !mayBeApplied);
     return sessionError(this.#connection.endReason ?? 'connection-lost', request, { ...outcome, ...this.#endCause() });
   }
 

@@ -198,7 +198,9 @@ export class Session implements ZooKeeperSession {
       if (turn) await turn;
       let bytes: number | undefined;
       try {
-        const readDeadline = turn ? this.#requests.extend(operation, deadline, this.#window.lastReplyAt) : deadline;
+        const readDeadline = turn
+          ? this.#requests.extendDeadline(operation, deadline, this.#window.lastReplyAt)
+          : deadline;
         const response = await work(operation, readDeadline);
         bytes = bytesOf(response);
         return response;

@@ -59,9 +59,9 @@ const toLookupResult = <Response>(outcome: WriteOutcome, response: Response): Lo
 export async function lookUpSet(
   context: LookupContext,
   request: { readonly version: number; readonly data: Buffer },
-): Promise<LookupResult<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly observed: Stat }>> {
   const current = await readNodeState(context);
-  return current ? toLookupResult(evaluateSet(request, current), { seen: current.stat }) : 'unknown';
+  return current ? toLookupResult(evaluateSet(request, current), { observed: current.stat }) : 'unknown';
 }
 
 export async function lookUpDelete(
@@ -75,7 +75,7 @@ export async function lookUpDelete(
 export async function lookUpSetAcl(
   context: LookupContext,
   request: { readonly version: number; readonly acl: readonly AclEntry[] },
-): Promise<LookupResult<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly observed: Stat }>> {
   const stat = await context.reads.exists(context.operation, context.deadline);
   if (stat === null || stat.aversion < request.version || stat.aversion > request.version + 1) return 'unknown';
   if (stat.aversion === request.version) return 'not-applied';
@@ -83,7 +83,7 @@ export async function lookUpSetAcl(
     const { acl } = await context.reads.getAcl(context.operation, context.deadline);
     // The server replaces the scheme "auth" with the actual identities and may mask digests. If the lists differ, the
     // result is therefore unknown.
-    return normalizeAcl(request.acl) === normalizeAcl(acl) ? { response: { seen: stat } } : 'unknown';
+    return normalizeAcl(request.acl) === normalizeAcl(acl) ? { response: { observed: stat } } : 'unknown';
   } catch (error) {
     if (hasReason(error, 'no-auth')) return 'unknown';
     throw error;
@@ -99,7 +99,7 @@ const normalizeAcl = (acl: readonly AclEntry[]): string => acl.map(formatAclEntr
 export async function lookUpCreate(
   context: CreateLookupContext,
   creation: Creation & { readonly isStrict: boolean },
-): Promise<LookupResult<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly observed: Stat }>> {
   const isEphemeral = creation.mode === 'ephemeral';
   const { knownZxid, sessionId } = context;
   const current = await readNodeState(context);
@@ -109,7 +109,7 @@ export async function lookUpCreate(
     current,
   );
   if (outcome === 'applied' && creation.isStrict && !isEphemeral) return 'unknown';
-  return toLookupResult(outcome, { seen: current.stat });
+  return toLookupResult(outcome, { observed: current.stat });
 }
 
 /** The ephemeral sequential nodes of this session. */
@@ -117,7 +117,7 @@ export interface OwnSequentials {
   /** Whether another request is already known to have created this node. */
   isClaimed(path: string): boolean;
   /** Whether only one request with this name is pending. */
-  isAlone(): boolean;
+  isOnlyPending(): boolean;
 }
 
 /**
@@ -128,7 +128,7 @@ export interface OwnSequentials {
 export async function lookUpSequential(
   context: CreateLookupContext,
   { mode, data, hasAcl }: Creation,
-  own: OwnSequentials,
+  sequentials: OwnSequentials,
 ): Promise<LookupResult<string>> {
   const parent = parentPath(context.operation.path) ?? '/';
   const contextFor = (path: string): LookupContext => ({
@@ -136,24 +136,24 @@ export async function lookUpSequential(
     operation: { verb: context.operation.verb, path },
   });
   const children = await childrenOf(contextFor(parent));
-  const recent: { path: string; seen: NodeState }[] = [];
+  const recent: { path: string; observed: NodeState }[] = [];
   for (const name of sequentialCandidates(nodeName(context.operation.path), children).slice(0, MAX_CANDIDATES)) {
     const path = joinPath(parent, name);
-    const seen = await readNodeState(contextFor(path));
-    if (seen === null) continue;
-    if (BigInt(seen.stat.czxid) <= context.knownZxid) break;
-    recent.push({ path, seen });
+    const observed = await readNodeState(contextFor(path));
+    if (observed === null) continue;
+    if (BigInt(observed.stat.czxid) <= context.knownZxid) break;
+    recent.push({ path, observed });
   }
   if (mode !== 'ephemeral-sequential') return recent.length === 0 ? 'not-applied' : 'unknown';
   const owned = recent.filter(
-    ({ path, seen }) =>
-      seen.stat.ephemeralOwner === context.sessionId &&
-      (seen.data === null ? hasAcl : data.equals(seen.data)) &&
-      !own.isClaimed(path),
+    ({ path, observed }) =>
+      observed.stat.ephemeralOwner === context.sessionId &&
+      (observed.data === null ? hasAcl : data.equals(observed.data)) &&
+      !sequentials.isClaimed(path),
   );
   const [only] = owned;
   if (only === undefined) return 'not-applied';
-  return owned.length === 1 && own.isAlone() ? { response: only.path } : 'unknown';
+  return owned.length === 1 && sequentials.isOnlyPending() ? { response: only.path } : 'unknown';
 }
 
 async function childrenOf(context: LookupContext): Promise<readonly string[]> {

@@ -81,7 +81,7 @@ export class Writes {
   }
 
   async authenticate(operation: ZnodeOperation, deadline: number, scheme: string, credential: string): Promise<void> {
-    this.#connection.remember(scheme, credential);
+    this.#connection.addCredential(scheme, credential);
     const { code } = await this.#requests.send({
       ...operation,
       deadline,
@@ -218,7 +218,7 @@ export class Writes {
       send: (client, done) => client.create(path, bytes, { flags, ttlMs, acl }, done),
       lookUp: async () => {
         const creation = { mode, data: bytes, hasAcl };
-        if (isSequential(options)) return lookUpSequential(lookupContext, creation, this.#sequentials.own(path));
+        if (isSequential(options)) return lookUpSequential(lookupContext, creation, this.#sequentials.forRequest(path));
         const result = await lookUpCreate(lookupContext, { ...creation, isStrict: isStrict || hasAcl });
         return typeof result === 'string' ? result : { response: path };
       },
@@ -292,9 +292,9 @@ function withSchemeHint(error: unknown, operation: ZnodeOperation, acl: readonly
 }
 
 /** The stat that the server returned in its reply, or the one that was read because the reply was lost. */
-type StatResponse = WithStat | { readonly seen: Stat };
+type StatResponse = WithStat | { readonly observed: Stat };
 
-const statOf = (response: StatResponse): Stat => ('seen' in response ? response.seen : toStat(response.stat));
+const statOf = (response: StatResponse): Stat => ('observed' in response ? response.observed : toStat(response.stat));
 
 export const isSequential = ({ mode }: CreateOptions): boolean => mode?.endsWith('-sequential') ?? false;
 

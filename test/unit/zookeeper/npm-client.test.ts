@@ -210,7 +210,7 @@ describe('requests over the client of the npm package', () => {
     const { client, session, connection, next } = scripted();
     const other = new ScriptedClient().next(0).next(0, STAT).next(-127).next(0).next(0, STAT, none);
     next.push(other);
-    connection.remember('digest', 'alice:wonder');
+    connection.addCredential('digest', 'alice:wonder');
     const reading = session.get('/a');
     await nextTurn();
     client.emit('connecting', client);

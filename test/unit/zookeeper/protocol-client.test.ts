@@ -83,8 +83,8 @@ describe('a client', () => {
     const codes: number[] = [];
     client.requests.sync('/', (code) => codes.push(code));
     client.requests.authenticate('digest', 'a:b', (code) => codes.push(code));
-    client.lose();
-    client.lose();
+    client.handleLoss();
+    client.handleLoss();
     client.requests.sync('/', (code) => codes.push(code));
     expect([codes, lost]).toEqual([[-4, -4, -4], ['lost']]);
   });
@@ -102,7 +102,7 @@ describe('a client', () => {
     const codes: number[] = [];
     client.requests.authenticate('sasl', 'a:b', (code) => codes.push(code));
     client.requests.sync('/', (code) => codes.push(code));
-    client.lose();
+    client.handleLoss();
     expect(codes).toEqual([-4, -4]);
   });
 
@@ -110,8 +110,8 @@ describe('a client', () => {
     const first = connected().client;
     const second = connected();
     const connection = new SessionConnection(first, async () => second.client);
-    connection.remember('sasl', 'a:b');
-    first.lose();
+    connection.addCredential('sasl', 'a:b');
+    first.handleLoss();
     await expect.poll(() => second.written).not.toEqual([]);
     second.client.receive(header(1, -115));
     const limit = new RequestLimit(async () => true);
@@ -140,7 +140,7 @@ describe('a client', () => {
         } catch (error) {
           if (!(error instanceof RangeError)) throw error;
         }
-        client.lose();
+        client.handleLoss();
         expect(answers, 'each is answered once').toBe(3);
       }),
     );
@@ -240,7 +240,7 @@ describe('reads that are made together', () => {
     expect(answers.splice(0)).toEqual(['a', -4]);
     await ask();
     get('/c');
-    client.lose();
+    client.handleLoss();
     get('/d');
     expect(answers).toEqual([-4, -4, -4, -4]);
   });
