@@ -2,7 +2,8 @@
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import type { ContainerCalls, ContainerDetails, RestartPolicy } from '../containers.js';
-import { toCreateBody, toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
+import { toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
+import { toCreateBody } from './create-body.js';
 import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
 import { UNSUPPORTED_CALL, prepareContainer } from './podman.js';

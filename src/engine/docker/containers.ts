@@ -1,30 +1,16 @@
 /**
- * Converts containers between zkd's types and a Docker engine's JSON. Pure. The types for the JSON are defined here,
- * and every field that some engine version omits is optional. Formats: Docker Engine API 1.41 (create, list, inspect,
- * events).
+ * Converts the containers in a Docker engine's list and inspect responses to zkd's types (Docker Engine API 1.41).
+ * Pure. The types for the JSON are defined here, and every field that some engine version omits is optional.
  */
 import type {
   ContainerDetails,
   ContainerHealth,
   ContainerNetwork,
-  ContainerSpec,
   ContainerState,
   ContainerSummary,
-  EngineEvent,
-  HealthCheck,
   Labels,
-  VolumeMount,
 } from '../engine.js';
-import { toHostLimits } from './limits.js';
-import {
-  toPortBindings,
-  exposedPorts,
-  listedPorts,
-  toPortMap,
-  publishedPorts,
-  type ListedPorts,
-  type PortMap,
-} from './ports.js';
+import { toPortBindings, exposedPorts, listedPorts, publishedPorts, type ListedPorts, type PortMap } from './ports.js';
 
 type Nullable<T> = T | null | undefined;
 interface Endpoint {
@@ -95,56 +81,6 @@ export interface InspectedContainer {
 interface HealthCheckResult {
   readonly Start: string;
   readonly ExitCode: number;
-}
-
-/** A line of `GET /events`. */
-export interface EventMessage {
-  readonly Type: string;
-  readonly Action: string;
-  readonly Actor: { readonly ID: string; readonly Attributes?: Nullable<Record<string, string>> };
-  readonly time: number;
-  /** Only podman has this field. Docker's action ends with the result: `health_status: healthy`. */
-  readonly HealthStatus?: string;
-}
-
-/** Returns the body of the request that creates a container and its missing volumes. */
-export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
-  const ports = spec.ports ?? [];
-  return omitUndefined({
-    Image: spec.image,
-    Entrypoint: spec.entrypoint,
-    Cmd: spec.command,
-    Env: spec.env && formatEnv(spec.env),
-    Labels: spec.labels,
-    Hostname: spec.hostname,
-    User: spec.user,
-    Healthcheck: spec.healthCheck && toHealthCheckBody(spec.healthCheck),
-    ExposedPorts: Object.fromEntries(ports.map(({ containerPort }) => [`${containerPort}/tcp`, {}])),
-    HostConfig: omitUndefined({
-      Mounts: spec.mounts?.map(toMountBody),
-      Tmpfs: spec.tmpfs,
-      RestartPolicy: omitUndefined({
-        Name: spec.restart ?? 'no',
-        MaximumRetryCount: spec.restart === 'on-failure' ? spec.restartRetries : undefined,
-      }),
-      ...toHostLimits(spec),
-      CapDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
-      CapAdd: spec.addedCapabilities,
-      AutoRemove: spec.autoRemove,
-      SecurityOpt: spec.noNewPrivileges === true ? ['no-new-privileges:true'] : undefined,
-      LogConfig: spec.logRotation && {
-        Type: 'json-file',
-        Config: { 'max-size': String(spec.logRotation.maxSizeBytes), 'max-file': String(spec.logRotation.maxFiles) },
-      },
-      NetworkMode: spec.network,
-      PortBindings: toPortMap(ports),
-    }),
-    // Podman rejects these settings for a container that has no network of its own.
-    NetworkingConfig:
-      spec.network === undefined || /^(none$|container:)/.test(spec.network)
-        ? undefined
-        : { EndpointsConfig: { [spec.network]: endpointSettings(spec.network, spec) } },
-  });
 }
 
 /** Converts a listed container. */
@@ -221,28 +157,6 @@ function toLastHealthCheck(last: HealthCheckResult | undefined): ContainerDetail
 }
 
 /**
- * Converts a line of the event stream. The nanoseconds are read from the line itself, because they exceed 2^53 and the
- * JSON parser rounds them.
- */
-export function toEngineEvent(message: EventMessage, line: string): EngineEvent {
-  const nanoseconds = /"timeNano":\d+(\d{9})\}$/.exec(line)?.[1] ?? '000000000';
-  return {
-    time: `${new Date(message.time * 1000).toISOString().slice(0, 19)}.${nanoseconds}Z`,
-    type: message.Type,
-    action: actionOf(message),
-    id: message.Actor.ID,
-    attributes: message.Actor.Attributes ?? {},
-  };
-}
-
-/** Returns the action of an event as Docker names it. Podman uses different names for some container events. */
-function actionOf({ Type, Action, HealthStatus }: EventMessage): string {
-  if (Type !== 'container') return Action;
-  if (Action === 'health_status' && HealthStatus !== undefined) return `health_status: ${HealthStatus}`;
-  return Action === 'remove' ? 'destroy' : Action;
-}
-
-/**
  * Converts an engine's time to UTC and keeps the nanoseconds. Networks and volumes have times in the engine's time
  * zone.
  */
@@ -263,41 +177,6 @@ export function formatEnv(env: Readonly<Record<string, string>>): string[] {
 export function parseEnvEntry(text: string): [string, string] {
   const equals = text.indexOf('=');
   return equals === -1 ? [text, ''] : [text.slice(0, equals), text.slice(equals + 1)];
-}
-
-/**
- * Returns the settings of a network endpoint. Docker 20.10.24 replaces a network's id with its name at creation. If two
- * networks have that name, the start fails as ambiguous unless the id is repeated here.
- */
-function endpointSettings(network: string, { networkAliases }: ContainerSpec): Record<string, unknown> {
-  return omitUndefined({ Aliases: networkAliases, NetworkID: /^[0-9a-f]{64}$/.test(network) ? network : undefined });
-}
-
-function toMountBody({ volume, hostPath, target, labels, noCopy, readOnly }: VolumeMount): Record<string, unknown> {
-  const mount = { Target: target, ReadOnly: readOnly };
-  if (hostPath !== undefined) return omitUndefined({ ...mount, Type: 'bind', Source: hostPath });
-  return omitUndefined({
-    ...mount,
-    Type: 'volume',
-    Source: volume,
-    VolumeOptions: omitUndefined({ NoCopy: noCopy, Labels: labels }),
-  });
-}
-
-function toHealthCheckBody({
-  test,
-  intervalMs,
-  timeoutMs,
-  startPeriodMs,
-  retries,
-}: HealthCheck): Record<string, unknown> {
-  const nanoseconds = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : ms * 1e6);
-  const times = {
-    Interval: nanoseconds(intervalMs),
-    Timeout: nanoseconds(timeoutMs),
-    StartPeriod: nanoseconds(startPeriodMs),
-  };
-  return omitUndefined({ Test: test, ...times, Retries: retries });
 }
 
 function toNetworks(attached: Networks): ContainerNetwork[] {
@@ -341,9 +220,4 @@ function stripLeadingSlash(name: string): string {
 
 function parseTimestamp(time: string): string | null {
   return time === '' || time.startsWith('0001-01-01') ? null : toUtc(time);
-}
-
-/** Removes the keys whose value is undefined. */
-function omitUndefined(body: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== undefined));
 }

@@ -1,7 +1,7 @@
 /** Implements the engine interface for one Docker engine. Calls are independent, so any number may run in parallel. */
 import type { Engine, EngineEvent } from '../engine.js';
 import { containerCalls } from './container-calls.js';
-import { toEngineEvent, type EventMessage } from './containers.js';
+import { toEngineEvent, type EventMessage } from './events.js';
 import { imageCalls, type FindCredentials } from './images.js';
 import { containerIoCalls } from './container-io-calls.js';
 import type { DockerLink } from './link.js';

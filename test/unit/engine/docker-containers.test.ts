@@ -1,13 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import {
-  toCreateBody,
-  toContainerDetails,
-  toEngineEvent,
-  toContainerSummary,
-  toUtc,
-} from '../../../src/engine/docker/containers.js';
+import { toContainerDetails, toContainerSummary, toUtc } from '../../../src/engine/docker/containers.js';
 import type { InspectedContainer, ListedContainer } from '../../../src/engine/docker/containers.js';
 import { formatFilters, toImageSummary, toNetworkBody, toPullQuery } from '../../../src/engine/docker/resources.js';
+import { toCreateBody } from '../../../src/engine/docker/create-body.js';
+import { toEngineEvent } from '../../../src/engine/docker/events.js';
 
 const NETWORK_ID = '3fd3bbd242e58f2969c3b2dfac89876efd9532282ef65c955f580b24faad0769';
 
