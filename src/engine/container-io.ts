@@ -139,8 +139,8 @@ export interface ContainerIoCalls {
   /** Runs a command in a running container and waits until it exits. */
   exec(id: string, options: ExecOptions): Promise<ExecResult>;
   /**
-   * Starts a command in a running container and returns immediately, with the streams attached. If the command cannot be
-   * started, `end()` reports the error.
+   * Starts a command in a running container and returns immediately, with the streams attached. If the command cannot
+   * be started, `end()` reports the error.
    */
   attachExec(id: string, options: AttachedExecOptions): Promise<AttachedExec>;
   /** Yields log lines in the engine's order; with `follow` until the container ends or `signal` aborts. */

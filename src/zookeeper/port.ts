@@ -222,8 +222,8 @@ export interface SessionOptions {
    */
   readonly refresh?: () => Promise<Partial<SessionAccess>>;
   /**
-   * Minimizes the load on a server that may be at its limits. The client uses one connection at a time, does not request
-   * a second session while the first may still be granted, and `close` waits until the server has ended the session.
+   * Minimizes the load on a server that may be at its limits. The client uses one connection at a time, and does not
+   * request a second session while the first may still be granted. `close` waits until the server has ended it.
    */
   readonly isProbe?: boolean;
   readonly signal?: AbortSignal;

@@ -42,8 +42,8 @@ export interface RoundTripOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   /**
-   * The closed session of an earlier round trip. If set, the round trip only tries to resume it, which writes nothing: a
-   * follower has to contact its leader before it can reply that the session has ended.
+   * The closed session of an earlier round trip. If set, the round trip only tries to resume it, which writes nothing:
+   * a follower has to contact its leader before it can reply that the session has ended.
    */
   readonly after?: SessionKey | undefined;
   /** How many empty transactions are sent; one by default. */

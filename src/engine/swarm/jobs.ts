@@ -28,8 +28,8 @@ export class Jobs {
   }
 
   /**
-   * Runs a job and returns its result. With `onlyErrors`, the output is read only after a failure, because the swarm may
-   * not deliver the logs of a host that has just come back, although that host runs jobs.
+   * Runs a job and returns its result. With `onlyErrors`, the output is read only after a failure, because the swarm
+   * may not deliver the logs of a host that has just come back, although that host runs jobs.
    */
   run(job: Job, { onlyErrors = false } = {}): Promise<ExecResult> {
     return this.#runUntil(

@@ -203,8 +203,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * Closes the disconnected library instance, which keeps the session. This must happen before another socket is opened,
-   * because that socket may get the same descriptor, which is still registered with the event loop.
+   * Closes the disconnected library instance, which keeps the session. This must happen before another socket is
+   * opened, because that socket may get the same descriptor, which is still registered with the event loop.
    */
   drop(): void {
     if (this.#isClosed) return;
@@ -220,8 +220,8 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * Sends a `sync`, because the server may lag behind what the session has seen. This retries only if the server did not
-   * execute the request. After a connection loss, the next client sends its own.
+   * Sends a `sync`, because the server may lag behind what the session has seen. This retries only if the server did
+   * not execute the request. After a connection loss, the next client sends its own.
    */
   #catchUp(): void {
     this.sync('/', (code) => {

@@ -175,7 +175,7 @@ export class ProtocolClient implements Client {
     const xid = reader.int();
     const zxid = reader.long();
     const code = reader.int();
-    // Since 3.9, an event carries the zxid of its transaction. That transaction may have more events, so skip this zxid.
+    // Since 3.9, an event carries the zxid of its transaction. More events may follow for it, so skip this zxid.
     if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
     if (xid === XID.event) this.#fire(reader);

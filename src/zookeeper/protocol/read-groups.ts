@@ -6,7 +6,7 @@
 import type { SupportCheck } from '../server-release.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The number of reads in a group. It is small because the server needs about three times a reply's size to build it. */
+/** The number of reads in a group. It is small because building a reply takes the server three times its size. */
 export const GROUP_SIZE = 8;
 /** Checking the server's version takes another connection, which pays off only after this many reads or bytes. */
 const MIN_READS = 256;

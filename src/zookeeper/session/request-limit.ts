@@ -25,8 +25,8 @@ export class RequestLimit {
   }
 
   /**
-   * Checks whether the servers accept a request of this size. Probes run one at a time, because one often makes the next
-   * unnecessary. If a probe cannot be sent, the default limit applies.
+   * Checks whether the servers accept a request of this size. Probes run one at a time, because one often makes the
+   * next unnecessary. If a probe cannot be sent, the default limit applies.
    */
   async acceptsRequestSize(size: number): Promise<boolean> {
     if (!this.#isKnown(size)) {

@@ -21,7 +21,7 @@ export interface Request<Response> extends ZnodeOperation {
   readonly deadline: number;
   readonly send: Send<Response>;
   readonly isWrite?: boolean;
-  /** Called after the reply to a write was lost. Rejects if the connection was closed because the write is too large. */
+  /** Called after the reply to a write was lost. Rejects if its size made the server close the connection. */
   readonly checkSize?: () => Promise<void>;
   /**
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
