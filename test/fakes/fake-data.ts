@@ -11,7 +11,7 @@ export interface FakeData {
 }
 
 const logOf = ({ files }: FakeContainer): string => files.get(LOG)?.content?.toString() ?? '';
-/** A log as ZooKeeper writes it was put there by a test of backups, and stays as it is. */
+/** Whether a log is in ZooKeeper's real format. Backup tests write such logs, and the fake leaves them unchanged. */
 const isReal = (log: string): boolean => log !== '' && !log.startsWith('{');
 
 export function dataOf(container: FakeContainer): FakeData {

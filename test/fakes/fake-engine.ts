@@ -1,8 +1,7 @@
 /**
- * A container engine in memory, for the tests of rooms and commands. Passes the contract suite that the real adapter
- * passes. Refuses in the real engine's words and translates them as the adapter does, so that errors are the same,
- * message and details. Programs do not run: a test says through `onStart`, `onExec`, `onStop`, `exit` and `log` what a
- * program would do.
+ * An in-memory container engine for the tests of modules and commands. It passes the same contract suite as the real
+ * adapter. It fails with the real engine's messages and translates them as the adapter does, so the errors are
+ * identical. Programs do not run: tests simulate them through `onStart`, `onExec`, `onStop`, `exit` and `log`.
  */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
@@ -28,7 +27,7 @@ export interface FakeImage {
   /** TCP ports its programs listen on. */
   readonly exposes?: readonly number[];
   readonly stopSignal?: string;
-  /** Paths that become anonymous volumes where the container mounts nothing. */
+  /** The paths that become anonymous volumes unless the container mounts something there. */
   readonly volumes?: readonly string[];
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -43,7 +42,7 @@ export interface FakeContainer {
   readonly volumes: ReadonlyMap<string, string>;
   readonly createdAt: string;
   readonly log: port.LogLine[];
-  /** By name; `network` is known once attached. */
+  /** The networks by name. `network` is the id, which is known once the container is attached. */
   readonly networks: Map<string, { network: string | undefined; address: string; aliases: readonly string[] }>;
   state: port.ContainerState;
   ports: port.PortBinding[];
@@ -56,7 +55,7 @@ export interface FakeContainer {
   restartPolicy: NonNullable<port.ContainerSpec['restart']>;
   health: port.ContainerDetails['health'];
   lastHealthCheck: port.ContainerDetails['lastHealthCheck'];
-  /** A program that was told to end is not restarted by its policy. */
+  /** Whether the container was stopped explicitly, so that its restart policy does not apply. */
   endsOnPurpose: boolean;
   restartTimer: NodeJS.Timeout | undefined;
 }
@@ -74,39 +73,38 @@ export interface FakeCall {
 
 const IMMEDIATE_SIGNALS: Readonly<Record<string, number>> = { HUP: 1, INT: 2, QUIT: 3, KILL: 9, TERM: 15 };
 
-/** See the head of the file. */
 export class FakeEngine implements port.Engine {
   endpoint: port.EngineEndpoint = { kind: 'unix', url: 'unix:///fake.sock', remoteHost: null, source: 'a test' };
   identity: port.EngineIdentity = { id: 'FAKE:ENGINE', name: 'fake-host' };
   version: port.EngineInfo = { engineVersion: '20.10.24', apiVersion: '1.41', os: 'linux', architecture: 'amd64' };
-  /** The name of the container the process is said to run in; it runs on a host where absent. */
+  /** The name of the container that zkd appears to run in. By default, zkd runs on the host. */
   ownContainer: string | undefined;
-  /** Every call of the port's methods, in order. */
+  /** Every call of an `Engine` method, in order. */
   readonly calls: FakeCall[] = [];
   /**
-   * What a program does when it starts, for instance end again (`engine.exit`) or write files. Awaited before the start
-   * returns.
+   * Simulates what a program does at its start, such as exiting (`engine.exit`) or writing files. The start call waits
+   * for it.
    */
   onStart: ((container: FakeContainer) => void | Promise<void>) | undefined;
-  /** What a command run inside answers; nothing and exit code 0 where absent. */
+  /** Returns the result of a command in a container. Default: no output and exit code 0. */
   onExec:
     | ((
         container: FakeContainer,
         options: port.ExecOptions,
       ) => Partial<port.ExecResult> | Promise<Partial<port.ExecResult>>)
     | undefined;
-  /** What a command with its streams attached does; as `onExec`, once its input has ended, where absent. */
+  /** Simulates a command with attached streams. By default, `onExec` is called once the input has ended. */
   onAttach: ((container: FakeContainer, options: port.AttachedExecOptions) => FakeCommand | undefined) | undefined;
   /** All commands that were attached to, in order. */
   readonly attached: FakeExec[] = [];
   /**
-   * The exit code of a program that is sent TERM; undefined where it does not listen and is killed after the timeout.
-   * 143 where absent.
+   * Returns the exit code of a program that receives TERM, or undefined if it ignores the signal and has to be killed.
+   * Default: 143.
    */
   onStop: ((container: FakeContainer) => number | undefined) | undefined;
   /**
-   * What a registry answers to a pull: an image, or the words it refuses with. Refuses as without a network where
-   * absent. Until it calls `report`, the engine sends no progress.
+   * Returns the registry's response to a pull: an image or an error message. By default, the pull fails as it does
+   * without a network. The engine sends no progress until `report` is called.
    */
   onPull:
     | ((
@@ -114,13 +112,13 @@ export class FakeEngine implements port.Engine {
         report: (progress: port.PullProgress) => void,
       ) => FakeImage | string | Promise<FakeImage | string>)
     | undefined;
-  /** The first pause before a restart by policy; each further one is twice as long. */
+  /** The delay before the first automatic restart. It doubles with each restart. */
   restartDelayMs = 1;
 
-  /** The hosts of the swarm that it manages; none where absent. */
+  /** The hosts of the swarm that this engine manages. By default, it is not a manager. */
   hosts: SwarmHost[] | undefined;
 
-  /** Containers need their network when they are created, and each network has a name of its own. */
+  /** Whether to behave like podman: a network must exist before its containers, and network names are unique. */
   isLikePodman = false;
 
   readonly #containers = new Map<string, FakeContainer>();
@@ -131,14 +129,14 @@ export class FakeEngine implements port.Engine {
   readonly #volumes = new Map<string, FakeVolume>();
   readonly #failures = new Map<string, Error[]>();
   readonly #taken: { address: string; port: number }[] = [];
-  readonly #remembered: port.EngineEvent[] = [];
+  readonly #pastEvents: port.EngineEvent[] = [];
   readonly #listeners = new Set<(event: port.EngineEvent) => void>();
   readonly #wakers = new Set<() => void>();
   #breaks = 0;
   #count = 0;
   #tick = 0n;
 
-  // --- What tests do to it ---
+  // --- Controls for tests ---
 
   removeImages(): void {
     this.#images.clear();
@@ -156,35 +154,35 @@ export class FakeEngine implements port.Engine {
     });
   }
 
-  /** Lets the next call of a method reject. Several queue up. */
+  /** Makes the next call of a method reject. Repeated calls queue more failures. */
   failNext(method: Method, error: Error): void {
     this.#failures.set(method, [...(this.#failures.get(method) ?? []), error]);
   }
 
-  /** Takes a port of the host, as a process would that is no container. */
+  /** Occupies a port of the host, as a process outside any container would. */
   occupyPort(portNumber: number, address = '0.0.0.0'): void {
     this.#taken.push({ address, port: portNumber });
   }
 
-  /** Ends the program of a container by itself; its restart policy applies. */
+  /** Makes the program of a container exit on its own, so that its restart policy applies. */
   exit(idOrName: string, exitCode: number, { oom = false }: { readonly oom?: boolean } = {}): void {
     const container = this.#get(idOrName);
     container.outOfMemory = oom;
     this.#ended(container, exitCode);
   }
 
-  /** Lets a container log a line. */
+  /** Adds a line to the log of a container. */
   log(idOrName: string, line: string, stream: port.LogLine['stream'] = 'stdout'): void {
     this.#get(idOrName).log.push({ time: this.#now(), stream, line });
     this.#wake();
   }
 
-  /** Lets the engine tell an event of a container that does nothing else. */
+  /** Emits an event for a container without changing its state. */
   emitEvent(idOrName: string, action: string, attributes: Readonly<Record<string, string>> = {}): void {
     this.#emit(action, this.#get(idOrName), attributes);
   }
 
-  /** Ends every stream of events, as an engine does that is restarted. */
+  /** Breaks every event stream, as a restart of the engine does. */
   breakEvents(): void {
     this.#breaks += 1;
     this.#wake();
@@ -196,12 +194,12 @@ export class FakeEngine implements port.Engine {
     if (health !== null) this.#emit(`health_status: ${health}`, container);
   }
 
-  /** Looks into a container without a recorded call. */
+  /** Returns a container without recording a call. */
   container(idOrName: string): FakeContainer {
     return this.#get(idOrName);
   }
 
-  // --- The port ---
+  // --- The Engine interface ---
 
   info(): Promise<port.EngineInfo> {
     return this.#call('info', [], 'get its version', () => this.version);
@@ -215,7 +213,7 @@ export class FakeEngine implements port.Engine {
     return this;
   }
 
-  /** Those that belong to no container, by name. */
+  /** The secrets that belong to no container, by name. */
   readonly secrets = new Map<string, string>();
 
   createSecret(name: string, content: string): Promise<boolean> {
@@ -260,14 +258,14 @@ export class FakeEngine implements port.Engine {
       }
       const image = this.#image(spec.image);
       if (image === undefined) throw new EngineApiError(404, `No such image: ${withTag(spec.image)}`);
-      this.#mustBeFree(spec.name);
+      this.#assertNameIsFree(spec.name);
       const isOnNetwork = [...this.#networks.values()].some(({ name }) => name === spec.network);
       if (this.isLikePodman && spec.network !== undefined && !isOnNetwork)
         throw new EngineApiError(404, `unable to find network with name or ID ${spec.network}: network not found`);
       if (spec.placement && !this.hosts?.some(({ id }) => id === spec.placement?.host))
         throw new EngineApiError(400, `node ${spec.placement.host} not found`);
       const container = this.#newContainer(spec, image);
-      place(container);
+      writeSwarmFiles(container);
       this.#containers.set(container.id, container);
       this.#emit('create', container);
       return container.id;
@@ -306,7 +304,7 @@ export class FakeEngine implements port.Engine {
       const wasAlive = isAlive(container);
       if (wasAlive) this.#stop(container);
       Object.assign(container, { spec, image: this.#image(spec.image) ?? container.image });
-      place(container);
+      writeSwarmFiles(container);
       if (wasAlive) await this.#start(container);
     });
   }
@@ -334,7 +332,7 @@ export class FakeEngine implements port.Engine {
       const container = this.#get(id);
       if (!isAlive(container))
         throw new EngineApiError(409, `Cannot kill container: ${id}: Container ${container.id} is not running`);
-      // As Docker: any signal sent by hand means that the next end is wanted.
+      // As in Docker, any explicit signal disables the restart policy for the next exit.
       container.endsOnPurpose = true;
       if (container.state === 'restarting') return;
       const number = IMMEDIATE_SIGNALS[signal.replace(/^SIG/, '')];
@@ -347,7 +345,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('pauseContainer', [id], `pause container "${id}"`, () => {
       const container = this.#get(id);
       if (container.state === 'paused') return;
-      this.#mustRun(container);
+      this.#assertRunning(container);
       container.state = 'paused';
       this.#emit('pause', container);
     });
@@ -372,8 +370,8 @@ export class FakeEngine implements port.Engine {
       if (isAlive(container)) {
         if (options.force !== true) {
           const procedure = container.state === 'paused' ? 'Unpause and then stop' : 'Stop';
-          const words = `You cannot remove a ${container.state} container ${container.id}. ${procedure} the container before attempting removal or force remove`;
-          throw new EngineApiError(409, words);
+          const message = `You cannot remove a ${container.state} container ${container.id}. ${procedure} the container before attempting removal or force remove`;
+          throw new EngineApiError(409, message);
         }
         container.endsOnPurpose = true;
         if (container.state !== 'restarting') this.#emit('kill', container, { signal: '9' });
@@ -397,7 +395,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('renameContainer', [id, name], `rename container "${id}" to "${name}"`, () => {
       const container = this.#get(id);
       if (container.name === name) return;
-      this.#mustBeFree(name);
+      this.#assertNameIsFree(name);
       container.name = name;
       this.#emit('rename', container);
     });
@@ -438,7 +436,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('listContainers', [labels], 'list containers', () =>
       [...this.#containers.values()]
         .map((container) => this.#summary(container))
-        .filter((summary) => carries(summary.labels, labels))
+        .filter((summary) => hasLabels(summary.labels, labels))
         .reverse(),
     );
   }
@@ -450,8 +448,8 @@ export class FakeEngine implements port.Engine {
         if (container.files.get(root) === undefined)
           throw new EngineApiError(404, `Could not find the file ${root} in container ${id}`);
         for (const { path, content } of entries) {
-          const there = content === undefined ? undefined : container.files.get(path);
-          if (there && there.content === undefined) {
+          const existing = content === undefined ? undefined : container.files.get(path);
+          if (existing && existing.content === undefined) {
             throw new EngineApiError(
               400,
               `cannot overwrite directory "${path}" with non-directory "${posix.relative(root, path)}"`,
@@ -465,14 +463,14 @@ export class FakeEngine implements port.Engine {
   }
 
   findFile(id: string, path: string): Promise<port.FileSummary | undefined> {
-    return this.#call('findFile', [id, path], `look at ${path} of container "${id}"`, () => {
+    return this.#call('findFile', [id, path], `inspect ${path} in container "${id}"`, () => {
       const file = this.#get(id).files.get(path);
       return file?.content && { sizeBytes: file.content.length, mode: file.mode };
     });
   }
 
   findChangeTime(id: string, path: string): Promise<number | undefined> {
-    return this.#call('findChangeTime', [id, path], `read ${path} of container "${id}"`, () =>
+    return this.#call('findChangeTime', [id, path], `read ${path} in container "${id}"`, () =>
       this.#get(id).files.changeTime(path),
     );
   }
@@ -481,20 +479,20 @@ export class FakeEngine implements port.Engine {
     return this.#call(
       'readFile',
       [id, path],
-      `read ${path} of container "${id}"`,
+      `read ${path} in container "${id}"`,
       () => this.#get(id).files.get(path)?.content,
     );
   }
 
   readEntry(id: string, path: string): Promise<(port.FileEntry & { readonly content: Buffer }) | undefined> {
-    return this.#call('readEntry', [id, path], `read ${path} of container "${id}"`, () => {
+    return this.#call('readEntry', [id, path], `read ${path} in container "${id}"`, () => {
       const file = this.#get(id).files.get(path);
       return file?.content && { path, ...file, content: file.content };
     });
   }
 
   readFiles(id: string, path: string): Promise<ReadonlyMap<string, Buffer>> {
-    return this.#call('readFiles', [id, path], `read ${path} of container "${id}"`, () =>
+    return this.#call('readFiles', [id, path], `read ${path} in container "${id}"`, () =>
       this.#get(id).files.files(path),
     );
   }
@@ -504,7 +502,7 @@ export class FakeEngine implements port.Engine {
   }
 
   hasFile(id: string, folder: string, prefix: string): Promise<boolean> {
-    return this.#call('hasFile', [id, folder], `read ${folder} of container "${id}"`, () =>
+    return this.#call('hasFile', [id, folder], `read ${folder} in container "${id}"`, () =>
       [...this.#get(id).files.files(folder)].some(
         ([path, { length }]) => path.startsWith(`${folder}/${prefix}`) && length > 0,
       ),
@@ -531,14 +529,14 @@ export class FakeEngine implements port.Engine {
       [id, options],
       `run ${options.command[0] ?? 'nothing'} in container "${id}"`,
       async () => {
-        const container = this.#mayRunInside(id);
+        const container = this.#getForExec(id);
         const result = {
           exitCode: 0,
           stdout: Buffer.alloc(0),
           stderr: Buffer.alloc(0),
           ...(await this.onExec?.(container, options)),
         };
-        // Whoever looks afterwards would not believe it.
+        // Really delete the files, so that later reads are consistent with the successful `rm`.
         if (options.command[0] === 'rm' && result.exitCode === 0)
           for (const path of options.command.slice(1)) container.files.delete(path);
         return result;
@@ -552,7 +550,7 @@ export class FakeEngine implements port.Engine {
       [id, options],
       `run ${options.command[0] ?? 'nothing'} in container "${id}"`,
       () => {
-        const container = this.#mayRunInside(id);
+        const container = this.#getForExec(id);
         const exec = new FakeExec(options, this.onAttach?.(container, options) ?? this.#asExec(container));
         this.attached.push(exec);
         return exec;
@@ -576,7 +574,7 @@ export class FakeEngine implements port.Engine {
         yield line;
       } else {
         if (!isAlive(container) || !this.#containers.has(container.id)) return;
-        await this.#woken(signal);
+        await this.#waitForChange(signal);
       }
     }
   }
@@ -585,9 +583,9 @@ export class FakeEngine implements port.Engine {
     const { labels, signal, since, until } = options;
     const queue: port.EngineEvent[] = [];
     const listen = (event: port.EngineEvent): void => {
-      if (carries(event.attributes, labels)) queue.push(event);
+      if (hasLabels(event.attributes, labels)) queue.push(event);
     };
-    for (const event of since ? this.#remembered : []) if (event.time >= (since ?? '')) listen(event);
+    for (const event of since ? this.#pastEvents : []) if (event.time >= (since ?? '')) listen(event);
     const opened = this.#call('events', [options], 'follow events', () => undefined);
     opened.catch(() => undefined);
     this.#listeners.add(listen);
@@ -603,7 +601,7 @@ export class FakeEngine implements port.Engine {
               action: 'follow events',
               endpoint: this.endpoint,
             });
-          if (event === undefined) await this.#woken(signal);
+          if (event === undefined) await this.#waitForChange(signal);
           else yield event;
         }
       } finally {
@@ -614,21 +612,21 @@ export class FakeEngine implements port.Engine {
   }
 
   pullImage(reference: string, options: port.PullOptions = {}): Promise<void> {
-    const attempt = {
+    const operation = {
       action: `pull image "${reference}"`,
       endpoint: this.endpoint,
       reason: 'image-unavailable',
     } as const;
-    return this.#call('pullImage', [reference, options], attempt.action, async () => {
+    return this.#call('pullImage', [reference, options], operation.action, async () => {
       options.onRequest?.();
       const pull = Promise.resolve(
         this.onPull?.(reference, (progress) => options.onProgress?.(progress)) ??
           'Get "https://registry.invalid/v2/": dial tcp: lookup registry.invalid: no such host',
       );
-      const answer = await Promise.race([aborted(options.signal), pull]);
-      if (answer === undefined) throw pullCancelledError(reference, options.signal?.reason);
-      if (typeof answer !== 'string') return this.addImage(reference, answer);
-      throw toZkdError(new EngineApiError(500, answer), attempt);
+      const response = await Promise.race([aborted(options.signal), pull]);
+      if (response === undefined) throw pullCancelledError(reference, options.signal?.reason);
+      if (typeof response !== 'string') return this.addImage(reference, response);
+      throw toZkdError(new EngineApiError(500, response), operation);
     });
   }
 
@@ -641,7 +639,7 @@ export class FakeEngine implements port.Engine {
 
   listImages(labels: port.LabelFilter): Promise<port.ImageSummary[]> {
     return this.#call('listImages', [labels], 'list images', () =>
-      [...this.#images.values()].filter((image) => carries(image.labels, labels)).map(imageSummary),
+      [...this.#images.values()].filter((image) => hasLabels(image.labels, labels)).map(imageSummary),
     );
   }
 
@@ -669,7 +667,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('listNetworks', [filter], 'list networks', () =>
       [...this.#networks.values()].filter(
         ({ name, labels }) =>
-          (filter.name === undefined || filter.name === name) && carries(labels, filter.labels ?? {}),
+          (filter.name === undefined || filter.name === name) && hasLabels(labels, filter.labels ?? {}),
       ),
     );
   }
@@ -751,7 +749,7 @@ export class FakeEngine implements port.Engine {
       [...this.#volumes.values()]
         .filter(
           ({ name, labels }) =>
-            (filter.names === undefined || filter.names.includes(name)) && carries(labels, filter.labels ?? {}),
+            (filter.names === undefined || filter.names.includes(name)) && hasLabels(labels, filter.labels ?? {}),
         )
         .map(({ name, labels, createdAt }) => ({ name, labels, createdAt })),
     );
@@ -779,13 +777,13 @@ export class FakeEngine implements port.Engine {
     return Promise.resolve();
   }
 
-  // --- Inside ---
+  // --- Internals ---
 
   async #call<T>(method: Method, args: readonly unknown[], action: string, work: () => T | Promise<T>): Promise<T> {
     this.calls.push({ method, args });
     await Promise.resolve();
-    const [failure, ...later] = this.#failures.get(method) ?? [];
-    this.#failures.set(method, later);
+    const [failure, ...remaining] = this.#failures.get(method) ?? [];
+    this.#failures.set(method, remaining);
     try {
       if (failure !== undefined) throw failure;
       return await work();
@@ -798,7 +796,7 @@ export class FakeEngine implements port.Engine {
   #newContainer(spec: port.ContainerSpec, image: port.ImageSummary & FakeImage): FakeContainer {
     const own = emptyTree();
     for (const [path, content] of Object.entries(image.files ?? {})) addFile(own, path, content);
-    // The host has no files here: what is mounted from there is empty.
+    // The fake host has no files, so bind mounts are empty.
     const mounts = (spec.mounts ?? []).filter(({ hostPath }) => hostPath === undefined);
     for (const target of image.volumes ?? []) {
       if (!mounts.some((mount) => mount.target === target) && spec.tmpfs?.[target] === undefined)
@@ -857,9 +855,9 @@ export class FakeEngine implements port.Engine {
   #stop(container: FakeContainer): void {
     container.endsOnPurpose = true;
     if (container.state !== 'restarting') this.#emit('kill', container, { signal: '15' });
-    const listens = this.onStop === undefined ? 143 : this.onStop(container);
-    if (listens === undefined) this.#emit('kill', container, { signal: '9' });
-    this.#ended(container, listens ?? 137);
+    const exitCode = this.onStop === undefined ? 143 : this.onStop(container);
+    if (exitCode === undefined) this.#emit('kill', container, { signal: '9' });
+    this.#ended(container, exitCode ?? 137);
     this.#emit('stop', container);
   }
 
@@ -891,7 +889,7 @@ export class FakeEngine implements port.Engine {
       // Tests share their process, so a crash loop would go on with the clock of a later one.
       if (expect.getState().currentTestName === currentTestName) void this.#restart(container);
     }, delayMs);
-    // Nothing keeps a test process alive that waits for nothing.
+    // The timer must not keep the test process alive.
     container.restartTimer.unref();
   }
 
@@ -949,11 +947,11 @@ export class FakeEngine implements port.Engine {
     });
   }
 
-  #mustBeFree(name: string): void {
+  #assertNameIsFree(name: string): void {
     const owner = [...this.#containers.values()].find((container) => container.name === name);
     if (owner === undefined) return;
-    const words = `Conflict. The container name "/${name}" is already in use by container "${owner.id}". You have to remove (or rename) that container to be able to reuse that name.`;
-    throw new EngineApiError(409, words);
+    const message = `Conflict. The container name "/${name}" is already in use by container "${owner.id}". You have to remove (or rename) that container to be able to reuse that name.`;
+    throw new EngineApiError(409, message);
   }
 
   #volume(name: string, labels: port.Labels, anonymous: boolean): FakeVolume {
@@ -995,9 +993,9 @@ export class FakeEngine implements port.Engine {
   }
 
   #find(idOrName: string): FakeContainer | undefined {
-    const isMeant = ({ id, name }: FakeContainer): boolean =>
+    const matches = ({ id, name }: FakeContainer): boolean =>
       name === idOrName || id === idOrName || (idOrName.length >= 12 && id.startsWith(idOrName));
-    return [...this.#containers.values()].find(isMeant);
+    return [...this.#containers.values()].find(matches);
   }
 
   #get(idOrName: string): FakeContainer {
@@ -1006,17 +1004,17 @@ export class FakeEngine implements port.Engine {
     return container;
   }
 
-  #mustRun({ id, state }: FakeContainer): void {
+  #assertRunning({ id, state }: FakeContainer): void {
     if (state === 'restarting')
       throw new EngineApiError(409, `Container ${id} is restarting, wait until the container is running`);
     if (state !== 'running') throw new EngineApiError(409, `Container ${id} is not running`);
   }
 
-  #mayRunInside(id: string): FakeContainer {
+  #getForExec(id: string): FakeContainer {
     const container = this.#get(id);
     if (container.state === 'paused')
       throw new EngineApiError(409, `Container ${id} is paused, unpause the container before exec`);
-    this.#mustRun(container);
+    this.#assertRunning(container);
     return container;
   }
 
@@ -1090,11 +1088,11 @@ export class FakeEngine implements port.Engine {
 
   #emit(action: string, { id, name, spec, image }: FakeContainer, more: Readonly<Record<string, string>> = {}): void {
     const attributes = { ...image.labels, ...spec.labels, image: spec.image, name, ...more };
-    this.#tell({ time: this.#now(), type: 'container', action, id, attributes });
+    this.#publish({ time: this.#now(), type: 'container', action, id, attributes });
   }
 
   #emitNetwork(action: string, { id, name }: port.NetworkSummary, container: FakeContainer): void {
-    this.#tell({
+    this.#publish({
       time: this.#now(),
       type: 'network',
       action,
@@ -1103,8 +1101,8 @@ export class FakeEngine implements port.Engine {
     });
   }
 
-  #tell(event: port.EngineEvent): void {
-    this.#remembered.push(event);
+  #publish(event: port.EngineEvent): void {
+    this.#pastEvents.push(event);
     for (const listener of this.#listeners) listener(event);
     this.#wake();
   }
@@ -1114,7 +1112,7 @@ export class FakeEngine implements port.Engine {
     this.#wakers.clear();
   }
 
-  #woken(signal: AbortSignal | undefined): Promise<void> {
+  #waitForChange(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
         signal?.removeEventListener('abort', done);
@@ -1136,7 +1134,7 @@ export class FakeEngine implements port.Engine {
     return `172.20.${Math.floor(this.#count / 250) % 250}.${2 + (this.#count % 250)}`;
   }
 
-  /** Never the same twice, as nanoseconds never are. */
+  /** Returns the current time with fake nanoseconds, so that no two timestamps are equal. */
   #now(): string {
     this.#tick = (this.#tick + 1n) % 1_000_000n;
     return `${new Date().toISOString().slice(0, -1)}${this.#tick.toString().padStart(6, '0')}Z`;
@@ -1150,25 +1148,27 @@ function aborted(signal: AbortSignal | undefined): Promise<undefined> {
   });
 }
 
-/** Asked again each time: between two questions others have run. */
+/** Whether the signal has aborted. A function call keeps TypeScript from narrowing the value across an `await`. */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
 function exposedPorts({ image, ports, spec }: FakeContainer): port.ExposedPort[] {
-  const bound = (one: number): port.ExposedPort['bindings'] =>
+  const bound = (exposedPort: number): port.ExposedPort['bindings'] =>
     ports
-      .filter(({ containerPort }) => containerPort === one)
+      .filter(({ containerPort }) => containerPort === exposedPort)
       .map(({ hostAddress, hostPort }) => ({ hostAddress, hostPort }));
   const all = new Set([...(image.exposes ?? []), ...(spec.ports ?? []).map(({ containerPort }) => containerPort)]);
-  return [...all].sort((a, b) => a - b).map((one) => ({ port: one, protocol: 'tcp', bindings: bound(one) }));
+  return [...all]
+    .sort((a, b) => a - b)
+    .map((exposedPort) => ({ port: exposedPort, protocol: 'tcp', bindings: bound(exposedPort) }));
 }
 
 function isAlive({ state }: FakeContainer): boolean {
   return state === 'running' || state === 'paused' || state === 'restarting';
 }
 
-function carries(labels: Readonly<Record<string, string>>, filter: port.LabelFilter): boolean {
+function hasLabels(labels: Readonly<Record<string, string>>, filter: port.LabelFilter): boolean {
   return Object.entries(filter).every(([key, value]) => (value === true ? key in labels : labels[key] === value));
 }
 
@@ -1185,10 +1185,10 @@ function copyBelow(from: FakeTree, target: string, to: FakeTree): void {
     if (path.startsWith(`${target}/`)) to.set(posix.join('/', path.slice(target.length)), file);
 }
 
-/** Gives a container the files that the swarm has for it. */
-function place({ files, spec }: FakeContainer): void {
-  const { files: given = [], secret } = spec.placement ?? {};
-  for (const { path, content, mode } of [...given, ...(secret ? [secret] : [])]) {
+/** Writes a container's swarm configs and secrets into its file system. */
+function writeSwarmFiles({ files, spec }: FakeContainer): void {
+  const { files: swarmFiles = [], secret } = spec.placement ?? {};
+  for (const { path, content, mode } of [...swarmFiles, ...(secret ? [secret] : [])]) {
     files.put({ path: posix.dirname(path), mode: 0o755, uid: 0, gid: 0 });
     files.put({ path, content, mode, uid: 1000, gid: 1000 });
   }

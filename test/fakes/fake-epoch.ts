@@ -1,11 +1,11 @@
-/** What the scripts of a rescue do with the files of a member. */
+/** Simulates the scripts that a rescue runs on the files of a member. */
 import type { ExecResult } from '../../src/engine/index.js';
 import type { FakeContainer } from './fake-engine.js';
 
 /** The one session that every member has. */
 export const OPEN_SESSION_ID = 0x100_0000_0000_0001n;
 
-/** Returns undefined for other commands. */
+/** Runs a rescue script. Returns undefined for other commands. */
 export function runEpochScript({ files }: FakeContainer, command: readonly string[]): Partial<ExecResult> | undefined {
   const [script, epoch = '', log = '', ...parts] = command.slice(3);
   const put = (path: string, content: Buffer | string): unknown =>

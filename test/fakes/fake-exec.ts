@@ -13,24 +13,24 @@ import type {
 /** The command's side. */
 export interface FakeProgram {
   readonly options: AttachedExecOptions;
-  /** What comes in, until its end; without input it ends at once. */
+  /** The command's stdin. It ends immediately if the command has no input. */
   readonly input: AsyncIterable<Buffer>;
-  /** Resolves once somebody has read it. */
+  /** Writes output, and resolves once it has been read. */
   readonly write: (data: Buffer | string, stream?: OutputChunk['stream']) => Promise<void>;
   /** Called for each signal from now on; until then a signal ends the command. */
   readonly onSignal: (listener: (name: string) => void) => void;
   /** Resolves with the first signal. */
   readonly signalled: () => Promise<string>;
-  /** The size of its terminal now. */
+  /** Returns the current size of the terminal. */
   readonly size: () => TerminalSize | undefined;
 }
 
-/** What a command does: answers its exit code, or the engine's words on why it cannot start. */
+/** Simulates a command. Returns its exit code, or the engine's message if it cannot start. */
 export type FakeCommand = (program: FakeProgram) => number | string | Promise<number | string>;
 
-const NUMBERS: Readonly<Record<string, number>> = { HUP: 1, INT: 2, QUIT: 3, KILL: 9, PIPE: 13, TERM: 15 };
+const SIGNAL_NUMBERS: Readonly<Record<string, number>> = { HUP: 1, INT: 2, QUIT: 3, KILL: 9, PIPE: 13, TERM: 15 };
 
-/** Items handed from one side to the other, each waited for. */
+/** Passes items from a writer to a reader. The writer waits until each item has been taken. */
 class Channel<T> {
   readonly #items: { readonly item: T; readonly taken: () => void }[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -51,13 +51,13 @@ class Channel<T> {
     this.#wake();
   }
 
-  /** Whoever takes from it gets the error. */
+  /** Closes the channel, and makes the reader fail with this error. */
   fail(error: unknown): void {
     this.#failure = error instanceof Error ? error : new Error(String(error));
     this.close();
   }
 
-  /** Whoever still waits for a taker waits no longer. */
+  /** Closes the channel, discards its items, and releases all waiting writers. */
   drop(): void {
     this.close();
     for (const { taken } of this.#items.splice(0)) taken();
@@ -83,9 +83,8 @@ class Channel<T> {
   }
 }
 
-/** See the head of the file. */
 export class FakeExec implements AttachedExec {
-  /** What was done to it, for tests: `signal INT`, `resize 80x24`, `end of input`, `close`. */
+  /** The calls that were made, such as `signal INT`, `resize 80x24`, `end of input` and `close`. */
   readonly calls: string[] = [];
   readonly #output = new Channel<OutputChunk>();
   readonly #input = new Channel<Buffer>();
@@ -107,7 +106,7 @@ export class FakeExec implements AttachedExec {
       signalled: () => new Promise((resolve) => this.#listeners.push(resolve)),
       size: () => this.#size,
     };
-    // Not before whoever starts it has it in hand.
+    // Start the command only after the caller has received this object.
     const run = async (): Promise<number | string> => {
       await new Promise((resolve) => setImmediate(resolve));
       return command(program);
@@ -143,10 +142,10 @@ export class FakeExec implements AttachedExec {
   async signal(name: string): Promise<boolean> {
     this.calls.push(`signal ${name}`);
     if (this.#isOver) return false;
-    if (this.#listeners.length === 0) this.#kill(128 + (NUMBERS[name] ?? 0));
+    if (this.#listeners.length === 0) this.#kill(128 + (SIGNAL_NUMBERS[name] ?? 0));
     for (const listener of this.#listeners) listener(name);
-    // As Docker: no command's end is told in a container while one that has ended there has output that nobody has
-    // read.
+    // As in Docker, the signalling command does not finish while another command in the container has exited with
+    // unread output.
     await new Promise((resolve) => setImmediate(resolve));
     await this.#output.emptied();
     return true;

@@ -14,12 +14,12 @@ export interface FakeFile {
   readonly gid: number;
 }
 
-/** By path below the tree's root, which is `/`. */
+/** The entries of a tree, by their path below its root, `/`. */
 export type FakeTree = Map<string, FakeFile>;
 
 const ROOT_DIRECTORY: FakeFile = { mode: 0o755, uid: 0, gid: 0 };
 
-/** A new tree that holds nothing but its root. */
+/** Returns a tree that contains only its root. */
 export function emptyTree(): FakeTree {
   return new Map([['/', ROOT_DIRECTORY]]);
 }
@@ -27,7 +27,7 @@ export function emptyTree(): FakeTree {
 /** When the entries of each tree were changed. Each change takes a millisecond. */
 const changeTimes = new WeakMap<FakeTree, Map<string, number>>();
 
-/** What a container sees: its own tree, and volumes over it. */
+/** The file system of a container: its own tree, with volumes mounted over it. */
 export class FakeFileSystem {
   readonly #own: FakeTree;
   /** Target -> tree. */
@@ -40,15 +40,15 @@ export class FakeFileSystem {
   }
 
   get(path: string): FakeFile | undefined {
-    const { tree, key } = this.#place(path);
+    const { tree, key } = this.#locate(path);
     return tree.get(key);
   }
 
-  /** Writes one entry; false where the directory above it is missing or is a file. */
+  /** Writes one entry. Returns false if its parent is missing or is a file. */
   put(entry: FileEntry): boolean {
     const parent = this.get(posix.dirname(posix.resolve('/', entry.path)));
     if (parent === undefined || parent.content !== undefined) return false;
-    const { tree, key } = this.#place(entry.path);
+    const { tree, key } = this.#locate(entry.path);
     const { mode, uid, gid, content } = entry;
     const isNew = !tree.has(key);
     if (isNew) touch(tree, posix.dirname(key));
@@ -58,12 +58,12 @@ export class FakeFileSystem {
   }
 
   delete(path: string): void {
-    const { tree, key } = this.#place(path);
+    const { tree, key } = this.#locate(path);
     if (tree.delete(key)) touch(tree, posix.dirname(key));
   }
 
   changeTime(path: string): number | undefined {
-    const { tree, key } = this.#place(path);
+    const { tree, key } = this.#locate(path);
     return tree.has(key) ? (changeTimes.get(tree)?.get(key) ?? 0) : undefined;
   }
 
@@ -76,18 +76,18 @@ export class FakeFileSystem {
     for (const [mount, tree] of [['/', this.#own] as const, ...this.#mounted]) {
       for (const [key, { content }] of tree) {
         const absolute = posix.join(mount, key);
-        if (content !== undefined && isBelow(absolute) && this.#place(absolute).tree === tree)
+        if (content !== undefined && isBelow(absolute) && this.#locate(absolute).tree === tree)
           found.set(absolute, content);
       }
     }
     return found;
   }
 
-  #place(path: string): { tree: FakeTree; key: string } {
+  #locate(path: string): { tree: FakeTree; key: string } {
     const absolute = posix.resolve('/', path);
     const target = [...this.#mounted.keys()]
       .filter((mount) => absolute === mount || absolute.startsWith(`${mount}/`))
-      .sort((one, other) => other.length - one.length)[0];
+      .sort((a, b) => b.length - a.length)[0];
     const tree = target === undefined ? undefined : this.#mounted.get(target);
     if (target === undefined || tree === undefined) return { tree: this.#own, key: absolute };
     return { tree, key: absolute.slice(target.length) || '/' };

@@ -1,4 +1,4 @@
-/** The host's listening ports in a test that must not open sockets: all are free but those a test takes. */
+/** Fakes the host's ports for tests that must not open sockets. All ports are free unless a test occupies them. */
 import net from 'node:net';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
@@ -7,8 +7,8 @@ function refuseConnection(this: net.Socket): net.Socket {
 }
 
 /**
- * Replaces listening for a whole file, also for what it prepares before its tests; answers the set of taken ports,
- * emptied before each test.
+ * Replaces `listen` for a whole test file, including its setup. Returns the set of occupied ports, which is cleared
+ * before each test.
  */
 export function useFakeHostPorts(): Set<number> {
   const taken = new Set<number>();

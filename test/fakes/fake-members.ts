@@ -1,8 +1,8 @@
 /**
- * ZooKeeper servers for the containers of a FakeEngine: they read the configuration that was really written into their
- * volumes, elect a leader among the running voters, and answer four-letter words in the words of ZooKeeper 3.9. As the
- * real ones they refuse a transaction log without its snapshot, and a configuration without themselves. They carry out
- * `reconfig`. A test tells single members to misbehave.
+ * ZooKeeper servers for the containers of a FakeEngine. They read the configuration that zkd wrote into their volumes,
+ * elect a leader among the running voters, execute `reconfig`, and respond to four-letter words like ZooKeeper 3.9.
+ * Like real servers, they reject a transaction log without its snapshot, and a configuration that does not list them.
+ * A test can make individual members misbehave.
  */
 import { posix } from 'node:path';
 import type { ContainerState, ExecOptions, ExecResult } from '../../src/engine/index.js';
@@ -16,27 +16,27 @@ import type { FakeZooKeeper } from './fake-session.js';
 import { acceptsClient, parseCertificate, runTrustScript, trustStoreOf } from './fake-trust.js';
 import { countWatches, isSessionWord, formatSessionReport } from './session-reports.js';
 
-/** What a member does instead of serving well. */
+/** The ways in which a member can be faulty. */
 export interface Misbehaviour {
-  /** It gives no status, for this reason. */
+  /** Probes of the member fail for this reason. */
   readonly probeFailure?: 'port-closed' | 'closed' | 'silent' | 'not-serving' | 'not-whitelisted';
-  /** Words outside its whitelist. */
+  /** The four-letter words that are not on its whitelist. */
   readonly forbids?: readonly string[];
-  /** It takes itself for another member. */
+  /** The member reports this id instead of its own. */
   readonly serverId?: number;
-  /** It does not know of this member. */
+  /** The member's configuration omits the server with this id. */
   readonly without?: number;
-  /** It claims this mode. */
+  /** The member reports this mode. */
   readonly mode?: 'leader' | 'follower' | 'observer' | 'standalone';
   /** It has just lost contact with the others, and still reports its old role. */
   readonly isCutOff?: boolean;
   /** It keeps the trust store of its start, although it is configured to reload it. */
   readonly ignoresReload?: boolean;
-  /** Transactions it is behind. */
+  /** The number of transactions that the member is behind. */
   readonly lag?: number;
-  /** It stayed in an earlier epoch. */
+  /** The earlier epoch in which the member has stayed. */
   readonly epoch?: number;
-  /** Ends at every start with this code, after these words. */
+  /** The member logs these lines and exits with this code at every start. */
   readonly crash?: { readonly exitCode: number; readonly logLines?: readonly string[]; readonly oom?: boolean };
 }
 
@@ -47,7 +47,7 @@ interface Server {
   servers: ReadonlyMap<number, string>;
   readonly standalone: boolean;
   mismatches: number;
-  /** The kinds of clients, as configured at its start. */
+  /** The kinds of connections that the server accepts, as configured at its start. */
   readonly accepts: { readonly plain: boolean; readonly tls: boolean };
   readonly expiresAt: Date | undefined;
   /** The trust store at its start. */
@@ -64,24 +64,24 @@ const DYNAMIC = '/conf/zoo.cfg.dynamic.100000000';
 const UP: ContainerState = 'running';
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-/** See the head of the file. Takes the engine's `onStart` for itself. */
+/** Replaces the engine's `onStart` and `onExec` hooks with its own. */
 export class FakeMembers {
   readonly #engine: FakeEngine;
   readonly #servers = new Map<string, Server>();
   readonly #quorums = new Map<string, Quorum>();
   /** The list of servers as it was changed last, by the ensemble's random id. */
   readonly #changed = new Map<string, ReadonlyMap<number, string>>();
-  /** How often it was changed. */
+  /** The version of that list, by the ensemble's random id. */
   readonly #versions = new Map<string, number>();
   readonly #misbehaviours = new Map<string, Misbehaviour>();
   #isBroken: (zooCfg: string) => boolean = () => false;
-  /** Every question, as `word host:port`. */
+  /** Every four-letter word that was sent, as `word host:port`. */
   readonly queries: string[] = [];
   /** How many writes were logged, by round trips too. */
   writes = 0;
   /** A member that has missed this many writes gets the leader's whole tree. */
   snapshotSyncAfter = Infinity;
-  /** Whose sessions they tell of; without one they know none. */
+  /** The fake ZooKeeper whose sessions the members report. Without one, they report none. */
   znodes: FakeZooKeeper | undefined;
 
   constructor(engine: FakeEngine) {
@@ -90,13 +90,13 @@ export class FakeMembers {
     engine.onExec = (container, options) => this.#exec(container, options);
   }
 
-  /** Lets a member, by its container's name, misbehave from now on; undefined lets it be well again. */
+  /** Makes the member with this container name misbehave from now on. Undefined makes it healthy again. */
   setMisbehaviour(container: string, misbehaviour: Misbehaviour | undefined): void {
     if (misbehaviour) this.#misbehaviours.set(container, misbehaviour);
     else this.#misbehaviours.delete(container);
   }
 
-  /** Every server whose zoo.cfg fits ends at its start, as one does that cannot read a value. */
+  /** Makes every server whose zoo.cfg matches exit at its start, as a server does that cannot parse a value. */
   crashWhere(isBroken: (zooCfg: string) => boolean): void {
     this.#isBroken = isBroken;
   }
@@ -107,12 +107,12 @@ export class FakeMembers {
     if (quorum) quorum.counter += count;
   }
 
-  /** Who leads now. */
+  /** Returns the id of the current leader. */
   leader(cluster: string): number | undefined {
     return this.#quorumOf(cluster)?.leader;
   }
 
-  readonly #answer: FourLetterProbe = async (address, word, { signal, onCertificate }) => {
+  readonly #respond: FourLetterProbe = async (address, word, { signal, onCertificate }) => {
     this.queries.push(`${word} ${address.host}:${address.port}`);
     await Promise.resolve();
     signal?.throwIfAborted();
@@ -159,10 +159,11 @@ export class FakeMembers {
     return { outcome: 'done', session: { id: 1n, password: Buffer.alloc(16) } };
   };
 
-  /** A probe whose four-letter words a test answers or watches. */
-  readonly probeWith = (answer: FourLetterProbe): ServerProbe => Object.assign(answer, { roundTrip: this.#roundTrip });
+  /** Returns a probe whose four-letter words are handled by the test. */
+  readonly probeWith = (respond: FourLetterProbe): ServerProbe =>
+    Object.assign(respond, { roundTrip: this.#roundTrip });
 
-  readonly probe = this.probeWith(this.#answer);
+  readonly probe = this.probeWith(this.#respond);
 
   /** Lets a quorum log a write, which creates a znode if one is named. Returns whether it was acknowledged. */
   write(cluster: string, znode?: string): boolean {
@@ -171,12 +172,15 @@ export class FakeMembers {
     if (!leader) return false;
     this.writes += 1;
     if (this.#quorumOf(cluster)?.counter === 0) this.commit(cluster);
-    const led = dataOf(leader.container);
+    const leaderData = dataOf(leader.container);
     for (const server of servers) {
       // A follower gets what came after its last write, and keeps a gap before that.
-      const own = this.#syncedData(server, led);
-      const znodes = [...own.znodes.filter(([at]) => at <= led.last), ...led.znodes.filter(([at]) => at > own.last)];
-      if (znodes.join() !== led.znodes.join()) server.mismatches += 1;
+      const own = this.#syncedData(server, leaderData);
+      const znodes = [
+        ...own.znodes.filter(([at]) => at <= leaderData.last),
+        ...leaderData.znodes.filter(([at]) => at > own.last),
+      ];
+      if (znodes.join() !== leaderData.znodes.join()) server.mismatches += 1;
       putData(server.container, {
         last: this.writes,
         znodes: znode === undefined ? znodes : [...znodes, [this.writes, znode]],
@@ -186,16 +190,16 @@ export class FakeMembers {
   }
 
   /** The member's data, or the leader's if it is so far behind that it gets a snapshot. */
-  #syncedData({ container, cluster }: Server, led: ReturnType<typeof dataOf>): ReturnType<typeof dataOf> {
+  #syncedData({ container, cluster }: Server, leaderData: ReturnType<typeof dataOf>): ReturnType<typeof dataOf> {
     const own = dataOf(container);
-    if (led.last - own.last < this.snapshotSyncAfter) return own;
+    if (leaderData.last - own.last < this.snapshotSyncAfter) return own;
     const { epoch = 0, counter = 0 } = this.#quorumOf(cluster) ?? {};
     const zxid = (BigInt(epoch) << 32n) + BigInt(counter);
     this.#engine.log(container.id, `Getting a snapshot from leader 0x${zxid.toString(16)}`);
-    return led;
+    return leaderData;
   }
 
-  /** The servers that reach the leader; none if they are no quorum. */
+  /** Returns the servers that reach the leader, or none if they are not a quorum. */
   #committing(cluster: string): Server[] {
     const reached = this.#running(cluster).filter(
       ({ container }) => !this.#misbehaviours.get(container.name)?.isCutOff,
@@ -312,36 +316,36 @@ export class FakeMembers {
     if (!standalone && list) learn(server, list);
   }
 
-  /** What `zkCli.sh` does with a `reconfig`. */
+  /** Simulates the rescue scripts, the trust store script, and `reconfig` in `zkCli.sh`. */
   #exec(container: FakeContainer, { command, stdin = '' }: ExecOptions): Partial<ExecResult> {
-    const ofRescue = runEpochScript(container, command);
-    if (ofRescue) return ofRescue;
-    const ofTrust = runTrustScript(container, command, String(stdin));
-    if (ofTrust) return ofTrust;
-    const words = [...command, String(stdin)].join('\n');
-    const [, action, what = ''] = /^reconfig (?:-v \S+ )?-(add|remove|members) (\S+)$/m.exec(words) ?? [];
-    const version = /^reconfig -v (\S+)/m.exec(words)?.[1];
-    const asked = this.#servers.get(container.id);
-    if (!words.includes('zkCli.sh') || action === undefined || !asked) return {};
-    const refuse = (why: string): Partial<ExecResult> => ({ exitCode: 1, stderr: Buffer.from(why) });
-    if (asked.standalone) return refuse('Command failed: Unimplemented');
-    if (action === 'add' && !what.includes(';')) return refuse('KeeperErrorCode = BadArguments');
-    const quorum = this.#quorumOf(asked.cluster);
-    if (!quorum) return refuse('ConnectionLoss exception');
-    const present = this.#versionOf(container);
-    if (version !== undefined && version !== present) return refuse('KeeperErrorCode = BadVersion');
-    this.#versions.set(ensembleOf(container), Number.parseInt(present, 16) + 1);
-    const list = new Map(action === 'members' ? [] : asked.servers);
-    for (const part of what.split(',')) {
+    const rescueResult = runEpochScript(container, command);
+    if (rescueResult) return rescueResult;
+    const trustResult = runTrustScript(container, command, String(stdin));
+    if (trustResult) return trustResult;
+    const input = [...command, String(stdin)].join('\n');
+    const [, action, members = ''] = /^reconfig (?:-v \S+ )?-(add|remove|members) (\S+)$/m.exec(input) ?? [];
+    const version = /^reconfig -v (\S+)/m.exec(input)?.[1];
+    const target = this.#servers.get(container.id);
+    if (!input.includes('zkCli.sh') || action === undefined || !target) return {};
+    const reject = (message: string): Partial<ExecResult> => ({ exitCode: 1, stderr: Buffer.from(message) });
+    if (target.standalone) return reject('Command failed: Unimplemented');
+    if (action === 'add' && !members.includes(';')) return reject('KeeperErrorCode = BadArguments');
+    const quorum = this.#quorumOf(target.cluster);
+    if (!quorum) return reject('ConnectionLoss exception');
+    const currentVersion = this.#versionOf(container);
+    if (version !== undefined && version !== currentVersion) return reject('KeeperErrorCode = BadVersion');
+    this.#versions.set(ensembleOf(container), Number.parseInt(currentVersion, 16) + 1);
+    const list = new Map(action === 'members' ? [] : target.servers);
+    for (const part of members.split(',')) {
       const [, id, line] = /^server\.(\d+)=(\S+)$/.exec(part) ?? [];
       if (id !== undefined && line !== undefined) list.set(Number(id), line);
       else list.delete(Number(part));
     }
     this.#changed.set(ensembleOf(container), list);
-    for (const server of this.#running(asked.cluster)) learn(server, list);
-    // A leader that removes itself hands over, and drops all connections before it answers.
-    if (!list.has(quorum.leader)) return refuse('ConnectionLoss exception');
-    return { stdout: Buffer.from(`${what.replaceAll(',', '\n')}\nCommitted new configuration`) };
+    for (const server of this.#running(target.cluster)) learn(server, list);
+    // A leader that removes itself hands over, and drops all connections before it replies.
+    if (!list.has(quorum.leader)) return reject('ConnectionLoss exception');
+    return { stdout: Buffer.from(`${members.replaceAll(',', '\n')}\nCommitted new configuration`) };
   }
 
   /** The version of the list of servers, in hex. */
@@ -361,7 +365,7 @@ export class FakeMembers {
     );
   }
 
-  /** The leader of the running voters; elected again where it went away, undefined without a quorum. */
+  /** Returns the quorum of the running voters, or undefined if there is none. Elects a new leader if necessary. */
   #quorumOf(cluster: string): Quorum | undefined {
     const running = this.#running(cluster);
     const [first] = running;
@@ -394,8 +398,7 @@ export class FakeMembers {
     if (!quorum) return undefined;
     const leads = quorum.leader === server.id;
     const isObserver = (server.servers.get(server.id) ?? '').includes(':observer');
-    const mode =
-      misbehaviour.mode ?? (server.standalone ? 'standalone' : leads ? 'leader' : isObserver ? 'observer' : 'follower');
+    const mode = misbehaviour.mode ?? modeOf(server, leads, isObserver);
     const epoch = misbehaviour.epoch ?? (quorum.counter === 0 && !leads ? quorum.epoch - 1 : quorum.epoch);
     const followers = this.#running(server.cluster).filter(
       ({ id, servers, container }) =>
@@ -421,6 +424,12 @@ interface State {
   readonly mismatches: number;
 }
 
+function modeOf({ standalone }: Server, leads: boolean, isObserver: boolean): string {
+  if (standalone) return 'standalone';
+  if (leads) return 'leader';
+  return isObserver ? 'observer' : 'follower';
+}
+
 const ensembleOf = ({ spec }: FakeContainer): string => spec.labels?.['zkd.ensemble'] ?? '';
 
 /** A server stores the list that the others use, also if it is not in it. */
@@ -430,7 +439,7 @@ function learn(server: Server, list: ReadonlyMap<number, string>): void {
   server.container.files.put({ path: DYNAMIC, content: lines, mode: 0o644, uid: 1000, gid: 1000 });
 }
 
-/** What a member on a swarm does before its server starts. */
+/** Writes the configuration that a member on a swarm generates before its server starts. */
 function writeOwnConfiguration({ files, spec }: FakeContainer): void {
   const textOf = (path: string): string => files.get(path)?.content?.toString() ?? '';
   const id = spec.env?.['ZOO_MY_ID'] ?? '';
@@ -443,7 +452,7 @@ function writeOwnConfiguration({ files, spec }: FakeContainer): void {
   files.put({ path: '/data/myid', content: `${id}\n`, ...owner });
 }
 
-/** As ZooKeeper rewrites its configuration when it boots. */
+/** Moves the server lines into the dynamic configuration, as ZooKeeper does at its start. */
 function rewrite({ files }: FakeContainer, zooCfg: string): void {
   const lines = zooCfg.split('\n').filter(Boolean);
   const owner = { mode: 0o644, uid: 1000, gid: 1000 };

@@ -1,8 +1,7 @@
 /**
- * ZooKeeper and its sessions in memory, for tests of whatever stands on `ZooKeeperSession`. A request takes a turn of
- * the event loop, as a real one takes a round trip, and those of one session are answered in order. A test drops
- * connections, expires sessions, lets requests fail with or without effect, and changes the tree behind everybody's
- * back.
+ * An in-memory ZooKeeper with sessions, for tests of code that uses `ZooKeeperSession`. A request takes one turn of the
+ * event loop instead of a round trip, and the requests of a session complete in order. A test can drop connections,
+ * expire sessions, make requests fail before or after they take effect, and change the tree directly.
  */
 import { ZkdError } from '../../src/errors.js';
 import type { SessionReason } from '../../src/reasons.js';
@@ -25,7 +24,7 @@ import {
 import { type Caller, FakeTree, parentOf, treeFailure, type TreeEvent } from './fake-tree.js';
 import type { FakeClient } from './session-reports.js';
 
-/** The port's methods that are a request. */
+/** The session methods that send a request. */
 export type FakeMethod = Exclude<
   keyof port.ZooKeeperSession,
   | 'id'
@@ -43,7 +42,7 @@ export type FakeMethod = Exclude<
 
 export interface FakeRequest {
   readonly method: FakeMethod;
-  /** With the chroot. */
+  /** The path, including the chroot. */
   readonly path: string;
   readonly sessionId: string;
 }
@@ -61,7 +60,7 @@ export interface FakeNode extends port.CreateOptions {
 }
 
 const TEST: Caller = { sessionId: '0x0', identities: [], isSuper: true };
-/** As in "Cannot ... znode". */
+/** The verbs that complete "Cannot ... znode". */
 const VERBS: Readonly<Record<FakeMethod, string>> = {
   get: 'read',
   exists: 'read',
@@ -79,21 +78,21 @@ const VERBS: Readonly<Record<FakeMethod, string>> = {
   watchChildren: 'watch',
   watchTree: 'watch',
 };
-// Tests may replace the timers of the process; round trips go on.
+// Saved here, so that requests still complete when a test fakes the timers.
 const nextTurn = setImmediate;
 
-/** A server that all sessions of a test talk to. See the head of the file. */
+/** The server that all sessions of a test connect to. */
 export class FakeZooKeeper {
   readonly tree = new FakeTree();
-  /** Every request, in the order they were answered. */
+  /** Every request, in the order of execution. */
   readonly requests: FakeRequest[] = [];
-  /** Called when a request's turn has come, before it is done: the place to change something behind a walk's back. */
+  /** Called just before a request is executed, so that a test can change the tree in the middle of a walk. */
   onRequest: (request: FakeRequest) => void = () => undefined;
-  /** False: as a server before 3.6, which watches no trees. */
+  /** Set this to false to act like a server before 3.6, which cannot watch trees. */
   hasTreeWatches = true;
-  /** Why no session can be opened. */
+  /** If set, opening a session fails with this message. */
   unreachable: string | undefined;
-  /** Requests under way, and the most there ever were. */
+  /** The current and the highest number of requests in flight. */
   inFlight = 0;
   maxInFlight = 0;
   readonly #sessions = new Map<string, FakeSession>();
@@ -106,7 +105,7 @@ export class FakeZooKeeper {
     };
   }
 
-  /** Puts a node there, with its parents, or other data into one that is there. Nobody's permission is asked. */
+  /** Creates a node with its parents, or replaces the data of an existing node. ACLs are not checked. */
   put(path: string, { data = '', ...options }: FakeNode = {}): void {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
     if (this.tree.stat(path)) {
@@ -117,24 +116,24 @@ export class FakeZooKeeper {
     this.tree.create(path, bytes, options, TEST);
   }
 
-  /** Puts many nodes there, each with its own path as its data. */
+  /** Creates many nodes, each with its own path as its data. */
   putAll(paths: Iterable<string>): void {
     for (const path of paths) this.put(path, { data: path });
   }
 
-  /** A node and all below it goes. */
+  /** Removes a node and everything below it. */
   remove(path: string): void {
     this.tree.remove(path);
   }
 
-  /** The data as text; undefined where there is no such node. */
+  /** Returns the data of a node as text, or undefined if it does not exist. */
   text(path: string): string | undefined {
     return this.tree.readOrNull(path, TEST)?.toString();
   }
 
   /**
-   * Lets the next call of a method (on a path, where one is given) reject. `applied`: after it has had its effect.
-   * Several queue up.
+   * Makes the next call of a method reject, optionally only for one path. With `applied`, the call takes effect first.
+   * Repeated calls queue more failures.
    */
   failNext(
     method: FakeMethod,
@@ -144,30 +143,30 @@ export class FakeZooKeeper {
     this.#failures.push({ method, reason, ...options });
   }
 
-  /** The session is over and its ephemerals are gone, as when nothing was heard of it for too long. */
+  /** Expires a session and removes its ephemeral nodes. */
   expire({ id }: { readonly id: string }): void {
     this.#sessions.get(id)?.finish('expired');
   }
 
-  /** The connection is gone; requests wait until `reconnect`, at most for their operation's time. */
+  /** Drops the connection of a session. Its requests wait until `reconnect`, or until they time out. */
   disconnect({ id }: { readonly id: string }): void {
     this.#sessions.get(id)?.disconnect();
   }
 
   /**
-   * The same session on a new connection. Watches that missed something fire. `timeoutMs`: what the servers grant by
-   * now.
+   * Reconnects a session, and fires the watches that missed a change. `timeoutMs` is the session timeout that the
+   * servers now grant.
    */
   reconnect({ id }: { readonly id: string }, { timeoutMs }: { readonly timeoutMs?: number } = {}): void {
     this.#sessions.get(id)?.reconnect(timeoutMs);
   }
 
-  /** The sessions there are, for servers that tell of them. */
+  /** The current sessions, for the fake servers' four-letter words. */
   get clients(): readonly FakeClient[] {
     return Array.from(this.#sessions.values(), (session) => session.describe());
   }
 
-  /** For `openFakeSession`. */
+  /** Creates a session for `openFakeSession`. */
   admit(options: port.SessionOptions, from: string): FakeSession {
     options.signal?.throwIfAborted();
     if (this.unreachable !== undefined)
@@ -181,13 +180,13 @@ export class FakeZooKeeper {
     return session;
   }
 
-  /** For sessions: the failure that a test wants here. */
+  /** Removes and returns the failure that a test has queued for this request. Only sessions call this. */
   takeFailure(method: FakeMethod, path: string): Failure | undefined {
     const index = this.#failures.findIndex((failure) => failure.method === method && (failure.path ?? path) === path);
     return index < 0 ? undefined : this.#failures.splice(index, 1)[0];
   }
 
-  /** For sessions: this one is no more. */
+  /** Removes a session that has ended. Only sessions call this. */
   forget(id: string): void {
     this.#sessions.delete(id);
     this.tree.endSession(id);
@@ -195,8 +194,8 @@ export class FakeZooKeeper {
 }
 
 /**
- * Opens a session on a server of the test's, which sees it come from an address. Implements `OpenSession` once the
- * server is bound.
+ * Opens a session on a fake server, which sees it come from the address `from`. With `server` bound, this function is
+ * an `OpenSession`.
  */
 export async function openFakeSession(
   server: FakeZooKeeper,
@@ -211,7 +210,7 @@ class FakeWatch implements port.Watch {
   readonly #signals: port.WatchSignal[] = [];
   #waiting: { resolve: (signal: port.WatchSignal) => void; reject: (error: unknown) => void }[] = [];
   #end: ZkdError | undefined;
-  /** As it was asked for, without the chroot. */
+  /** The path as it was requested, without the chroot. */
   readonly path: string;
   readonly isFor: (event: TreeEvent) => boolean;
   sawDeletion = false;
@@ -228,7 +227,7 @@ class FakeWatch implements port.Watch {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  tell(signal: port.WatchSignal): void {
+  notify(signal: port.WatchSignal): void {
     const waiting = this.#waiting.shift();
     if (waiting) waiting.resolve(signal);
     else this.#signals.push(signal);
@@ -251,16 +250,16 @@ class FakeSession implements port.ZooKeeperSession {
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly #server: FakeZooKeeper;
-  #asker: Caller;
+  #caller: Caller;
   readonly #chroot: string;
   readonly #operationMs: number;
   readonly #watches = new Set<FakeWatch>();
   readonly #trees = new Map<string, (change: port.NodeChange) => void>();
-  /** Those that were to be told of something while the connection was gone. */
+  /** The watches that would have fired while the session was disconnected. */
   readonly #missed = new Set<FakeWatch>();
   readonly #wakers = new Set<() => void>();
-  readonly #seen: Pick<FakeClient, 'serverPort' | 'establishedAtMs'> & { readonly address: string };
-  #own = 0;
+  readonly #connectionInfo: Pick<FakeClient, 'serverPort' | 'establishedAtMs'> & { readonly address: string };
+  #inFlight = 0;
   #isClosing = false;
 
   constructor(
@@ -276,10 +275,10 @@ class FakeSession implements port.ZooKeeperSession {
     }: port.SessionOptions,
   ) {
     this.id = id;
-    this.#seen = { address, serverPort: servers[0]?.port ?? 0, establishedAtMs: Date.now() };
+    this.#connectionInfo = { address, serverPort: servers[0]?.port ?? 0, establishedAtMs: Date.now() };
     this.timeoutMs = sessionTimeoutMs;
     this.#server = server;
-    this.#asker = {
+    this.#caller = {
       sessionId: id,
       identities: auth.map(({ credential }) => digestId(credential)),
       isSuper: isSuperUser,
@@ -293,24 +292,27 @@ class FakeSession implements port.ZooKeeperSession {
   }
 
   get isSuperUser(): boolean {
-    return this.#asker.isSuper === true;
+    return this.#caller.isSuper === true;
   }
 
   get hasCredentials(): boolean {
-    return this.#asker.identities.length > 0;
+    return this.#caller.identities.length > 0;
   }
 
   async authenticate(_scheme: string, credential: string): Promise<void> {
     await turn();
-    this.#asker = { ...this.#asker, identities: [...this.#asker.identities, digestId(credential)] };
+    this.#caller = { ...this.#caller, identities: [...this.#caller.identities, digestId(credential)] };
   }
 
   get(path: string): Promise<port.NodeData> {
-    return this.#request('get', path, (full, tree) => ({ data: tree.read(full, this.#asker), stat: this.#stat(full) }));
+    return this.#request('get', path, (full, tree) => ({
+      data: tree.read(full, this.#caller),
+      stat: this.#stat(full),
+    }));
   }
 
   exists(path: string): Promise<port.Stat | null> {
-    return this.#request('exists', path, (full, tree) => tree.exists(full, this.#asker));
+    return this.#request('exists', path, (full, tree) => tree.exists(full, this.#caller));
   }
 
   children(path: string): Promise<port.NodeChildren> {
@@ -319,18 +321,18 @@ class FakeSession implements port.ZooKeeperSession {
 
   create(path: string, data: Uint8Array, options: port.CreateOptions = {}): Promise<string> {
     return this.#request('create', path, (full, tree) => {
-      const asked = { verb: VERBS.create, path };
+      const operation = { verb: VERBS.create, path };
       checkTtl(options);
-      checkSize(asked, requestSize(full, data));
-      if (options.acl) checkAcl(asked, options.acl, this);
-      return tree.create(full, data, options, this.#asker).slice(this.#chroot.length);
+      checkSize(operation, requestSize(full, data));
+      if (options.acl) checkAcl(operation, options.acl, this);
+      return tree.create(full, data, options, this.#caller).slice(this.#chroot.length);
     });
   }
 
   createWithStat(path: string, data: Uint8Array): Promise<port.Stat> {
     return this.#request('createWithStat', path, (full, tree) => {
       checkSize({ verb: VERBS.createWithStat, path }, requestSize(full, data));
-      return this.#stat(tree.create(full, data, {}, this.#asker));
+      return this.#stat(tree.create(full, data, {}, this.#caller));
     });
   }
 
@@ -338,14 +340,14 @@ class FakeSession implements port.ZooKeeperSession {
     return this.#request('set', path, (full, tree) => {
       toVersionNumber(version);
       checkSize({ verb: VERBS.set, path }, requestSize(full, data));
-      return tree.set(full, data, version, this.#asker);
+      return tree.set(full, data, version, this.#caller);
     });
   }
 
   delete(path: string, { version }: { readonly version?: number } = {}): Promise<void> {
     return this.#request('delete', path, (full, tree) => {
       toVersionNumber(version);
-      tree.delete(full, version, this.#asker);
+      tree.delete(full, version, this.#caller);
     });
   }
 
@@ -359,7 +361,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   getAcl(path: string): Promise<port.NodeAcl> {
     return this.#request('getAcl', path, (full, tree) => ({
-      acl: tree.acl(full, this.#asker),
+      acl: tree.acl(full, this.#caller),
       stat: this.#stat(full),
     }));
   }
@@ -372,7 +374,7 @@ class FakeSession implements port.ZooKeeperSession {
     return this.#request('setAcl', path, (full, tree) => {
       toVersionNumber(version);
       checkAcl({ verb: VERBS.setAcl, path }, acl, this);
-      return tree.setAcl(full, acl, version, this.#asker);
+      return tree.setAcl(full, acl, version, this.#caller);
     });
   }
 
@@ -386,14 +388,18 @@ class FakeSession implements port.ZooKeeperSession {
     await this.#request('transact', first.path, (_full, tree) => {
       checkSteps(steps, this);
       checkSize({ verb: first.kind, path: first.path }, transactionSize(steps, this.#chroot));
-      let refused = first;
-      const whole = new Map(steps.map((step) => [{ ...step, path: `${this.#chroot}${step.path}` }, step]));
+      let failedStep = first;
+      const stepsOnServer = new Map(steps.map((step) => [{ ...step, path: `${this.#chroot}${step.path}` }, step]));
       try {
-        tree.transact([...whole.keys()], this.#asker, (step) => (refused = whole.get(step) ?? first));
+        tree.transact(
+          [...stepsOnServer.keys()],
+          this.#caller,
+          (step) => (failedStep = stepsOnServer.get(step) ?? first),
+        );
       } catch (error) {
         if (!(error instanceof ZkdError)) throw error;
-        const asked = { verb: refused.kind, path: refused.path };
-        throw sessionError(error.details['reason'] as SessionReason, asked, { outcome: 'not-applied' });
+        const operation = { verb: failedStep.kind, path: failedStep.path };
+        throw sessionError(error.details['reason'] as SessionReason, operation, { outcome: 'not-applied' });
       }
     });
   }
@@ -407,7 +413,7 @@ class FakeSession implements port.ZooKeeperSession {
     { isExpected = false }: { readonly isExpected?: boolean } = {},
   ): Promise<{ readonly node: port.NodeData | null; readonly watch: port.Watch }> {
     return this.#request('watchNode', path, (full, tree) => {
-      const data = isExpected ? tree.read(full, this.#asker) : tree.readOrNull(full, this.#asker);
+      const data = isExpected ? tree.read(full, this.#caller) : tree.readOrNull(full, this.#caller);
       const watch = this.#watch(path, (event) => event.path === full);
       return { node: data && { data, stat: this.#stat(full) }, watch };
     });
@@ -434,23 +440,30 @@ class FakeSession implements port.ZooKeeperSession {
 
   async close(): Promise<void> {
     this.#isClosing = true;
-    while (this.#own > 0 && this.state === 'connected') await turn();
+    while (this.#inFlight > 0 && this.state === 'connected') await turn();
     this.finish('closed');
   }
 
-  /** For the server. */
+  /** Describes this session as the server sees it. */
   describe(): FakeClient {
     const { id, timeoutMs, state } = this;
     const ephemerals = this.#server.tree.paths.filter((path) => this.#server.tree.stat(path)?.ephemeralOwner === id);
     const watched = [...new Set(Array.from(this.#watches, ({ path }) => `${this.#chroot}${path}`))];
-    return { ...this.#seen, id, timeoutMs, ephemerals, watched, ...(state === 'disconnected' && { address: null }) };
+    return {
+      ...this.#connectionInfo,
+      id,
+      timeoutMs,
+      ephemerals,
+      watched,
+      ...(state === 'disconnected' && { address: null }),
+    };
   }
 
-  /** For the server: this has happened. */
+  /** Handles a change of the tree. Only the server calls this. */
   notice(event: TreeEvent): void {
-    // Since 3.9.2 nobody is told of what he may not read.
-    const isTold = this.state === 'connected' && event.mayRead(this.#asker);
-    for (const [root, onChange] of isTold ? this.#trees : [])
+    // Since 3.9.2, a session gets no events for nodes that it may not read.
+    const isNotified = this.state === 'connected' && event.mayRead(this.#caller);
+    for (const [root, onChange] of isNotified ? this.#trees : [])
       if (event.path === root || event.path.startsWith(`${root}/`))
         onChange({ type: event.kind, path: event.path.slice(this.#chroot.length) || '/' });
     for (const watch of this.#watches) {
@@ -463,7 +476,7 @@ class FakeSession implements port.ZooKeeperSession {
   disconnect(): void {
     if (this.state !== 'connected') return;
     this.state = 'disconnected';
-    for (const watch of this.#watches) watch.tell('disconnected');
+    for (const watch of this.#watches) watch.notify('disconnected');
   }
 
   reconnect(grantedMs = this.timeoutMs): void {
@@ -471,7 +484,7 @@ class FakeSession implements port.ZooKeeperSession {
     this.timeoutMs = Math.min(this.timeoutMs, grantedMs);
     this.connectedAt = currentTimestamp();
     this.state = 'connected';
-    for (const watch of this.#watches) watch.tell('connected');
+    for (const watch of this.#watches) watch.notify('connected');
     for (const watch of this.#missed) this.#fire(watch);
     this.#missed.clear();
     this.#wake();
@@ -485,7 +498,7 @@ class FakeSession implements port.ZooKeeperSession {
     if (this.isOver) return;
     this.state = state;
     this.#server.forget(this.id);
-    for (const watch of this.#watches) watch.end(this.#over('watchNode', watch.path));
+    for (const watch of this.#watches) watch.end(this.#endedError('watchNode', watch.path));
     this.#wake();
   }
 
@@ -494,29 +507,30 @@ class FakeSession implements port.ZooKeeperSession {
     if (this.#isClosing) throw this.#failure('closed', method, path);
     const server = this.#server;
     const full = path === '/' && this.#chroot !== '' ? this.#chroot : `${this.#chroot}${path}`;
-    this.#own += 1;
-    server.maxInFlight = Math.max(server.maxInFlight, (server.inFlight += 1));
+    this.#inFlight += 1;
+    server.inFlight += 1;
+    server.maxInFlight = Math.max(server.maxInFlight, server.inFlight);
     try {
       await turn();
       if (this.state === 'disconnected') await this.#reconnected(method, path);
-      if (this.state !== 'connected') throw this.#over(method, path);
+      if (this.state !== 'connected') throw this.#endedError(method, path);
       const request = { method, path: full, sessionId: this.id };
       server.onRequest(request);
       // The test may have ended it just now.
-      if (this.isOver) throw this.#over(method, path);
+      if (this.isOver) throw this.#endedError(method, path);
       server.requests.push(request);
       const failure = server.takeFailure(method, full);
-      // Of a lost transaction nobody is told more, whether it was done or not.
+      // The outcome of a lost transaction is always unknown, whether it was applied or not.
       const isUnknown = method === 'transact' && failure?.reason === 'connection-lost';
       if (failure && !failure.applied)
         throw this.#failure(failure.reason, method, path, isUnknown ? { outcome: 'unknown' } : {});
-      const answer = perform(full, server.tree);
+      const response = perform(full, server.tree);
       if (failure) throw this.#failure(failure.reason, method, path, { outcome: 'unknown' });
-      return answer;
+      return response;
     } catch (error) {
-      throw this.#seenFromHere(error, method, full, path);
+      throw this.#translateError(error, method, full, path);
     } finally {
-      this.#own -= 1;
+      this.#inFlight -= 1;
       server.inFlight -= 1;
     }
   }
@@ -530,8 +544,8 @@ class FakeSession implements port.ZooKeeperSession {
     return sessionError(reason, { verb: VERBS[method], path }, options);
   }
 
-  /** The tree knows nothing of a chroot, nor of what was asked. */
-  #seenFromHere(error: unknown, method: FakeMethod, full: string, path: string): unknown {
+  /** Rewrites an error of the tree with the request's verb, and with the path relative to the chroot. */
+  #translateError(error: unknown, method: FakeMethod, full: string, path: string): unknown {
     if (!(error instanceof ZkdError)) return error;
     const { reason, path: named, outcome } = error.details;
     if (outcome !== undefined || typeof reason !== 'string' || typeof named !== 'string' || !named.startsWith(full))
@@ -558,15 +572,15 @@ class FakeSession implements port.ZooKeeperSession {
     this.#wakers.clear();
   }
 
-  #over(method: FakeMethod, path: string): ZkdError {
+  #endedError(method: FakeMethod, path: string): ZkdError {
     return this.#failure(this.state === 'expired' ? 'session-expired' : 'closed', method, path);
   }
 
-  /** It is over with that. */
+  /** Fires a watch and removes it. */
   #fire(watch: FakeWatch, event?: TreeEvent): void {
     this.#watches.delete(watch);
     watch.sawDeletion = event?.kind === 'deleted' && event.path === `${this.#chroot}${watch.path}`;
-    watch.tell('fired');
+    watch.notify('fired');
   }
 
   #watch(path: string, isFor: (event: TreeEvent) => boolean): FakeWatch {
@@ -582,12 +596,12 @@ class FakeSession implements port.ZooKeeperSession {
   }
 
   #children(full: string): port.NodeChildren {
-    return { children: this.#server.tree.children(full, this.#asker), stat: this.#stat(full) };
+    return { children: this.#server.tree.children(full, this.#caller), stat: this.#stat(full) };
   }
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => nextTurn(resolve));
 
-function checkSize(asked: ZnodeOperation, size: number): void {
-  if (size > MAX_REQUEST_BYTES) throw requestTooLargeError(asked, size);
+function checkSize(operation: ZnodeOperation, size: number): void {
+  if (size > MAX_REQUEST_BYTES) throw requestTooLargeError(operation, size);
 }

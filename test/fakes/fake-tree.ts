@@ -1,6 +1,6 @@
 /**
- * The data tree of a ZooKeeper that lives in memory: versions, zxids, sequence numbers, kinds and ACLs as ZooKeeper 3.9
- * keeps them. It checks in ZooKeeper's own order, so that where two things are wrong the same one is named. It knows no
+ * The data tree of an in-memory ZooKeeper: versions, zxids, sequence numbers, kinds and ACLs as ZooKeeper 3.9 keeps
+ * them. It checks in ZooKeeper's own order, so that it reports the same error if a request has two problems. It has no
  * connections and no watches.
  */
 import type { SessionReason } from '../../src/reasons.js';
@@ -18,26 +18,26 @@ import {
 import { sessionError } from '../../src/zookeeper/errors.js';
 import type { ZkdError } from '../../src/errors.js';
 
-/** What went wrong, in words for the test's own calls; a session says it in the words of its request. */
+/** Returns an error with a generic verb. A session replaces the verb with that of its request. */
 export function treeFailure(reason: SessionReason, path: string): ZkdError {
   return sessionError(reason, { verb: 'use', path });
 }
 
-/** Who asks: the session, and what it proved to be. */
+/** The session that makes a request, and its authenticated identities. */
 export interface Caller {
   readonly sessionId: string;
   /** `digest` ids: `user:base64(sha1(user:password))`. */
   readonly identities: readonly string[];
-  /** Whom no ACL stops: the test itself. */
+  /** Whether ACLs are skipped, as for the test's own calls. */
   readonly isSuper?: boolean;
 }
 
-/** What a change means to those who watch. */
+/** A change that may fire watches. */
 export interface TreeEvent {
   readonly path: string;
   readonly kind: 'created' | 'changed' | 'deleted';
-  /** Of the node as it is now, or was last. */
-  readonly mayRead: (asker: Caller) => boolean;
+  /** Whether a caller may read the node, in its current or last state. */
+  readonly mayRead: (caller: Caller) => boolean;
 }
 
 interface Znode {
@@ -49,7 +49,7 @@ interface Znode {
   readonly ctime: number;
   mtime: number;
   version: number;
-  /** How many children were ever made: the next sequence number. */
+  /** The number of children that were ever created, which is the next sequence number. */
   creations: number;
   aversion: number;
   readonly owner: string | null;
@@ -60,26 +60,26 @@ interface Znode {
 
 export const parentOf = (path: string): string => parentPath(path) ?? '/';
 
-/** As the protocol has them, in the order of their letters. */
+/** All permissions, in the order of their bits in the protocol. */
 const PERMISSIONS: readonly Permission[] = OPEN_ACL[0]?.permissions ?? [];
 
 const copyOf = (data: Uint8Array): Buffer => (data === NULL_DATA ? NULL_DATA : Buffer.from(data));
 
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** As Java's `%010d` of a signed 32-bit number. */
-const numbered = (creations: number): string => {
+/** Formats a signed 32-bit number like Java's `%010d`. */
+const formatSequence = (creations: number): string => {
   const number = creations | 0;
   return number < 0 ? `-${String(-number).padStart(9, '0')}` : String(number).padStart(10, '0');
 };
 
-/** See the head of the file. Every change is told to `onEvent` once it is made. */
+/** The tree reports every change to `onEvent` after it has been made. */
 export class FakeTree {
-  /** False: as a server without `extendedTypesEnabled`. */
+  /** Set this to false to act like a server without `extendedTypesEnabled`. */
   supportsTtl = true;
-  /** Of the transaction that is being done: all its steps have one zxid. */
+  /** The zxid of the transaction in progress, which all its steps share. */
   #transaction: number | undefined;
-  /** False: as a server before 3.9, which tells everybody that a node is there and what it is like. */
+  /** Set this to false to act like a server before 3.9, which returns the stat of any node to everybody. */
   hidesStats = true;
   onEvent: (event: TreeEvent) => void = () => undefined;
   readonly #nodes = new Map<string, Znode>();
@@ -91,12 +91,12 @@ export class FakeTree {
     this.#node('/zookeeper/config').acl = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }];
   }
 
-  /** Of the last change. */
+  /** The zxid of the last change. */
   get zxid(): number {
     return this.#zxid;
   }
 
-  /** Every path that is there, sorted. */
+  /** All existing paths, sorted. */
   get paths(): readonly string[] {
     return [...this.#nodes.keys()].sort();
   }
@@ -106,61 +106,61 @@ export class FakeTree {
     return node ? statOf(node) : null;
   }
 
-  read(path: string, asker: Caller): Buffer {
-    return copyOf(this.#allowed(path, asker, 'read').data);
+  read(path: string, caller: Caller): Buffer {
+    return copyOf(this.#allowed(path, caller, 'read').data);
   }
 
-  /** Null where there is no such node. */
-  exists(path: string, asker: Caller): Stat | null {
+  /** Returns the stat of a node, or null if it does not exist. */
+  exists(path: string, caller: Caller): Stat | null {
     const node = this.#nodes.get(path);
-    if (node && this.hidesStats && !may(node, asker, 'read')) throw treeFailure('no-auth', path);
+    if (node && this.hidesStats && !may(node, caller, 'read')) throw treeFailure('no-auth', path);
     return this.stat(path);
   }
 
-  /** Null where there is no such node. */
-  readOrNull(path: string, asker: Caller): Buffer | null {
-    return this.#nodes.has(path) ? this.read(path, asker) : null;
+  /** Returns the data of a node, or null if it does not exist. */
+  readOrNull(path: string, caller: Caller): Buffer | null {
+    return this.#nodes.has(path) ? this.read(path, caller) : null;
   }
 
-  /** Sorted by code point, which is what JavaScript sorts by where no surrogates are allowed. */
-  children(path: string, asker: Caller): string[] {
-    return [...this.#allowed(path, asker, 'read').children].sort();
+  /** Returns the names sorted by code point. JavaScript's order is the same, because names contain no surrogates. */
+  children(path: string, caller: Caller): string[] {
+    return [...this.#allowed(path, caller, 'read').children].sort();
   }
 
-  acl(path: string, asker: Caller): readonly AclEntry[] {
+  acl(path: string, caller: Caller): readonly AclEntry[] {
     const node = this.#node(path);
-    if (may(node, asker, 'admin')) return node.acl;
-    if (!may(node, asker, 'read')) throw treeFailure('no-auth', path);
+    if (may(node, caller, 'admin')) return node.acl;
+    if (!may(node, caller, 'read')) throw treeFailure('no-auth', path);
     return node.acl.map((entry) =>
       entry.scheme === 'digest' ? { ...entry, id: `${entry.id.split(':')[0] ?? ''}:x` } : entry,
     );
   }
 
-  create(path: string, data: Uint8Array, options: CreateOptions, asker: Caller): string {
+  create(path: string, data: Uint8Array, options: CreateOptions, caller: Caller): string {
     const { mode = 'persistent', ttlMs } = options;
     if (ttlMs !== undefined && !this.supportsTtl) throw treeFailure('unsupported', path);
-    const acl = fixedAcl(path, options.acl ?? OPEN_ACL, asker);
+    const acl = fixedAcl(path, options.acl ?? OPEN_ACL, caller);
     if (path === '/') throw treeFailure('node-exists', path);
     const parent = this.#nodes.get(parentOf(path));
     if (!parent) throw treeFailure('no-node', path);
-    if (!may(parent, asker, 'create')) throw treeFailure('no-auth', path);
-    const made = mode.endsWith('-sequential') ? `${path}${numbered(parent.creations)}` : path;
-    if (this.#nodes.has(made)) throw treeFailure('node-exists', made);
-    if (parent.kind === 'ephemeral') throw treeFailure('no-children-for-ephemerals', made);
+    if (!may(parent, caller, 'create')) throw treeFailure('no-auth', path);
+    const createdPath = mode.endsWith('-sequential') ? `${path}${formatSequence(parent.creations)}` : path;
+    if (this.#nodes.has(createdPath)) throw treeFailure('node-exists', createdPath);
+    if (parent.kind === 'ephemeral') throw treeFailure('no-children-for-ephemerals', createdPath);
     const kind = mode.replace('-sequential', '') as NodeKind;
     const node = {
       ...this.#newNode(data, acl),
       kind,
       ttlMs: ttlMs ?? null,
-      owner: kind === 'ephemeral' ? asker.sessionId : null,
+      owner: kind === 'ephemeral' ? caller.sessionId : null,
     };
-    this.#add(made, node);
-    this.#tell(made, 'created', node);
-    return made;
+    this.#add(createdPath, node);
+    this.#notify(createdPath, 'created', node);
+    return createdPath;
   }
 
-  set(path: string, data: Uint8Array, version: number | undefined, asker: Caller): Stat {
-    const node = this.#allowed(path, asker, 'write');
+  set(path: string, data: Uint8Array, version: number | undefined, caller: Caller): Stat {
+    const node = this.#allowed(path, caller, 'write');
     if (version !== undefined && version !== node.version) throw treeFailure('bad-version', path);
     Object.assign(node, {
       data: copyOf(data),
@@ -168,31 +168,31 @@ export class FakeTree {
       mzxid: this.#nextZxid(),
       mtime: Date.now(),
     });
-    this.#tell(path, 'changed', node);
+    this.#notify(path, 'changed', node);
     return statOf(node);
   }
 
-  delete(path: string, version: number | undefined, asker: Caller): void {
+  delete(path: string, version: number | undefined, caller: Caller): void {
     if (path === '/') throw treeFailure('invalid-path', path);
     const node = this.#node(path);
-    if (!may(this.#node(parentOf(path)), asker, 'delete')) throw treeFailure('no-auth', path);
+    if (!may(this.#node(parentOf(path)), caller, 'delete')) throw treeFailure('no-auth', path);
     if (version !== undefined && version !== node.version) throw treeFailure('bad-version', path);
     if (node.children.size > 0) throw treeFailure('not-empty', path);
     this.#remove(path);
   }
 
-  setAcl(path: string, wanted: readonly AclEntry[], version: number | undefined, asker: Caller): Stat {
-    const acl = fixedAcl(path, wanted, asker);
-    const node = this.#allowed(path, asker, 'admin');
+  setAcl(path: string, requested: readonly AclEntry[], version: number | undefined, caller: Caller): Stat {
+    const acl = fixedAcl(path, requested, caller);
+    const node = this.#allowed(path, caller, 'admin');
     if (version !== undefined && version !== node.aversion) throw treeFailure('bad-version', path);
     Object.assign(node, { acl, aversion: node.aversion + 1 });
     this.#nextZxid();
     return statOf(node);
   }
 
-  /** Does all steps or none; `onStep` is told each before it is done. */
-  transact(steps: readonly TransactionStep[], asker: Caller, onStep: (step: TransactionStep) => void): void {
-    const tell = this.onEvent;
+  /** Executes all steps or none, and calls `onStep` before each one. */
+  transact(steps: readonly TransactionStep[], caller: Caller, onStep: (step: TransactionStep) => void): void {
+    const notify = this.onEvent;
     const events: TreeEvent[] = [];
     const undo: (() => void)[] = [];
     this.#transaction = ++this.#zxid;
@@ -201,29 +201,29 @@ export class FakeTree {
       for (const step of steps) {
         undo.unshift(this.#undoer(step.path));
         onStep(step);
-        this.#do(step, asker);
+        this.#do(step, caller);
       }
     } catch (error) {
       for (const each of undo) each();
       throw error;
     } finally {
-      this.onEvent = tell;
+      this.onEvent = notify;
       this.#transaction = undefined;
     }
-    for (const event of events) tell(event);
+    for (const event of events) notify(event);
   }
 
-  #do(step: TransactionStep, asker: Caller): void {
+  #do(step: TransactionStep, caller: Caller): void {
     const { kind, path } = step;
-    if (kind === 'create') this.create(path, step.data, { acl: step.acl }, asker);
-    else if (kind === 'set') this.set(path, step.data, step.version, asker);
-    else if (kind === 'delete') this.delete(path, step.version, asker);
-    else if (step.version !== undefined && step.version !== this.#allowed(path, asker, 'read').version)
+    if (kind === 'create') this.create(path, step.data, { acl: step.acl }, caller);
+    else if (kind === 'set') this.set(path, step.data, step.version, caller);
+    else if (kind === 'delete') this.delete(path, step.version, caller);
+    else if (step.version !== undefined && step.version !== this.#allowed(path, caller, 'read').version)
       throw treeFailure('bad-version', path);
-    else this.#allowed(path, asker, 'read');
+    else this.#allowed(path, caller, 'read');
   }
 
-  /** Puts a node and what its parent knows of it back to what they are now. */
+  /** Returns a function that restores the current state of a node and of its entry in the parent. */
   #undoer(path: string): () => void {
     const node = this.#nodes.get(path);
     const parent = this.#nodes.get(parentOf(path));
@@ -242,17 +242,17 @@ export class FakeTree {
     };
   }
 
-  /** The session has ended: its ephemerals go with it. */
+  /** Removes the ephemeral nodes of a session that has ended. */
   endSession(sessionId: string): void {
     for (const [path, { owner }] of [...this.#nodes]) if (owner === sessionId) this.#remove(path);
   }
 
-  /** So many children were ever made below a node: the next one gets this number. */
+  /** Sets the sequence number that the next child of a node gets. */
   setCreations(path: string, creations: number): void {
     this.#node(path).creations = creations;
   }
 
-  /** What the server's own sweeper does: empty containers that once had children go, and TTL nodes whose time is up. */
+  /** Removes empty containers that once had children, and expired TTL nodes, as the server does periodically. */
   sweep(now = Date.now()): void {
     for (const [path, node] of [...this.#nodes].reverse()) {
       const isLeft = node.kind === 'container' && node.creations > 0;
@@ -261,7 +261,7 @@ export class FakeTree {
     }
   }
 
-  /** A node and all below it goes, whoever may or may not do that. */
+  /** Removes a node and everything below it, without checking ACLs. */
   remove(path: string): void {
     for (const child of this.#nodes.get(path)?.children ?? [])
       this.remove(path === '/' ? `/${child}` : `${path}/${child}`);
@@ -299,8 +299,8 @@ export class FakeTree {
     parent.pzxid = node.czxid;
   }
 
-  #tell(path: string, kind: TreeEvent['kind'], node: Znode): void {
-    this.onEvent({ path, kind, mayRead: (asker) => may(node, asker, 'read') });
+  #notify(path: string, kind: TreeEvent['kind'], node: Znode): void {
+    this.onEvent({ path, kind, mayRead: (caller) => may(node, caller, 'read') });
   }
 
   #remove(path: string): void {
@@ -309,7 +309,7 @@ export class FakeTree {
     const parent = this.#node(parentOf(path));
     parent.children.delete(nameOf(path));
     parent.pzxid = this.#nextZxid();
-    this.#tell(path, 'deleted', node);
+    this.#notify(path, 'deleted', node);
   }
 
   #node(path: string): Znode {
@@ -318,9 +318,9 @@ export class FakeTree {
     return node;
   }
 
-  #allowed(path: string, asker: Caller, permission: Permission): Znode {
+  #allowed(path: string, caller: Caller, permission: Permission): Znode {
     const node = this.#node(path);
-    if (!may(node, asker, permission)) throw treeFailure('no-auth', path);
+    if (!may(node, caller, permission)) throw treeFailure('no-auth', path);
     return node;
   }
 }
@@ -334,21 +334,21 @@ function may({ acl }: Znode, { identities, isSuper = false }: Caller, permission
   );
 }
 
-/** `auth` becomes whoever asks, as ZooKeeper does it before it looks at the tree. */
+/** Validates an ACL and replaces `auth` with the caller's identities, as ZooKeeper does before it reads the tree. */
 function fixedAcl(path: string, acl: readonly AclEntry[], { identities }: Caller): readonly AclEntry[] {
   const fixed = acl.flatMap((entry) =>
     entry.scheme === 'auth'
       ? identities.map((id) => ({ scheme: 'digest', id, permissions: entry.permissions }))
       : [entry],
   );
-  const isFine = ({ scheme, id }: AclEntry): boolean =>
+  const isValid = ({ scheme, id }: AclEntry): boolean =>
     (scheme === 'world' && id === 'anyone') ||
     (scheme === 'digest' && id.split(':').length === 2) ||
     (scheme === 'ip' && id !== '');
   if (
     fixed.length === 0 ||
     (acl.some(({ scheme }) => scheme === 'auth') && identities.length === 0) ||
-    !fixed.every(isFine)
+    !fixed.every(isValid)
   )
     throw treeFailure('invalid-acl', path);
   return fixed.map((entry) => ({

@@ -28,7 +28,7 @@ export function acceptsClient(trustStore: string, { tls }: Address): boolean {
   return findPemBlocks(trustStore, 'CERTIFICATE').some((issuer) => client.verify(parseCertificate(issuer).publicKey));
 }
 
-/** Does what `replace-trust-store.sh` does. Undefined for other commands. */
+/** Simulates `replace-trust-store.sh`. Returns undefined for other commands. */
 export function runTrustScript(
   container: FakeContainer,
   command: readonly string[],

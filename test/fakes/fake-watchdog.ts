@@ -1,4 +1,4 @@
-/** The process beside zkd that ends what a lock guards: here it only listens, and does what a test says. */
+/** A fake of the watchdog process, which stops what a lock guards. It only records messages, and a test controls it. */
 import type { WatchdogMessage } from '../../src/runtime/watchdog/watchdog-messages.js';
 import type { Watchdog } from '../../src/runtime/watchdog/watchdog-client.js';
 
@@ -8,9 +8,9 @@ export class FakeWatchdog implements Watchdog {
   readonly ending: Promise<void>;
   readonly gone: Promise<void>;
   isClosed = false;
-  /** It tells what it guards to end. */
+  /** Simulates that the watchdog starts to stop the guarded command. */
   end!: () => void;
-  /** It is killed. */
+  /** Simulates that the watchdog is killed. */
   die!: () => void;
   readonly #awaited = new Map<WatchdogMessage['kind'], () => void>();
 

@@ -1,8 +1,8 @@
-/** An engine with somebody between it and zkd, who counts the calls and may hold one up, or let it fail. */
+/** Wraps an engine, so that a test can count, delay or fail its calls. */
 import type { Engine, ExecOptions } from '../../src/engine/index.js';
 
 /**
- * Called before every call that answers a promise; `index` counts from 1. What it rejects with, the call rejects with.
+ * Called before every call that returns a promise; `index` counts from 1. If it rejects, the call rejects too.
  */
 export type Interceptor = (call: {
   readonly index: number;
@@ -13,7 +13,7 @@ export type Interceptor = (call: {
 /** Whether a call only reads: a zkd killed before it leaves the same state as one killed before the next call. */
 export const isReadOnlyCall = (method: string): boolean => /^(info$|identify$|find|list|read)/.test(method);
 
-/** Whether a call lists the files of a running member. That is a program, but it only reads. */
+/** Whether a call lists the files of a running member. That is an exec, but it only reads. */
 export const isListing = (method: string, [, options]: readonly unknown[]): boolean =>
   method === 'exec' && (options as ExecOptions).command.join(' ').includes('/conf/zkd-progress');
 

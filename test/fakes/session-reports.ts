@@ -1,6 +1,6 @@
 /**
- * What servers tell of sessions, in the words of ZooKeeper 3.9: `ServerCnxn`, `SessionTrackerImpl`, `DataTree` and
- * `WatchesReport`.
+ * Formats the responses to `cons`, `dump` and `wchc` as ZooKeeper 3.9 does in `ServerCnxn`, `SessionTrackerImpl`,
+ * `DataTree` and `WatchesReport`.
  */
 
 /** A session as the servers know it. */
@@ -21,8 +21,8 @@ export type SessionWord = 'cons' | 'dump' | 'wchc';
 export const isSessionWord = (word: string): word is SessionWord => ['cons', 'dump', 'wchc'].includes(word);
 
 /**
- * The answer of the server with this client port. It knows all sessions, and the connections and watches of its own;
- * the leader when they end.
+ * Returns the response of the server with this client port. It lists all sessions, but only its own connections and
+ * watches. The leader also reports when each session expires.
  */
 export function formatSessionReport(
   word: SessionWord,

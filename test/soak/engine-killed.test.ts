@@ -11,14 +11,14 @@ describe('an engine that is killed in the middle of up', () => {
     ['the network was made', nth(1, /^POST \/networks\/create$/)],
     ['two members were configured', nth(2, /^PUT \/containers\/\w+\/archive$/)],
     ['one member was started', nth(1, /^POST \/containers\/\w+\/start$/)],
-  ])('when %s: exit 5, and the next up makes one whole ensemble', async (_, isThePoint) => {
+  ])('when %s: exits with 5, and the next up creates one complete ensemble', async (_, isThePoint) => {
     const name = ensembles.name();
     await upUntilEngineDies(engine, name, isThePoint);
     await expectUpMakesWhole(name);
   });
 });
 
-it('an ensemble grows on after its engine was killed in the middle', async () => {
+it('an ensemble finishes growing after its engine was killed during the resize', async () => {
   const name = ensembles.name();
   await up(name, ...UP, '--image', IMAGE);
   const bigger = UP.map((word) => (word === '3' ? '5' : word));
@@ -28,7 +28,7 @@ it('an ensemble grows on after its engine was killed in the middle', async () =>
   expect(await status(name)).toMatchObject({ healthy: true, causes: [] });
 });
 
-it('an ensemble outlives an engine that loses its power, or is killed after its members were stopped by hand', async () => {
+it('an ensemble survives a power failure of its engine, and a kill after its members were stopped manually', async () => {
   const name = ensembles.name();
   const { cluster } = await up(name, '--image', IMAGE, '--heap', '64m');
   await keep(cluster, '/kept', 'before-the-fall');
@@ -36,7 +36,7 @@ it('an ensemble outlives an engine that loses its power, or is killed after its 
     if (isStopped) await docker('stop', ...cluster.members.map(({ container }) => container));
     await (isStopped ? engine.kill() : engine.cutPower());
     await engine.start();
-    // After a cut they come back by themselves; nobody did anything but start the engine.
+    // After a power failure, the members come back on their own once the engine is started.
     if (!isStopped)
       await expect.poll(async () => (await status(name)).healthy, { timeout: 60_000, interval: 200 }).toBe(true);
     const { plan, cluster: seen } = await up(name);

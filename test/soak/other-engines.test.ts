@@ -1,4 +1,4 @@
-/** Ensembles, registry and balancer on other engines than the machine's, from the first start to the end. */
+/** Tests the full life cycle of ensembles, the registry and balancers on engines other than this machine's. */
 import { afterEach, expect, it } from 'vitest';
 import { ENGINE_KINDS, startContainedEngine, type ContainedEngine } from '../support/machines/contained-engine.js';
 import { httpServerImage } from '../support/http-server.js';
@@ -13,7 +13,7 @@ const SMALL = ['--image', IMAGE, '--heap', '64m', '--tick-time', '500ms', ...PAT
 let engine: ContainedEngine | undefined;
 afterEach(() => engine?.close());
 
-it.each(ENGINE_KINDS)('%s does all that zkd asks of an engine', async (kind) => {
+it.each(ENGINE_KINDS)('%s supports everything that zkd needs from an engine', async (kind) => {
   const server = await httpServerImage();
   engine = await startContainedEngine(kind, [IMAGE, server, 'zkd/haproxy:2.6']);
   const name = 'life';

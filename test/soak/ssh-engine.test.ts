@@ -7,8 +7,8 @@ import { startSshd } from '../support/machines/sshd.js';
 import { expectJsonFailure } from '../support/story.js';
 import { endOf, startZkd } from '../support/zkd.js';
 
-// It takes as long as ssh is patient.
-it('an engine over ssh where what listens says nothing is given up with exit 5', async () => {
+// This takes as long as the connection timeout of ssh.
+it('an engine over ssh exits with 5 if the server never responds', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-sshd.'));
   const sshd = await startSshd(folder);
   const mute = await openDoor((socket) => void socket.resume());

@@ -1,4 +1,4 @@
-/** The engine is down, forbidden, dies in the middle, or has no image; and what is wrong before it is asked. */
+/** Errors of the engine (down, no permission, dying mid-command, missing image), and usage errors before any call. */
 import { chmod, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ const COMMANDS = [
   ['cluster', 'down', 'zkdtest-none'],
 ];
 
-const folderOfTest = async (): Promise<string> => {
+const createTestFolder = async (): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-engine.'));
   ensembles.later(() => rm(folder, { recursive: true, force: true }));
   return folder;
@@ -39,17 +39,17 @@ const folderOfTest = async (): Promise<string> => {
 
 describe('an engine that is down', () => {
   it.each(COMMANDS.map((args) => [args.slice(0, 2).join(' '), args] as const))(
-    '%s: exit 5 where there is no socket',
+    '%s exits with 5 if the socket does not exist',
     async (_, args) => {
       const env = { DOCKER_HOST: 'unix:///does/not/exist.sock' };
-      const says = ['/does/not/exist.sock', 'DOCKER_HOST', 'no such socket'];
+      const says = ['/does/not/exist.sock', 'DOCKER_HOST', 'the socket does not exist'];
       const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', says }, { env });
       expect(failure.suggestions.length).toBeGreaterThan(0);
     },
   );
 
-  it('exit 5 where the socket is a dead one', async () => {
-    const socket = join(await folderOfTest(), 'dead.sock');
+  it('exits with 5 if nothing listens on the socket', async () => {
+    const socket = join(await createTestFolder(), 'dead.sock');
     await (await listenElsewhere(socket)).end('SIGKILL');
     const says = [socket, '--docker-host', 'nothing is listening'];
     await expectFailure(['cluster', 'up', 'zkdtest-none', '--docker-host', `unix://${socket}`], {
@@ -59,15 +59,15 @@ describe('an engine that is down', () => {
     });
   });
 
-  it('exit 5 where a tcp address refuses', async () => {
+  it('exits with 5 if a TCP address refuses connections', async () => {
     const closed = await openDoor(() => undefined);
     closed.close();
     const address = `tcp://127.0.0.1:${closed.port}`;
-    const wanted = { exitCode: 5, code: 'engine-unavailable', says: [address] };
-    await expectFailure(['cluster', 'ls'], wanted, { env: { DOCKER_HOST: address } });
+    const expected = { exitCode: 5, code: 'engine-unavailable', says: [address] };
+    await expectFailure(['cluster', 'ls'], expected, { env: { DOCKER_HOST: address } });
   });
 
-  it('exit 5 and nothing left but what is named, where it dies in the middle of up', async () => {
+  it('exits with 5 and lists what is left behind if the engine dies during up', async () => {
     const name = ensembles.name();
     const engine = await openCountingEngine();
     let closed: Promise<void> | undefined;
@@ -85,20 +85,20 @@ describe('an engine that is down', () => {
     );
     await closed;
     expect(failure.details['left']).toEqual(expect.arrayContaining([expect.stringMatching(/^container /)]));
-    // The engine is back: up goes on from there.
+    // With the engine back, up continues from that state.
     await up(name, ...shape);
   });
 });
 
-describe('an engine that is not permitted', () => {
-  it('exit 5 for a socket that this user may not open', async () => {
-    const folder = await folderOfTest();
+describe('an engine that the user may not access', () => {
+  it('exits with 5 if the user may not open the socket', async () => {
+    const folder = await createTestFolder();
     const socket = join(folder, 'docker.sock');
     const listener = await listenElsewhere(socket);
     ensembles.later(() => listener.end());
     await chmod(folder, 0o755);
     await chmod(socket, 0o000);
-    // A checkout that user can read.
+    // Copy zkd to a folder that this user can read.
     const copy = join(folder, 'zkd');
     for (const part of ['bin/run.js', 'bin/lib/compiled.cjs', 'dist', 'package.json', 'oclif.manifest.json']) {
       await cp(join(root, part), join(copy, part), { recursive: true });
@@ -116,53 +116,53 @@ describe('an engine that is not permitted', () => {
           env: { HOME: folder, ZKD_CLUSTER: undefined, DOCKER_HOST: undefined, NO_COLOR: '1' },
         },
       );
-    const says = ['No permission', socket];
+    const says = ['Permission denied', socket];
     const failure = expectJsonFailure(endOf(await start()), { exitCode: 5, code: 'engine-unavailable', says });
     expect(failure.details).toMatchObject({ reason: 'permission-denied' });
   });
 });
 
-/** An engine whose registry refuses in these words, or when they are there: nobody else is asked for an image. */
-async function openEngineWithRegistry(words: Promise<string> | string): Promise<CountingEngine> {
+/** Opens an engine that fails every pull with this message, once it is available. No real registry is contacted. */
+async function openEngineWithRegistry(message: Promise<string> | string): Promise<CountingEngine> {
   const engine = await openCountingEngine();
   ensembles.later(() => engine.close());
   engine.onCall = (what) => {
     // This machine may have the official image.
     if (decodeURIComponent(what) === 'GET /images/zookeeper:3.9/json') return 'No such image: zookeeper:3.9';
-    return what === 'POST /images/create' ? words : undefined;
+    return what === 'POST /images/create' ? message : undefined;
   };
   return engine;
 }
 
-describe('an image that cannot be had', () => {
+describe('an image that is not available', () => {
   it.each([
-    ['asked for and absent', ['--image', 'zookeeper:3.9'], 'pull access denied for zookeeper'],
+    ['that is requested and missing', ['--image', 'zookeeper:3.9'], 'pull access denied for zookeeper'],
     ['that must be pulled', ['--pull', 'always'], 'pull access denied for zookeeper'],
     ['that must not be pulled', ['--pull', 'never', '--image', 'zookeeper:3.9'], '--pull never'],
-  ])('%s: exit 5 with the reason, nothing is created', async (_, flags, words) => {
+  ])('%s: exits with 5, reports the reason and creates nothing', async (_, flags, message) => {
     const name = ensembles.name();
     const engine = await openEngineWithRegistry('pull access denied for zookeeper');
     const args = ['cluster', 'up', name, '--client-port', 'auto', ...flags];
-    const wanted = {
+    const expected = {
       exitCode: 5,
       code: 'engine-unavailable',
-      says: [/^(Error: )?Image "zookeeper:3.9" is not available: /m, words],
+      says: [/^(Error: )?Image "zookeeper:3.9" is not available: /m, message],
     };
-    const failure = await expectFailure(args, wanted, { env: { DOCKER_HOST: engine.url } });
+    const failure = await expectFailure(args, expected, { env: { DOCKER_HOST: engine.url } });
     expect(failure.details).toMatchObject({ reason: 'image-unavailable' });
     await expectNothingLeft(name);
   });
 
   it(
-    'from a silent registry is given up after five seconds: one of ours stands in for the default, with a warning',
+    'is replaced by the built image, with a warning, if the registry makes no progress for five seconds',
     { tags: ['apt'] },
     async () => {
       const name = ensembles.name();
-      let answer: (words: string) => void = () => undefined;
-      const engine = await openEngineWithRegistry(new Promise((resolve) => (answer = resolve)));
+      let respond: (message: string) => void = () => undefined;
+      const engine = await openEngineWithRegistry(new Promise((resolve) => (respond = resolve)));
       const args = ['cluster', 'up', name, '--size', '1', '--client-port', 'auto'];
       const { exitCode, stderr, stdout } = await zkd(args, { env: { DOCKER_HOST: engine.url } });
-      answer('too late');
+      respond('too late');
       expect(exitCode, stderr).toBe(0);
       expect(stderr).toContain(`no progress within 5 s); using ${BUILT_IMAGE} instead`);
       expect(stdout).toContain(`${name}: up`);
@@ -170,22 +170,22 @@ describe('an image that cannot be had', () => {
   );
 });
 
-describe('what is wrong before the engine is asked', () => {
-  it('a bad name, size or flag, and two names: exit 2, and not one engine call', async () => {
+describe('usage errors', () => {
+  it('exit with 2 without any engine call for a bad name, size or flag, and for two names', async () => {
     const engine = await openCountingEngine();
     const env = { DOCKER_HOST: engine.url };
     try {
-      // Everything else that is wrong: test/commands/usage.test.ts.
-      const wrong: [string[], string][] = [
+      // All other usage errors are in test/commands/usage.test.ts.
+      const usageErrors: [string[], string][] = [
         [['cluster', 'up', 'UPPER'], 'is not valid'],
         [['cluster', 'up', 'dev', '--size=10'], 'a whole number from 1 to 9'],
         [['cluster', 'up', '-dash'], 'Unknown flag: -dash'],
         [['cluster', 'down', 'one', '--cluster', 'two'], 'Two ensembles are named'],
       ];
-      for (const [args, says] of wrong)
+      for (const [args, says] of usageErrors)
         await expectFailure(args, { exitCode: 2, code: 'usage', says: [says] }, { env });
       expect(engine.calls).toEqual([]);
-      // The proxy does count.
+      // Check that the proxy does count calls.
       await docker('--host', engine.url, 'version');
       expect(engine.calls.length).toBeGreaterThan(0);
     } finally {

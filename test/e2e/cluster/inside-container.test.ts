@@ -19,7 +19,7 @@ import { zkd, type ZkdResult } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-async function parsed<T>(run: Promise<ZkdResult>, expected = 0): Promise<T> {
+async function parseOutput<T>(run: Promise<ZkdResult>, expected = 0): Promise<T> {
   const { exitCode, stdout, stderr } = await run;
   expect(exitCode, `${stdout}\n${stderr}`).toBe(expected);
   return JSON.parse(stdout) as T;
@@ -38,8 +38,8 @@ describe('on the network of the ensemble', () => {
     name = ensembles.name();
   });
 
-  it('up sees it become ready, by the names of its members', async () => {
-    const { cluster } = await parsed<UpDocument>(
+  it('up waits for readiness through the names of the members', async () => {
+    const { cluster } = await parseOutput<UpDocument>(
       job.zkd('cluster', 'up', name, '--network', network, ...UP, '--tick-time', '500ms', '--json'),
     );
     expect(cluster?.members.map(({ address, internalAddress }) => address === internalAddress)).toEqual([
@@ -48,16 +48,16 @@ describe('on the network of the ensemble', () => {
       true,
     ]);
     expect(cluster?.leader).not.toBeNull();
-    const seen = await parsed<StatusDocument>(job.zkd('cluster', 'status', name, '--json'));
+    const seen = await parseOutput<StatusDocument>(job.zkd('cluster', 'status', name, '--json'));
     expect(seen).toMatchObject({ healthy: true, causes: [] });
     // The host sees the same ensemble at other addresses.
-    const outside = await parsed<StatusDocument>(zkd(['cluster', 'status', name, '--json']));
+    const outside = await parseOutput<StatusDocument>(zkd(['cluster', 'status', name, '--json']));
     expect(outside.cluster.connect).toMatch(/^127\.0\.0\.1:\d+,/);
     expect(outside.cluster.internalConnect).toBe(seen.cluster.connect);
   });
 
-  it('env prints a connection string that works there, and a hosts entry is not needed', async () => {
-    const { ZKD_CONNECT, ZOOKEEPER_INTERNAL_CONNECT, HOSTS_ENTRY } = await parsed<Record<string, string>>(
+  it('env prints a connection string that works in the container, and no hosts entry', async () => {
+    const { ZKD_CONNECT, ZOOKEEPER_INTERNAL_CONNECT, HOSTS_ENTRY } = await parseOutput<Record<string, string>>(
       job.zkd('cluster', 'env', name, '--json'),
     );
     expect({ ZKD_CONNECT, HOSTS_ENTRY }).toEqual({ ZKD_CONNECT: ZOOKEEPER_INTERNAL_CONNECT, HOSTS_ENTRY: '' });
@@ -67,24 +67,24 @@ describe('on the network of the ensemble', () => {
     ).toContain('Mode: ');
   });
 
-  it('status tells a member that is down from those that are well, and down takes all away', async () => {
+  it('status reports only the member that is down, and down removes everything', async () => {
     await docker('kill', `zkd-${name}-1`);
-    const { causes } = await parsed<StatusDocument>(job.zkd('cluster', 'status', name, '--json'), 10);
+    const { causes } = await parseOutput<StatusDocument>(job.zkd('cluster', 'status', name, '--json'), 10);
     expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('killed') as string }]);
-    await parsed(job.zkd('cluster', 'down', name, '--volumes', '--json'));
+    await parseOutput(job.zkd('cluster', 'down', name, '--volumes', '--json'));
     await expectNothingLeft(name);
   });
 });
 
-describe('off the network of the ensemble', () => {
+describe('outside the network of the ensemble', () => {
   let job: ZkdContainer;
-  let living: string;
+  let sharedName: string;
   beforeAll(async () => {
     job = await startZkdContainer(ensembles);
-    living = (await ensembles.share()).cluster.name;
+    sharedName = (await ensembles.share()).cluster.name;
   });
 
-  it('up makes nothing and says on which network to put it', async () => {
+  it('up creates nothing and suggests the network to connect to', async () => {
     const name = ensembles.name();
     const says = [`zkd runs in container "${job.name}"`, `not on network "zkd-${name}"`];
     const failure = expectJsonFailure(await job.zkd('cluster', 'up', name, ...UP, '--json'), {
@@ -96,24 +96,24 @@ describe('off the network of the ensemble', () => {
     await expectNothingLeft(name);
   });
 
-  it('status and env say why and what to do; once that is done they work', async () => {
-    const remedy = `docker network connect zkd-${living} ${job.name}`;
-    const { causes } = await parsed<StatusDocument>(job.zkd('cluster', 'status', living, '--json'), 10);
+  it('status and env suggest a fix, and work once it is applied', async () => {
+    const remedy = `docker network connect zkd-${sharedName} ${job.name}`;
+    const { causes } = await parseOutput<StatusDocument>(job.zkd('cluster', 'status', sharedName, '--json'), 10);
     expect(causes).toEqual([{ member: 1, cause: expect.stringContaining(`(${remedy})`) as string }]);
-    const refused = expectJsonFailure(await job.zkd('cluster', 'env', living, '--json'), {
+    const refused = expectJsonFailure(await job.zkd('cluster', 'env', sharedName, '--json'), {
       exitCode: 6,
       code: 'zookeeper-unavailable',
       says: ['cannot be reached from here', job.name],
     });
     expect(refused.suggestions[0]).toBe(remedy);
     await docker(...remedy.split(' ').slice(1));
-    expect((await parsed<StatusDocument>(job.zkd('cluster', 'status', living, '--json'))).healthy).toBe(true);
-    expect((await job.zkd('cluster', 'env', living)).stdout).toContain(`export ZKD_CONNECT='zkd-${living}-1:`);
+    expect((await parseOutput<StatusDocument>(job.zkd('cluster', 'status', sharedName, '--json'))).healthy).toBe(true);
+    expect((await job.zkd('cluster', 'env', sharedName)).stdout).toContain(`export ZKD_CONNECT='zkd-${sharedName}-1:`);
   });
 
-  it('reaches what is published everywhere through its gateway', async () => {
+  it('reaches ports that are published on all addresses through its gateway', async () => {
     const name = ensembles.name();
-    const { cluster } = await parsed<UpDocument>(
+    const { cluster } = await parseOutput<UpDocument>(
       job.zkd('cluster', 'up', name, '--size', '1', '--bind', '0.0.0.0', ...UP, '--json'),
     );
     expect(cluster?.members[0]?.mode).toBe('standalone');
@@ -122,14 +122,14 @@ describe('off the network of the ensemble', () => {
 });
 
 describe('with the network of the host', () => {
-  // It shares the host's ports: what this process holds, the container must see as taken.
+  // The container shares the host's ports, so it must see a port of this process as in use.
   const server = createServer();
   afterAll(() => server.close());
 
-  it('all is as on the host', async () => {
+  it('behaves as on the host', async () => {
     const job = await startZkdContainer(ensembles, '--network', 'host');
     const name = ensembles.name();
-    const { cluster } = await parsed<UpDocument>(job.zkd('cluster', 'up', name, '--size', '1', ...UP, '--json'));
+    const { cluster } = await parseOutput<UpDocument>(job.zkd('cluster', 'up', name, '--size', '1', ...UP, '--json'));
     expect(cluster?.connect).toMatch(/^127\.0\.0\.1:\d+$/);
     const port = await new Promise<number>((resolve) =>
       server.listen(0, '127.0.0.1', () => resolve((server.address() as { port: number }).port)),
@@ -153,11 +153,11 @@ describe('with the network of the host', () => {
   });
 });
 
-it('knows the container whose network it shares', async () => {
+it('uses the networks of the container whose network namespace it shares', async () => {
   const { name } = (await ensembles.share()).cluster;
   const owner = await startZkdContainer(ensembles, '--network', `zkd-${name}`);
   const guest = await startZkdContainer(ensembles, '--network', `container:${owner.name}`);
-  expect((await parsed<StatusDocument>(guest.zkd('cluster', 'status', name, '--json'))).cluster.connect).toMatch(
+  expect((await parseOutput<StatusDocument>(guest.zkd('cluster', 'status', name, '--json'))).cluster.connect).toMatch(
     `zkd-${name}-1:`,
   );
 });

@@ -1,6 +1,6 @@
 /**
- * An engine over tcp, with TLS, and by a context of the docker CLI: up, status, env, down; what is said where it cannot
- * be reached.
+ * Runs up, status, env and down against an engine over TCP, with TLS, and through a docker context. Also tests the
+ * errors for an engine that cannot be reached.
  */
 // @module-tag bridge
 // @module-tag openssl
@@ -18,7 +18,7 @@ import type { StatusDocument, UpDocument } from '../../support/story.js';
 const ensembles = useEnsembles();
 const folder = mkdtempSync(join(tmpdir(), 'zkd-remote.'));
 const doors: Door[] = [];
-/** An address of this machine that is not its loopback; behind it stands what an engine elsewhere would be. */
+/** A non-loopback address of this machine, which stands in for a remote host. */
 const bridge = bridgeAddress();
 
 const door = async (...args: Parameters<typeof openDoor>): Promise<Door> => {
@@ -32,8 +32,8 @@ afterEach(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** up, status, env and down of one member; everything at `host`. */
-async function wholeStory(env: Readonly<Record<string, string>>, host: string, ...flags: string[]): Promise<void> {
+/** Runs up, status, env and down for one member, and expects it to be reachable at `host`. */
+async function runLifeCycle(env: Readonly<Record<string, string>>, host: string, ...flags: string[]): Promise<void> {
   const name = ensembles.name();
   const args = ['cluster', 'up', name, '--size', '1', '--image', IMAGE, '--client-port', 'auto', ...flags];
   const { cluster } = await succeed<UpDocument>(args, { env });
@@ -46,11 +46,11 @@ async function wholeStory(env: Readonly<Record<string, string>>, host: string, .
 }
 
 describe('an engine over tcp', () => {
-  it('elsewhere publishes where it is told, and is reached at its host', async () => {
+  it('on a remote host requires --bind, and is reached at that host', async () => {
     const certs = join(folder, 'elsewhere');
     const { port } = await door((socket) => toEngine(socket), makeCertificates(certs, [bridge]), bridge);
     const env = { DOCKER_HOST: `tcp://${bridge}:${port}`, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs };
-    await wholeStory(env, bridge, '--bind', bridge);
+    await runLifeCycle(env, bridge, '--bind', bridge);
     const name = ensembles.name();
     for (const [flags, says] of [
       [[], `The engine is on ${bridge}, whose loopback address cannot be reached from here`],
@@ -66,7 +66,7 @@ describe('an engine over tcp', () => {
     await expectNothingLeft(name);
   });
 
-  it('is exit 5 where nobody is trusted, with the variable that named it', async () => {
+  it('exits with 5 for an untrusted certificate, and names the variable that selected the engine', async () => {
     const certs = join(folder, 'of-others');
     const { port } = await door((socket) => toEngine(socket), makeCertificates(join(folder, 'own'), ['127.0.0.1']));
     makeCertificates(certs, ['127.0.0.1']);
@@ -95,15 +95,15 @@ describe('a context of the docker CLI', () => {
     await succeed(['cluster', 'ls', '--context', 'secure'], { env: { ...env, DOCKER_CONTEXT: 'dead' } });
     await execa('docker', ['context', 'use', 'secure'], { env });
     await succeed(['cluster', 'ls'], { env });
-    const wanted = { exitCode: 5, code: 'engine-unavailable' };
+    const expected = { exitCode: 5, code: 'engine-unavailable' };
     const says = (source: string): string[] => [dead, `(${source})`];
-    await expectFailure(['cluster', 'ls', '--context', 'dead'], { ...wanted, says: says('context "dead"') }, { env });
+    await expectFailure(['cluster', 'ls', '--context', 'dead'], { ...expected, says: says('context "dead"') }, { env });
     const named = { ...env, ZKD_CONTEXT: 'dead' };
-    await expectFailure(['cluster', 'ls'], { ...wanted, says: says('context "dead" (ZKD_CONTEXT)') }, { env: named });
+    await expectFailure(['cluster', 'ls'], { ...expected, says: says('context "dead" (ZKD_CONTEXT)') }, { env: named });
     const unknown = {
       exitCode: 2,
       code: 'usage',
-      says: ['no docker context "typo"; known here: default, dead, secure'],
+      says: ['context "typo" does not exist. Available contexts: default, dead, secure'],
     };
     await expectFailure(['cluster', 'ls', '--context', 'typo'], unknown, { env });
   });

@@ -1,6 +1,6 @@
 /**
- * An engine over ssh: the real ssh, an sshd of the test's own, the docker CLI behind it. Many requests at once:
- * test/integration/engine/docker-connection.test.ts; a server that says nothing: test/soak/ssh-engine.test.ts.
+ * Tests an engine over the real ssh, with a private sshd and the docker CLI behind it. Concurrent requests are in
+ * test/integration/engine/docker-connection.test.ts, and an unresponsive server is in test/soak/ssh-engine.test.ts.
  */
 // @module-tag bridge
 // @module-tag sshd
@@ -27,18 +27,18 @@ import { startZkdThrough, zkd } from '../../support/zkd.js';
 const ensembles = useEnsembles();
 const folders: string[] = [];
 let local: Sshd;
-let far: Sshd;
+let remote: Sshd;
 
 beforeAll(async () => {
-  // Which ssh is found depends on the PATH of a process of zkd's own.
+  // zkd must run in its own process, because its PATH decides which ssh is found.
   startZkdThrough(['/usr/bin/env']);
-  // Behind its own address stands what an engine elsewhere would be.
+  // The bridge address stands in for a remote host.
   const bridge = bridgeAddress();
-  [local, far] = await Promise.all([start('127.0.0.1'), start(bridge)]);
+  [local, remote] = await Promise.all([start('127.0.0.1'), start(bridge)]);
 });
 afterAll(async () => {
   startZkdThrough([]);
-  await Promise.all([local.close(), far.close()]);
+  await Promise.all([local.close(), remote.close()]);
   for (const folder of folders) rmSync(folder, { recursive: true });
 });
 
@@ -48,7 +48,7 @@ function start(address: string): Promise<Sshd> {
   return startSshd(folder, address);
 }
 
-const upOf = (name: string, ...flags: string[]): string[] => [
+const upArgs = (name: string, ...flags: string[]): string[] => [
   'cluster',
   'up',
   name,
@@ -60,31 +60,34 @@ const upOf = (name: string, ...flags: string[]): string[] => [
 ];
 
 describe('an engine over ssh', () => {
-  itInSoak('on this machine is as local', async () => {
+  itInSoak('on this machine behaves like a local one', async () => {
     const name = ensembles.name();
     const env = { PATH: local.path(), DOCKER_HOST: `ssh://127.0.0.1:${local.port}` };
-    const { cluster } = await succeed<UpDocument>(upOf(name, '--size', '1', '--heap', '64m', '--tick-time', '500ms'), {
-      env,
-    });
+    const { cluster } = await succeed<UpDocument>(
+      upArgs(name, '--size', '1', '--heap', '64m', '--tick-time', '500ms'),
+      {
+        env,
+      },
+    );
     expect(cluster?.connect).toMatch(/^127\.0\.0\.1:/);
     expect((await succeed<StatusDocument>(['cluster', 'status', name], { env })).healthy).toBe(true);
     await succeed(['cluster', 'down', name, '--volumes'], { env });
     await expectNothingLeft(name);
   });
 
-  it('is reached at the host that its alias stands for, and wants to be told where to publish', async () => {
+  it('is reached at the host behind its ssh alias, and requires --bind', async () => {
     const name = ensembles.name();
-    const config = `Host build-box\n  HostName ${far.address}\n  Port ${far.port}\n`;
-    const env = { PATH: far.path({ config }), DOCKER_HOST: 'ssh://build-box' };
-    const says = [`The engine is on ${far.address}`];
-    await expectFailure(upOf(name), { exitCode: 2, code: 'usage', says }, { env });
+    const config = `Host build-box\n  HostName ${remote.address}\n  Port ${remote.port}\n`;
+    const env = { PATH: remote.path({ config }), DOCKER_HOST: 'ssh://build-box' };
+    const says = [`The engine is on ${remote.address}`];
+    await expectFailure(upArgs(name), { exitCode: 2, code: 'usage', says }, { env });
     await expectNothingLeft(name);
-    const { cluster } = await succeed<UpDocument>(upOf(name, '--size', '1', '--bind', far.address), { env });
-    expect(cluster?.connect).toMatch(new RegExp(`^${far.address.replaceAll('.', '\\.')}:\\d+$`));
+    const { cluster } = await succeed<UpDocument>(upArgs(name, '--size', '1', '--bind', remote.address), { env });
+    expect(cluster?.connect).toMatch(new RegExp(`^${remote.address.replaceAll('.', '\\.')}:\\d+$`));
     await succeed(['cluster', 'down', name, '--volumes'], { env });
   });
 
-  it('is used by a context of the docker CLI', async () => {
+  it('can be selected through a docker context', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-context.'));
     folders.push(folder);
     const env = { PATH: local.path(), DOCKER_CONFIG: folder };
@@ -93,11 +96,11 @@ describe('an engine over ssh', () => {
   });
 });
 
-describe('an engine over ssh that cannot be reached: exit 5, in good time', () => {
-  const wanted = { exitCode: 5, code: 'engine-unavailable' };
-  // In one form of output: each takes processes of zkd, ssh and sshd.
+describe('an unreachable engine over ssh exits promptly with 5', () => {
+  const expected = { exitCode: 5, code: 'engine-unavailable' };
+  // Only the JSON output is checked, because each run starts zkd, ssh and sshd.
   const ls = async (says: string, env: Readonly<Record<string, string>>) =>
-    expectJsonFailure(await zkd(['cluster', 'ls', '--json'], { env }), { ...wanted, says: [says, '(DOCKER_HOST)'] });
+    expectJsonFailure(await zkd(['cluster', 'ls', '--json'], { env }), { ...expected, says: [says, '(DOCKER_HOST)'] });
 
   it('because its host key is not known', async () => {
     const env = { PATH: local.path({ known: false }), DOCKER_HOST: `ssh://127.0.0.1:${local.port}` };
@@ -105,32 +108,32 @@ describe('an engine over ssh that cannot be reached: exit 5, in good time', () =
     expect(suggestions[0]).toBe(`ssh -p ${local.port} 127.0.0.1 docker version`);
   });
 
-  it('because its host key is another one than it was', async () => {
-    const config = `Host ${far.address}\n  HostKeyAlias [127.0.0.1]:${local.port}\n`;
-    // What is known of the local one is asked of the other.
-    const env = { PATH: local.path({ config }), DOCKER_HOST: `ssh://${far.address}:${far.port}` };
+  it('because its host key has changed', async () => {
+    const config = `Host ${remote.address}\n  HostKeyAlias [127.0.0.1]:${local.port}\n`;
+    // The alias makes ssh expect the local server's key from the other server.
+    const env = { PATH: local.path({ config }), DOCKER_HOST: `ssh://${remote.address}:${remote.port}` };
     await ls('its host key has changed', env);
   });
 
-  it('because it does not know our key', async () => {
+  it("because it rejects the user's key", async () => {
     const env = { PATH: local.path({ key: false }), DOCKER_HOST: `ssh://127.0.0.1:${local.port}` };
     await ls('Permission denied (publickey)', env);
   });
 
-  it('because nobody listens, or no such host exists', async () => {
+  it('because nothing listens, or the host does not exist', async () => {
     const closed = await openDoor(() => undefined);
     closed.close();
     await ls('Connection refused', { PATH: local.path(), DOCKER_HOST: `ssh://127.0.0.1:${closed.port}` });
-    // Two dots in a row are no name, for which nobody has to be asked.
+    // A name with two dots in a row is invalid, so no name server is queried.
     await ls('Could not resolve hostname', { PATH: local.path(), DOCKER_HOST: 'ssh://engine..invalid' });
   });
 
-  it('because its engine is not where it is said to be', async () => {
+  it('because the remote socket does not exist', async () => {
     const env = { PATH: local.path(), DOCKER_HOST: `ssh://127.0.0.1:${local.port}/no/such.sock` };
     await ls('/no/such.sock', env);
   });
 
-  it('because there is no ssh here', async () => {
-    await ls('the command ssh is not installed', { PATH: '/nowhere', DOCKER_HOST: `ssh://127.0.0.1:${local.port}` });
+  it('because ssh is not installed', async () => {
+    await ls('ssh is not installed', { PATH: '/nowhere', DOCKER_HOST: `ssh://127.0.0.1:${local.port}` });
   });
 });

@@ -27,7 +27,7 @@ async function door(...args: Parameters<typeof openDoor>): Promise<Door> {
   return opened;
 }
 
-async function refusal(engine: Engine, attempt: Promise<unknown>, reason: EngineErrorReason): Promise<ZkdError> {
+async function rejection(engine: Engine, attempt: Promise<unknown>, reason: EngineErrorReason): Promise<ZkdError> {
   const error = (await attempt.then(
     () => expect.fail('should be refused'),
     (thrown: unknown) => thrown,
@@ -37,7 +37,7 @@ async function refusal(engine: Engine, attempt: Promise<unknown>, reason: Engine
   return error;
 }
 
-/** What keeps the process alive; the test runner's own is there before. */
+/** Returns the handles that keep the process alive, including those of the test runner. */
 const handles = (): string =>
   process
     .getActiveResourcesInfo()
@@ -45,7 +45,7 @@ const handles = (): string =>
     .sort()
     .join(' ');
 
-/** The handles once what earlier tests closed is gone. */
+/** Returns the handles after those that earlier tests closed are gone. */
 async function settledHandles(): Promise<string> {
   for (;;) {
     const before = handles();
@@ -54,7 +54,7 @@ async function settledHandles(): Promise<string> {
   }
 }
 
-/** What only works where requests, streams and taken-over connections all do. */
+/** Uses plain requests, streams and upgraded connections, so that a transport has to support all three. */
 async function worksThrough(engine: Engine): Promise<void> {
   const name = `zkd-${RUN}-${Math.random().toString(36).slice(2)}`;
   const id = await engine.createContainer({
@@ -81,7 +81,7 @@ async function worksThrough(engine: Engine): Promise<void> {
       for await (const { action } of engine.events({ labels: { 'zkd.test': RUN }, signal: stop.signal }))
         seen.push(action);
     })();
-    // Events come from when the stream is open, which takes a login by ssh: until then there is nothing to be seen.
+    // Events arrive only once the stream is open, which over ssh takes a login.
     const isSeen = async (): Promise<boolean> => {
       await engine.killContainer(id, 'WINCH');
       return seen.includes('kill');
@@ -112,64 +112,64 @@ afterEach(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('an engine that cannot be reached', () => {
-  it('is named, with what decided it and what to do', async () => {
+  it('is reported with its URL, the setting that selected it, and suggestions', async () => {
     const engine = await openEngine({ dockerHost: `unix://${folder}/no-such.sock` });
-    const error = await refusal(engine, engine.info(), 'unreachable');
+    const error = await rejection(engine, engine.info(), 'unreachable');
     expect(error.code).toBe('engine-unavailable');
     expect(error.message).toBe(
-      `Cannot reach the container engine at unix://${folder}/no-such.sock (--docker-host) to get its version: there is no such socket`,
+      `Cannot reach the container engine at unix://${folder}/no-such.sock (--docker-host) to get its version: the socket does not exist`,
     );
     expect(error.suggestions).toContainEqual('docker context ls');
     expect(error.cause).toMatchObject({ code: 'ENOENT' });
   });
 
-  it('is a port or a socket nobody listens on', async () => {
+  it('is reported for a port or socket on which nothing listens', async () => {
     const closed = await door(() => undefined);
     closed.close();
     const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${closed.port}` });
-    expect((await refusal(engine, engine.listContainers({}), 'unreachable')).message).toContain(
+    expect((await rejection(engine, engine.listContainers({}), 'unreachable')).message).toContain(
       'nothing is listening there',
     );
     const path = join(folder, 'stale.sock');
-    // Killed, so that the socket's file stays.
+    // The listener is killed, so that its socket file remains.
     spawnSync(process.execPath, [
       '-e',
       `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 'SIGKILL'))`,
     ]);
     const stale = await openEngine({ dockerHost: `unix://${path}` });
-    expect((await refusal(stale, stale.info(), 'unreachable')).message).toContain('nothing is listening there');
+    expect((await rejection(stale, stale.info(), 'unreachable')).message).toContain('nothing is listening there');
   });
 
-  it('is a host name nobody knows', async () => {
-    // Two dots in a row are no name, for which nobody has to be asked.
+  it('is reported for a host name that does not resolve', async () => {
+    // A name with two dots in a row is invalid, so no name server is queried.
     const engine = await openEngine({ dockerHost: 'tcp://engine..invalid:2375' });
-    expect((await refusal(engine, engine.info(), 'unreachable')).message).toContain('the host name is unknown');
+    expect((await rejection(engine, engine.info(), 'unreachable')).message).toContain('the host name does not resolve');
   });
 
-  it('refuses streams the same way', async () => {
+  it('fails streams with the same error', async () => {
     const engine = await openEngine({ dockerHost: `unix://${folder}/no-such.sock` });
     const read = async (items: AsyncIterable<unknown>): Promise<void> => {
       for await (const item of items) expect.fail(`gave ${JSON.stringify(item)}`);
     };
-    await refusal(engine, read(engine.logs('x', { follow: true })), 'unreachable');
-    await refusal(engine, read(engine.events({ labels: {}, signal: new AbortController().signal })), 'unreachable');
-    await refusal(engine, engine.pullImage('x'), 'unreachable');
+    await rejection(engine, read(engine.logs('x', { follow: true })), 'unreachable');
+    await rejection(engine, read(engine.events({ labels: {}, signal: new AbortController().signal })), 'unreachable');
+    await rejection(engine, engine.pullImage('x'), 'unreachable');
   });
 
-  it('may only lack permission', async () => {
+  it('is reported as a permission error if the socket is not accessible', async () => {
     const path = join(folder, 'locked.sock');
     const server = createServer().listen(path);
     await new Promise((resolve) => server.once('listening', resolve));
     chmodSync(path, 0);
     const engine = await openEngine({ dockerHost: `unix://${path}` });
     try {
-      // Root may open anything; the socket is connected to in this thread, so its effective user counts.
+      // Root may open anything. The socket is connected in this thread, so the effective user counts.
       if (process.getuid?.() === 0) chmodSync(folder, 0o755);
       if (process.getuid?.() === 0) process.seteuid?.(65534);
-      const error = await refusal(engine, engine.info(), 'permission-denied');
+      const error = await rejection(engine, engine.info(), 'permission-denied');
       expect(error.code).toBe('engine-unavailable');
       expect(error.message).toBe(
-        `No permission to use the container engine at unix://${path} (--docker-host) to get its version`,
+        `Permission denied to use the container engine at unix://${path} (--docker-host) to get its version`,
       );
       expect(error.suggestions).toEqual(['sudo usermod -aG docker "$USER"', 'newgrp docker']);
     } finally {
@@ -178,7 +178,7 @@ describe('an engine that cannot be reached', () => {
     }
   });
 
-  it('is told from one that is no engine at all', async () => {
+  it('is distinguished from a server that is not an engine', async () => {
     let visits = 0;
     const elsewhere = await door((socket) => {
       visits += 1;
@@ -192,12 +192,12 @@ describe('an engine that cannot be reached', () => {
     for (const [what, answer] of Object.entries(answers)) {
       const wrong = await door((socket) => socket.once('data', () => socket.end(answer)));
       const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${wrong.port}` });
-      await refusal(engine, engine.info(), what === 'moved' ? 'other' : 'unreachable');
+      await rejection(engine, engine.info(), what === 'moved' ? 'other' : 'unreachable');
     }
     expect(visits).toBe(0);
   });
 
-  it('is asked by the newest version that both know, and is refused if it is too old', async () => {
+  it('uses the newest API version that both sides support, and rejects one that is too old', async () => {
     const asked: string[] = [];
     const offering = async (version: string): Promise<Engine> => {
       const body = '{"Version":"1"}';
@@ -217,33 +217,30 @@ describe('an engine that cannot be reached', () => {
     }
     expect(asked).toEqual(['/_ping?', '/v1.41/version?', '/_ping?', '/v1.51/version?']);
     const old = await offering('1.40');
-    const { code, message } = await refusal(old, old.info(), 'unreachable');
-    expect([code, message]).toEqual([
-      'engine-unavailable',
-      'The container engine is too old: its API has version 1.40',
-    ]);
+    const { code, message } = await rejection(old, old.info(), 'unreachable');
+    expect([code, message]).toEqual(['engine-unavailable', 'The container engine is too old: its API version is 1.40']);
   });
 
-  it('is told from one that speaks TLS, and one that does not', { tags: ['openssl'] }, async () => {
+  it('is distinguished from a TLS mismatch in either direction', { tags: ['openssl'] }, async () => {
     const certs = join(folder, 'one-sided');
     const secure = await door((socket) => toEngine(socket), makeCertificates(certs, ['localhost']));
     const plain = await openEngine({ dockerHost: `tcp://127.0.0.1:${secure.port}` });
-    await refusal(plain, plain.info(), 'unreachable');
+    await rejection(plain, plain.info(), 'unreachable');
     const open = await door((socket) => toEngine(socket));
     Object.assign(process.env, { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs });
     const wanting = await openEngine({ dockerHost: `tcp://127.0.0.1:${open.port}` });
-    expect((await refusal(wanting, wanting.info(), 'unreachable')).message).toContain('it does not speak TLS');
+    expect((await rejection(wanting, wanting.info(), 'unreachable')).message).toContain('it does not use TLS');
   });
 
-  it('ends what waits for it when it goes away in the middle of an answer', async () => {
+  it('fails pending requests if it disappears in the middle of a response', async () => {
     for (const cutAfter of [0, 10, 150, 400]) {
       const cut = await door((socket) => toEngine(socket, { cutAfter }));
       const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${cut.port}` });
-      await refusal(engine, engine.listImages({}), 'unreachable');
+      await rejection(engine, engine.listImages({}), 'unreachable');
     }
   });
 
-  it('ends an event stream with an error, so that nobody takes silence for peace', async () => {
+  it('ends an event stream with an error, so that the outage is not mistaken for a quiet period', async () => {
     const way = await door((socket) => toEngine(socket));
     const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${way.port}` });
     const watching = (async () => {
@@ -256,12 +253,12 @@ describe('an engine that cannot be reached', () => {
     await expect.poll(() => way.sockets.size).toBe(1);
     await delay(200);
     for (const socket of way.sockets) socket.destroy();
-    await refusal(engine, watching, 'unreachable');
+    await rejection(engine, watching, 'unreachable');
   });
 });
 
-describe('an engine that is reached', () => {
-  it('by tcp does all it does by its socket', async () => {
+describe('a reachable engine', () => {
+  it('works the same over TCP as over its socket', async () => {
     const way = await door((socket) => toEngine(socket));
     const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${way.port}` });
     await worksThrough(engine);
@@ -269,7 +266,7 @@ describe('an engine that is reached', () => {
     await expect.poll(() => way.sockets.size).toBe(0);
   });
 
-  it('by tcp with TLS proves who it is', { tags: ['openssl'] }, async () => {
+  it('is verified by its certificate over TCP with TLS', { tags: ['openssl'] }, async () => {
     const certs = join(folder, 'certs');
     const tls = makeCertificates(certs, ['localhost', '127.0.0.1']);
     const way = await door((socket) => toEngine(socket), tls);
@@ -280,15 +277,15 @@ describe('an engine that is reached', () => {
     await worksThrough(engine);
     await engine.close();
 
-    // Without the authority's certificate the engine is not believed.
+    // Without the CA certificate, the engine is not trusted.
     Object.assign(process.env, { DOCKER_CERT_PATH: folder });
-    const doubting = await openEngine({ dockerHost });
-    expect((await refusal(doubting, doubting.info(), 'unreachable')).message).toContain(
+    const untrusting = await openEngine({ dockerHost });
+    expect((await rejection(untrusting, untrusting.info(), 'unreachable')).message).toContain(
       'its certificate is not trusted',
     );
   });
 
-  it("by ssh goes through the user's own ssh, and ends it", async () => {
+  it("is reached through the user's own ssh, which exits on close", async () => {
     const record = join(folder, 'ssh-arguments');
     const relay = `
       if (process.argv[2] === '-G') process.exit(console.log('hostname 10.9.8.7'));
@@ -324,7 +321,7 @@ describe('an engine that is reached', () => {
   });
 
   it(
-    'by ssh takes no more logins at once than sshd gives, and no stream holds up a request',
+    'limits concurrent ssh logins to what sshd allows, and does not let streams block requests',
     { tags: ['sshd'] },
     async () => {
       const home = mkdtempSync(join(folder, 'sshd-'));
@@ -348,19 +345,19 @@ describe('an engine that is reached', () => {
     },
   );
 
-  it('by ssh says what ssh says where that fails', async () => {
+  it('reports the error of ssh if the login fails', async () => {
     writeFileSync(join(folder, 'ssh'), '#!/bin/sh\necho "ann@far: Permission denied (publickey)." >&2\nexit 255\n', {
       mode: 0o755,
     });
     process.env['PATH'] = `${folder}:${process.env['PATH'] ?? ''}`;
     const engine = await openEngine({ dockerHost: 'ssh://ann@far' });
-    const error = await refusal(engine, engine.info(), 'unreachable');
+    const error = await rejection(engine, engine.info(), 'unreachable');
     expect(error.message).toContain('ann@far: Permission denied (publickey).');
     expect(error.suggestions[0]).toBe('ssh ann@far docker version');
     expect(engine.endpoint.remoteHost).toBe('far');
   });
 
-  it('is the one that was named, whatever DOCKER_HOST says', async () => {
+  it('is the selected one, regardless of DOCKER_HOST', async () => {
     let visits = 0;
     const other = await door((socket) => {
       visits += 1;
@@ -376,7 +373,7 @@ describe('an engine that is reached', () => {
     expect(visits).toBe(0);
   });
 
-  it('leaves nothing open when it is closed, also in the middle of streams', async () => {
+  it('leaves no handles open after close, even with active streams', async () => {
     const before = await settledHandles();
     const engine = await openEngine();
     const stop = new AbortController();
@@ -392,7 +389,7 @@ describe('an engine that is reached', () => {
   });
 });
 
-it('an engine that did not answer at first is asked again', async () => {
+it('an engine that did not respond at first is tried again', async () => {
   let isThere = false;
   const { port } = await door((socket) => (isThere ? toEngine(socket) : socket.destroy()));
   const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${port}` });

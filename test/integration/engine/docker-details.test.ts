@@ -24,8 +24,8 @@ const docker = async (...args: string[]): Promise<string> => (await promisify(ex
 let engine: Engine;
 let count = 0;
 /**
- * What asking an engine that takes connections and says nothing comes to: it takes its time, and waits beside all other
- * tests.
+ * The result of calling an engine that accepts connections but never responds. The call is slow, so it runs in
+ * parallel with all other tests.
  */
 let givenUp: Promise<unknown>;
 let mute: Door;
@@ -80,7 +80,7 @@ async function log(id: string): Promise<LogLine[]> {
 }
 
 describe('a container on a real engine', () => {
-  it('is made exactly as specified, in one call', async () => {
+  it('is created exactly as specified, in one call', async () => {
     const network = await engine.createNetwork({ name: `zkd-${RUN}-net`, labels });
     const id = await started({
       network,
@@ -118,7 +118,7 @@ describe('a container on a real engine', () => {
     expect((await engine.listVolumes({ labels })).map(({ name }) => name)).toEqual([`zkd-${RUN}-conf`]);
   });
 
-  it('sees a path of the host, and is refused one that is not there', async () => {
+  it('mounts a path of the host, and fails for one that does not exist', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-bind.'));
     try {
       await writeFile(join(folder, 'there'), 'from the host');
@@ -140,7 +140,7 @@ describe('a container on a real engine', () => {
     }
   });
 
-  it('is asked how it is, by a command or through its shell, as often as was said', async () => {
+  it('runs its health check as a command or through its shell, at the configured interval', async () => {
     for (const test of [
       ['CMD', 'test', '-e', '/tmp/well'],
       ['CMD-SHELL', 'test -e /tmp/$WORD'],
@@ -156,7 +156,7 @@ describe('a container on a real engine', () => {
     }
   });
 
-  it('gets files with the owner and the mode they were given, directories too', async () => {
+  it('receives files and directories with the specified owner and mode', async () => {
     const id = await started({ mounts: [{ volume: `zkd-${RUN}-owned`, target: '/conf', labels, noCopy: true }] });
     await engine.writeFiles(id, [
       { path: '/conf', mode: 0o750, uid: 1000, gid: 1000 },
@@ -169,7 +169,7 @@ describe('a container on a real engine', () => {
     expect((await engine.readFile(id, '/conf/secret'))?.toString()).toBe('x');
   });
 
-  it('gives files out, but follows no link', async () => {
+  it('returns files, but does not follow links', async () => {
     const id = await started({});
     await sh(
       id,
@@ -187,7 +187,7 @@ describe('a container on a real engine', () => {
     expect((await engine.readFiles(id, '/e')).size).toBe(0);
   });
 
-  it('tells when it ran out of memory', async () => {
+  it('reports that it ran out of memory', async () => {
     const id = await started({ command: ['tail', '/dev/zero'], memoryBytes: 16 * 2 ** 20 });
     await ended(id);
     expect(await engine.findContainer(id)).toMatchObject({ exitCode: 137, outOfMemory: true });
@@ -201,10 +201,10 @@ describe('a container on a real engine', () => {
     expect((await engine.findContainer(id))?.restarts).toBeLessThan(3);
   });
 
-  it('gets another restart policy at any moment of a crash loop', async () => {
+  it('accepts a new restart policy at any point in a crash loop', async () => {
     const id = await started({ command: ['sh', '-c', 'exit 1'], restart: 'unless-stopped' });
-    // A program that has ended while the engine does not know it yet makes the engine refuse; that moment is short, so
-    // many are tried.
+    // The engine rejects the update if the program has exited and the engine has not noticed yet. That window is
+    // short, so the test makes many attempts.
     for (let round = 0; round < 40; round++) await engine.setRestartPolicy(id, 'unless-stopped');
     await engine.setRestartPolicy(id, 'no');
     await ended(id);
@@ -212,19 +212,19 @@ describe('a container on a real engine', () => {
   });
 
   it.each(['ttrpc: closed: unknown', 'process already finished: unknown'])(
-    'gets it also where the engine says "%s" at its end',
+    'accepts a new restart policy if the engine first reports "%s" during an exit',
     async (words) => {
       const id = await started({ command: ['sleep', '60'] });
       const proxy = await openCountingEngine();
       const through = await openEngine({ dockerHost: proxy.url });
       try {
-        const refusals = [words, words];
+        const rejections = [words, words];
         proxy.onCall = (what) => {
-          const refusal = what.endsWith('/update') ? refusals.pop() : undefined;
-          return refusal && `Cannot update container ${id}: ${refusal}`;
+          const rejection = what.endsWith('/update') ? rejections.pop() : undefined;
+          return rejection && `Cannot update container ${id}: ${rejection}`;
         };
         await through.setRestartPolicy(id, 'unless-stopped');
-        expect(refusals).toEqual([]);
+        expect(rejections).toEqual([]);
         proxy.onCall = () => `Cannot update container ${id}: open hostconfig.json: no space left on device`;
         const startedAt = performance.now();
         await expect(through.setRestartPolicy(id, 'no')).rejects.toMatchObject({ details: { reason: 'disk-full' } });
@@ -237,7 +237,7 @@ describe('a container on a real engine', () => {
     },
   );
 
-  it('says in its log what was said, lines of any length and any bytes', async () => {
+  it('returns log lines of any length and with any bytes', async () => {
     const script = 'printf "%0100000d\\n" 7; printf "\\303\\274 ends\\r\\n"; printf "\\377\\n"; echo; printf rest';
     const id = await started({ command: ['sh', '-c', script] });
     await ended(id);
@@ -250,7 +250,7 @@ describe('a container on a real engine', () => {
     ]);
   });
 
-  it('may have a terminal: its log comes as lines too', async () => {
+  it('returns its log as lines if it has a terminal', async () => {
     const name = `zkd-${RUN}-tty`;
     await docker(
       'run',
@@ -274,9 +274,9 @@ describe('a container on a real engine', () => {
     expect(await engine.findContainer(name)).toMatchObject({ tty: true });
   });
 
-  it('that is being removed by someone else is gone when the removal returns', async () => {
+  it('that another client is removing is gone when the removal returns', async () => {
     const id = await started({});
-    // The docker command is refused where it comes second.
+    // The docker command fails if it comes second.
     const other = docker('rm', '-fv', id).catch(() => undefined);
     await Promise.all([
       engine.removeContainer(id, { force: true, anonymousVolumes: true }),
@@ -288,14 +288,14 @@ describe('a container on a real engine', () => {
 });
 
 describe('a command inside a real container', () => {
-  it('that is not there is a result', async () => {
+  it('returns a result, not an error, if it does not exist', async () => {
     const id = await started({});
     const { exitCode, stdout } = await engine.exec(id, { command: ['no-such-command'] });
     expect([126, 127]).toContain(exitCode);
     expect(stdout.toString()).toContain('no-such-command');
   });
 
-  it('need not read its input, nor write output, and may write much', async () => {
+  it('may ignore its input, write no output, or write a lot', async () => {
     const id = await started({});
     expect(await engine.exec(id, { command: ['true'], stdin: 'x'.repeat(2_000_000) })).toMatchObject({ exitCode: 0 });
     const { stdout, stderr } = await engine.exec(id, {
@@ -304,7 +304,7 @@ describe('a command inside a real container', () => {
     expect([stdout.length, stderr.length]).toEqual([3_000_000, 70_000]);
   });
 
-  it('runs as whom it is told', async () => {
+  it('runs as the specified user', async () => {
     const id = await started({});
     expect(await sh(id, 'id -u', { user: '1000:1000' })).toBe('1000\n');
   });
@@ -319,7 +319,7 @@ describe('a command inside a real container', () => {
 });
 
 describe('a pull on a real engine', () => {
-  it('brings the image, with signs of life', { tags: ['linux'] }, async () => {
+  it('downloads the image and reports progress', { tags: ['linux'] }, async () => {
     const registry = await openTinyRegistry(labels);
     let signs = 0;
     try {
@@ -367,7 +367,7 @@ describe('a pull on a real engine', () => {
     }
   });
 
-  it('of an image the registry does not have says so', { tags: ['linux'] }, async () => {
+  it('reports an image that the registry does not have', { tags: ['linux'] }, async () => {
     const registry = await openTinyRegistry(labels);
     const error: unknown = await engine
       .pullImage(registry.reference.replace('tiny:1', 'other:1'))
@@ -378,7 +378,7 @@ describe('a pull on a real engine', () => {
   });
 
   it(
-    'from a registry that wants a login sends what docker login has stored, or says that there is none',
+    'sends the credentials from docker login if the registry requires them, or reports that there are none',
     { tags: ['linux'] },
     async () => {
       const registry = await openTinyRegistry(labels, { login: 'jane:s3cret' });
@@ -408,7 +408,7 @@ describe('a pull on a real engine', () => {
     },
   );
 
-  it('from a registry that never answers is given up at the signal', async () => {
+  it('from an unresponsive registry is cancelled by the signal', async () => {
     const silent = createServer(() => undefined).listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
     const stop = new AbortController();
@@ -425,9 +425,9 @@ describe('a pull on a real engine', () => {
   });
 });
 
-it('an engine that takes connections and says nothing is given up', async () => {
+it('a call to an engine that accepts connections but never responds times out', async () => {
   const error = await givenUp;
   expect(hasReason(error, 'unreachable'), String(error)).toBe(true);
-  expect(String(error)).toMatch(/to get its version: no answer within \d+ s$/);
+  expect(String(error)).toMatch(/to get its version: no response within \d+ s$/);
   await expect.poll(() => mute.sockets.size).toBe(0);
 });

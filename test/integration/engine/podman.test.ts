@@ -1,6 +1,6 @@
 /**
- * What the adapter does in another way on podman, on a server that answers as podman does. On a real podman:
- * test/soak/other-engines.test.ts.
+ * Tests the adapter's workarounds for podman against a server that responds like podman. The tests on a real podman are
+ * in test/soak/other-engines.test.ts.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
-/** Podman of this version. `asked` are the calls that change something, with their body or the folder of an archive. */
+/** Starts a fake podman of this version. It records the calls that change something, with their body or folder. */
 async function openPodman(version: string): Promise<{ engine: Engine; asked: [string, unknown][] }> {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-podman-'));
   const asked: [string, unknown][] = [];
@@ -27,7 +27,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
     'GET /_ping': () => [200, 'OK'],
     'GET /info': () => [200, { ID: randomUUID(), Name: 'host', DockerRootDir: '/var/lib/containers/storage' }],
     'POST /volumes/create': () => [201, {}],
-    // Version 4.3 lists what has one of the labels that were asked for.
+    // Version 4.3 lists the volumes that have any one of the requested labels.
     'GET /volumes': () => [200, { Volumes: [volume('v1', 'settings'), volume('v2', 'data')] }],
     'POST /containers/create': () => [201, { Id: 'c1' }],
     'GET /containers/c1/json': () => [200, inspected],
@@ -79,7 +79,7 @@ async function openPodman(version: string): Promise<{ engine: Engine; asked: [st
 }
 
 describe('podman', () => {
-  it('is the same engine each time, although it has another ID in each answer', async () => {
+  it('has a stable identity, although it reports a different ID in each response', async () => {
     const { engine } = await openPodman('5.8.2');
     const { id, name } = await engine.identify();
     expect([id, name]).toEqual([expect.stringMatching(/^[0-9a-f]{32}$/), 'host']);
@@ -124,7 +124,7 @@ describe('podman', () => {
     },
   );
 
-  it('gets files for a volume in an archive of their own, since it writes below the volume otherwise', async () => {
+  it('gets the files for a volume in a separate archive, because it would otherwise bypass the volume', async () => {
     const { engine, asked } = await openPodman('5.8.2');
     const owner = { mode: 0o700, uid: 1000, gid: 1000 };
     await engine.writeFiles('c1', [
@@ -135,24 +135,24 @@ describe('podman', () => {
     expect(asked.map(([, folder]) => folder).sort()).toEqual(['/data', '/etc']);
   });
 
-  it('has words of its own for a file that is missing', async () => {
+  it('reports a missing file with its own message, which is recognized', async () => {
     const { engine } = await openPodman('5.8.2');
     expect(await engine.readFile('c1', '/data/myid')).toBeUndefined();
     await expect(engine.readFile('gone', '/x')).rejects.toMatchObject({ details: { reason: 'no-such-container' } });
   });
 
-  it('is not asked to disconnect a container whose ports it would keep', async () => {
+  it('does not disconnect a container whose ports it would not release', async () => {
     const { engine, asked } = await openPodman('5.8.2');
     await expect(engine.disconnectNetwork('n1', 'c1')).rejects.toThrow('would not release its published ports');
     expect(asked).toEqual([]);
   });
 
-  it('manages no swarm', async () => {
+  it('is not a swarm manager', async () => {
     const { engine } = await openPodman('5.8.2');
     await expect(engine.swarm.listHosts()).rejects.toMatchObject({ details: { reason: 'no-manager' } });
   });
 
-  it('refuses to change a restart policy if it has no call for that', async () => {
+  it('fails to change a restart policy if it does not support that call', async () => {
     const { engine } = await openPodman('4.9.3');
     await expect(engine.setRestartPolicy('c1', 'no')).rejects.toMatchObject({ code: 'failure' });
   });

@@ -47,7 +47,7 @@ describe('a session whose connection breaks', () => {
   };
   const fresh = (session: ZooKeeperSession): Promise<string> =>
     session.create('/broken-', none, { mode: 'persistent-sequential' });
-  /** Begins a request whose reply never comes: it has arrived, and then the connection is gone. */
+  /** Starts a request that reaches the server, and drops the connection before its reply arrives. */
   const losing = async <T>(proxy: ServerProxy, request: () => Promise<T>): Promise<T> => {
     proxy.become('deaf');
     const lost = proxy.loses();
@@ -59,7 +59,7 @@ describe('a session whose connection breaks', () => {
     return await answer;
   };
 
-  it('finds out that its lost create was done, and does it once', async () => {
+  it('finds out that a create with a lost reply was applied, and does not repeat it', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     expect(await losing(proxy, () => session.create(`${root}/a`, Buffer.from('mine')))).toBe(`${root}/a`);
@@ -74,8 +74,8 @@ describe('a session whose connection breaks', () => {
     expect((await session.children(root)).children).toEqual(['a', 'b', 'e', path.slice(root.length + 1)]);
   });
 
-  itInSoak('goes on as soon as its server serves again, however long that was away', async () => {
-    // Alone it grants long sessions.
+  itInSoak('resumes as soon as its server serves again, even after a long outage', async () => {
+    // A standalone server grants long session timeouts.
     const { members } = (await ensembles.share()).cluster;
     const [{ address, container } = { address: '', container: '' }] = members;
     const [server = { host: '', port: 0 }] = parseConnectString(address).servers;
@@ -87,32 +87,29 @@ describe('a session whose connection breaks', () => {
     const mode = async (): Promise<string | null> =>
       parseServerStatus(await sendFourLetterWord(server, 'srvr', { timeoutMs: 500 }).catch(() => '')).mode;
     await expect.poll(mode, { timeout: 60_000, interval: 20 }).toBe('standalone');
-    // By itself the library takes six seconds more, in which a shorter session ends.
+    // On its own, the library would take six seconds longer, in which a shorter session would expire.
     await expect.poll(() => session.state, { timeout: 3000, interval: 20 }).toBe('connected');
   });
 
-  itInSoak(
-    'comes back in time on a machine so busy that the event loop stands still for most of each second',
-    async () => {
-      const proxy = await openServerProxy(servers);
-      later.push(() => proxy.close());
-      const known = [proxy.address];
-      const session = await open({ servers: known, sessionTimeoutMs: 8000 });
-      known.push(servers[0] as ServerAddress);
-      const still = new Int32Array(new SharedArrayBuffer(4));
-      const busy = setInterval(() => Atomics.wait(still, 0, 0, 700), 1);
-      try {
-        proxy.become('cut');
-        await expect.poll(() => session.state, { timeout: 20_000, interval: 1 }).not.toBe('connected');
-        await expect.poll(() => session.state, { timeout: 20_000, interval: 1 }).not.toBe('disconnected');
-        expect(session.state).toBe('connected');
-      } finally {
-        clearInterval(busy);
-      }
-    },
-  );
+  itInSoak('resumes in time even if the event loop is blocked for most of each second', async () => {
+    const proxy = await openServerProxy(servers);
+    later.push(() => proxy.close());
+    const known = [proxy.address];
+    const session = await open({ servers: known, sessionTimeoutMs: 8000 });
+    known.push(servers[0] as ServerAddress);
+    const still = new Int32Array(new SharedArrayBuffer(4));
+    const busy = setInterval(() => Atomics.wait(still, 0, 0, 700), 1);
+    try {
+      proxy.become('cut');
+      await expect.poll(() => session.state, { timeout: 20_000, interval: 1 }).not.toBe('connected');
+      await expect.poll(() => session.state, { timeout: 20_000, interval: 1 }).not.toBe('disconnected');
+      expect(session.state).toBe('connected');
+    } finally {
+      clearInterval(busy);
+    }
+  });
 
-  it('comes back where a child that was started beside it lives on', async () => {
+  it('resumes while a child process that was started earlier is still running', async () => {
     const server = servers[0] as ServerAddress;
     const { proxy, session } = await wired();
     const over = new AbortController();
@@ -127,17 +124,17 @@ describe('a session whose connection breaks', () => {
       proxy.become('open');
       await expect.poll(() => session.state, { timeout: 3000, interval: 20 }).toBe('connected');
       expect((await session.exists('/'))?.czxid).toBeDefined();
-      // Another session of the process gets the number of the lost one's socket.
+      // Another session of the process gets the descriptor number of the lost socket.
       await open({ servers: [server] });
     }
-    // It hears nothing that is not its own: the loop would never be at rest.
+    // That session must not get the lost socket's events, or the event loop would never be idle.
     const before = process.cpuUsage();
     await sleep(1000);
     const { user, system } = process.cpuUsage(before);
     expect((user + system) / 1e6).toBeLessThan(0.5);
   });
 
-  it('does not take what somebody else has made for its own', async () => {
+  it("does not mistake another client's node for its own", async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     const other = await open();
@@ -147,7 +144,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.get(`${root}/a`)).data.toString()).toBe('theirs');
   });
 
-  it('says that nobody knows what became of a persistent sequential create, and does not repeat it', async () => {
+  it('reports an unknown outcome for a lost persistent sequential create, and does not repeat it', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     const error = await failureOf(
@@ -160,7 +157,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.children(root)).children).toHaveLength(1);
   });
 
-  it('finds out what became of a set on condition, and repeats one without', async () => {
+  it('finds out the outcome of a lost conditional set, and repeats an unconditional one', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     expect((await losing(proxy, () => session.set(root, Buffer.from('1'), { version: 0 }))).version).toBe(1);
@@ -170,7 +167,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.get(root)).data.toString()).toBe('3');
   });
 
-  it('repeats a delete, and says of one on condition that nobody knows', async () => {
+  it('repeats a lost delete, and reports an unknown outcome for a conditional one', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     await session.create(`${root}/a`, none);
@@ -181,7 +178,7 @@ describe('a session whose connection breaks', () => {
     expect(error.details).toMatchObject({ reason: 'connection-lost', outcome: 'unknown' });
   });
 
-  it('says of a lost transaction that nobody knows, and does nothing of it any more', async () => {
+  it('reports an unknown outcome for a lost transaction, which cannot be applied later', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     const steps = (name: string) => [{ kind: 'create' as const, path: `${root}/${name}`, data: none, acl: OPEN_ACL }];
@@ -193,7 +190,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.children(root)).children).toEqual(['first', 'lost', 'next']);
   });
 
-  it('goes on reading many nodes where a connection is dropped again and again', async () => {
+  it('keeps reading many nodes while the connection is dropped repeatedly', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     await Promise.all(
@@ -206,7 +203,7 @@ describe('a session whose connection breaks', () => {
         expect((await session.get(`${root}/${child}`)).data.toString()).toBe(child);
       }
     });
-    // Twice within a connection's beginning, then time for one: a session that never gets one is rightly given up.
+    // Drop twice while connecting, then allow one connection: a session that never gets one should fail.
     for (let drops = 0; drops < 6; drops++) {
       await sleep(150);
       proxy.drop();
@@ -218,11 +215,11 @@ describe('a session whose connection breaks', () => {
     await Promise.all(reading);
   });
 
-  it('lives on where a connection is gone at the very moment something is sent', async () => {
+  it('survives a connection that is lost at the moment of sending', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     for (let round = 0; round < 3; round++) {
-      // An answer has just come: the library has told the event loop to watch its socket, which has not begun.
+      // A reply has just arrived: the library has registered its socket, but the event loop is not watching it yet.
       await session.get(root);
       await nextTurn();
       proxy.drop();
@@ -231,7 +228,7 @@ describe('a session whose connection breaks', () => {
     expect(session.state).toBe('connected');
   });
 
-  it('leaves the other sockets of the process alone when it finds another server', async () => {
+  it('does not disturb other sockets of the process when it moves to another server', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);
     const echo = await openEcho();
@@ -239,14 +236,16 @@ describe('a session whose connection breaks', () => {
     for (let round = 0; round < 5; round++) {
       proxy.drop();
       const reading = session.get(root);
-      // Sockets opened at every moment of it get the numbers of those that have just been closed.
-      const talks = await Promise.all([0, 5, 20, 60].map(async (ms) => await sleep(ms).then(() => echo.talk())));
+      // Sockets that are opened during the move reuse the descriptor numbers of those that were just closed.
+      const echoes = await Promise.all([0, 5, 20, 60].map(async (ms) => await sleep(ms).then(() => echo.echo())));
       await reading;
-      expect(await Promise.all(talks.map((talk) => talk('still there')))).toEqual(talks.map(() => 'still there'));
+      expect(await Promise.all(echoes.map((echoResult) => echoResult('still there')))).toEqual(
+        echoes.map(() => 'still there'),
+      );
     }
   });
 
-  it('never lets others read the data of a node with an ACL, whatever is lost', async () => {
+  it('never lets others read the data of a node with an ACL, whichever reply is lost', async () => {
     const { proxy, session } = await wired({ auth: [{ scheme: 'digest', credential: 'alice:wonder' }] });
     const root = await fresh(session);
     const other = await open();
@@ -273,7 +272,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.get(`${root}/0`)).data.toString()).toBe('secret');
   });
 
-  it('gives up in time where the server has frozen, and says that nobody knows', async () => {
+  it('times out with an unknown outcome if the server is frozen', async () => {
     const { proxy, session } = await wired({ timeoutMs: 1500 });
     const root = await fresh(session);
     proxy.become('frozen');
@@ -289,7 +288,7 @@ describe('a session whose connection breaks', () => {
     proxy.drop();
   });
 
-  it('goes on when the leader is killed: reads repeat, every node is made once', async () => {
+  it('survives a killed leader: reads are retried, and every node is created once', async () => {
     const session = await open({ sessionTimeoutMs: 10_000 });
     const root = await fresh(session);
     const names = Array.from({ length: 3000 }, (_, index) => String(index));
@@ -311,12 +310,12 @@ describe('a session whose connection breaks', () => {
     await session.sync(root);
     const { children, stat } = await session.children(root);
     expect(children).toEqual([...names].sort());
-    // Every change of the children counts: had one been made twice it would show.
+    // `cversion` counts every change of the children, so a node that was created twice would show.
     expect(stat.cversion).toBe(names.length);
     await docker('start', leader);
   });
 
-  it('reads children, and a node, of more than a megabyte, over a proxy that cuts them up', async () => {
+  it('reads child lists and nodes of more than a megabyte through a proxy that splits them up', async () => {
     const { session } = await wired();
     const root = await fresh(session);
     const direct = await open();
@@ -335,7 +334,7 @@ describe('a session whose connection breaks', () => {
     expect((await session.get(root)).data.equals(large)).toBe(true);
   });
 
-  it('is refused with credentials of a scheme the server does not know', async () => {
+  it('is rejected with credentials of a scheme that the server does not support', async () => {
     const auth = [{ scheme: 'nonsense', credential: 'secret-of-mine' }];
     const error = await failureOf(openSession({ servers, auth }));
     expect(error).toMatchObject({ code: 'denied', details: { reason: 'auth-failed' } });

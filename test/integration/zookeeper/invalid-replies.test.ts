@@ -1,4 +1,4 @@
-/** A real server whose answers are replaced on their way: what a session makes of them. */
+/** Tests how a session handles the replies of a real server after a proxy has replaced them. */
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import {
   OPEN_ACL,
@@ -38,7 +38,7 @@ beforeEach(async () => {
   };
 });
 
-/** Replaces the answers to reads: so many of them. */
+/** Replaces the replies to this many reads. */
 const replaceReads = (count: number, bytes: (xid: number, answer: Buffer) => Buffer): Replace => {
   let left = count;
   return ({ xid, type }, answer) => (type === GET && left-- > 0 ? { bytes: bytes(xid, answer) } : undefined);
@@ -50,14 +50,14 @@ describe.each<readonly [what: string, bytes: (xid: number, answer: Buffer) => Bu
   ['has a negative length', () => Buffer.from('ffffffff', 'hex')],
   ['belongs to no request', (xid) => replyHeader(xid + 100, 0)],
   ['is not of this protocol', () => Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')],
-])('an answer that %s', (_, bytes) => {
-  it('costs the connection: the session asks again on the next one', async () => {
+])('a reply that %s', (_, bytes) => {
+  it('closes the connection, and the session retries on the next one', async () => {
     proxy.replace = replaceReads(1, bytes);
     expect((await session.get('/')).stat.version).toBe(0);
     expect(session.state).toBe('connected');
   });
 
-  it('ends the request in its time where every answer is like that', async () => {
+  it('makes the request time out if every reply is like that', async () => {
     proxy.replace = replaceReads(Infinity, bytes);
     const startedAt = performance.now();
     expect((await failureOf(session.get('/'))).code).toBe('zookeeper-unavailable');
@@ -65,7 +65,7 @@ describe.each<readonly [what: string, bytes: (xid: number, answer: Buffer) => Bu
   });
 });
 
-it('an error code that nobody knows is in the message', async () => {
+it('an unknown error code appears in the message', async () => {
   proxy.replace = replaceReads(1, (xid) => replyHeader(xid, -4711));
   expect(await failureOf(session.get('/'))).toMatchObject({
     code: 'failure',
@@ -73,7 +73,7 @@ it('an error code that nobody knows is in the message', async () => {
   });
 });
 
-it('a server that watches no trees says so and ends the connection, and the session goes on', async () => {
+it('a session continues after a server without tree watches rejects one and closes the connection', async () => {
   proxy.replace = ({ xid, type }) => (type === ADD_WATCH ? { bytes: replyHeader(xid, -6), end: true } : undefined);
   expect(await session.watchTree('/', () => undefined)).toBeNull();
   expect((await session.get('/')).stat.version).toBe(0);
@@ -121,7 +121,7 @@ describe('many reads at once', () => {
     return () => groups;
   };
 
-  it('get what single reads get, data, stats and errors', async () => {
+  it('return the same data, stats and errors as single reads', async () => {
     const data = (index: number): Buffer => Buffer.alloc(index * 10, `${index}`);
     await session.create('/many', none);
     const paths = Array.from({ length: 100 }, (_, index) => `/many/${index}`);
@@ -147,7 +147,7 @@ describe('many reads at once', () => {
     expect([reasonOf(7), reasonOf(100)]).toEqual(['no-auth', 'no-node']);
   });
 
-  it('are repeated one by one if the server does not know such requests after all', async () => {
+  it('are retried one by one if the server turns out not to support groups', async () => {
     const refuse: Replace = ({ xid, type }) =>
       type === MULTI_READ ? { bytes: replyHeader(xid, -6), end: true } : undefined;
     await readMuch('/', refuse);

@@ -11,12 +11,12 @@ export interface Request {
 }
 
 /**
- * What the client gets in place of the answer, its length included; undefined: the answer as it is. `end`: the
- * connection ends then.
+ * Returns the bytes that the client gets instead of a reply, including the length, or undefined to keep the reply. With
+ * `end`, the connection is closed afterwards.
  */
 export type Replace = (request: Request, answer: Buffer) => { readonly bytes: Buffer; readonly end?: true } | undefined;
 
-/** Stands for the request of a watch event. */
+/** The placeholder request for a watch event. */
 export const EVENT: Request = { xid: -1, type: 0 };
 
 /** `replace` may be changed at any time. */
@@ -28,7 +28,7 @@ export interface PacketProxy {
   close(): Promise<void>;
 }
 
-/** A header of an answer, with its length. */
+/** Returns the header of a reply, including its length. */
 export function replyHeader(xid: number, code: number, length = 16): Buffer {
   const bytes = Buffer.alloc(20);
   bytes.writeInt32BE(length);
@@ -39,16 +39,16 @@ export function replyHeader(xid: number, code: number, length = 16): Buffer {
 
 /** Makes the server look like another one. */
 export interface Impersonation {
-  /** The answer to `srvr`. */
+  /** The response to `srvr`. */
   readonly srvr: string;
-  /** Types of requests that end the connection: after the answer "unimplemented", or without any. */
+  /** The request types that close the connection, either after the reply "unimplemented" or without a reply. */
   readonly unknown: readonly number[];
   readonly answersUnknown: boolean;
-  /** If not, it grants a new session instead. */
+  /** Whether the server resumes sessions. If not, it grants a new session instead. */
   readonly resumesSessions: boolean;
 }
 
-/** A packet with its length. */
+/** Prefixes a packet with its length. */
 export const withLengthPrefix = (packet: Buffer): Buffer =>
   Buffer.concat([replyHeader(0, 0, packet.length).subarray(0, 4), packet]);
 
@@ -60,14 +60,14 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Imperson
     const asked = new PacketSplitter();
     const answered = new PacketSplitter();
     let isFirst = true;
-    // Somebody may ask for a four-letter word, or for TLS.
+    // The connection may also be for a four-letter word or a TLS handshake.
     let isSession: boolean | undefined;
     client.on('data', (chunk: Buffer) => {
       isSession ??= chunk.readInt32BE() < 100;
       for (const packet of isSession ? asked.split(chunk) : []) {
         const request = { xid: packet.readInt32BE(), type: packet.readInt32BE(4) };
         requests.set(request.xid, request);
-        // The id of the session in the request for it.
+        // This is the session id in the connect request.
         if (isFirst && disguise?.resumesSessions === false) packet.fill(0, 16, 24);
         if (!client.writable) return;
         if (isFirst || !disguise?.unknown.includes(request.type)) upstream.write(withLengthPrefix(packet));

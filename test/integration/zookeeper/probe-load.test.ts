@@ -1,4 +1,4 @@
-/** A probe must not be harder on a server than one client that waits for each answer. */
+/** A probe must not put more load on a server than one client that waits for each reply. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,7 +10,7 @@ import { roundTrip } from '../../../src/zookeeper/round-trip.js';
 const CLOSE_SESSION = -11;
 const DELAY_MS = 20;
 
-/** A grant has the fields of the request, without the zxid. */
+/** A connect response has the fields of the request, without the zxid. */
 function grant(): Buffer {
   const request = connectPacket(10_000, 0n, { id: 1n, password: Buffer.alloc(16) });
   const packet = Buffer.concat([request.subarray(0, 8), request.subarray(16)]);
@@ -26,7 +26,7 @@ function reply(xid: number, zxid: number): Buffer {
   return packet;
 }
 
-/** Takes its time for each write and for closing a connection, and counts how many overlap. */
+/** Starts a server that is slow to write and to close connections, and counts how many of these overlap. */
 async function startSlowServer(grantMs = DELAY_MS) {
   const load = { writes: 0, pending: 0, mostPending: 0, connections: 0, mostConnections: 0 };
   const server = createServer({ allowHalfOpen: true }, (socket) => {

@@ -1,6 +1,6 @@
 /**
- * A hand on the proxy between a session and its server: cuts it, keeps it cut, swallows what the server says, freezes
- * all of it.
+ * A proxy between a session and its server that can drop connections, block new ones, discard the server's replies, or
+ * freeze all traffic.
  */
 import { once } from 'node:events';
 import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -15,25 +15,23 @@ export type ProxyMode =
 export interface ServerProxy {
   readonly address: ServerAddress;
   become(mode: ProxyMode): void;
-  /** Ends the connections there are; new ones pass or not as before. */
+  /** Closes the current connections, without changing how new ones are handled. */
   drop(): void;
   /**
-   * Ends the connections there are; from then on sessions are granted so much time only. Resolves when a server has
-   * granted it.
+   * Closes the current connections, and limits the session timeout of new ones. Resolves when a server has granted
+   * that timeout.
    */
   shorten(sessionMs: number): Promise<void>;
   /**
-   * Resolves when the answer to a request has been lost on a proxy that is deaf: the server has done what it was asked
-   * for.
+   * Resolves when the proxy has discarded a reply, which shows that the server has executed the request.
    */
   loses(): Promise<void>;
   close(): Promise<void>;
 }
 
 /**
- * Stands between whoever connects to its address and a server of the list, the next one at each connection.
- * `freezesAfter`: as soon as servers have said so many bytes, so that something is in its middle however fast the
- * machine is.
+ * Opens a proxy that forwards each new connection to the next server in the list. With `freezesAfter`, it freezes once
+ * the servers have sent that many bytes, so that a transfer is interrupted however fast the machine is.
  */
 export async function openServerProxy(
   targets: readonly ServerAddress[],
@@ -107,20 +105,20 @@ export async function openServerProxy(
   };
 }
 
-/** Whether a server answers a sign of life: the number of the request stands after the length. */
+/** Whether a packet is the reply to a ping. The request number follows the length. */
 const isPing = (packet: Buffer): boolean => packet.length === 20 && packet.readInt32BE(4) === -2;
 
 /**
- * Where the time stands in what a client asks for a session with, behind length, version and zxid. Clients may send the
- * length by itself.
+ * The offset of the timeout in a connect request, after the length, version and zxid. Clients may send the length
+ * separately.
  */
 const CONNECT_TIME = 16;
 const isConnectRequest = (start: Buffer): boolean => start.length >= 4 && [44, 45].includes(start.readInt32BE());
 
-/** Says what it is told, on as many connections as there are. */
+/** An echo server for any number of connections. */
 export interface Echo {
-  /** A new connection; it answers what comes back on it. */
-  talk(): Promise<(text: string) => Promise<string>>;
+  /** Opens a new connection, and returns what is echoed on it. */
+  echo(): Promise<(text: string) => Promise<string>>;
   close(): Promise<void>;
 }
 
@@ -133,7 +131,7 @@ export async function openEcho(): Promise<Echo> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   return {
-    async talk() {
+    async echo() {
       const socket = createConnection((server.address() as AddressInfo).port, '127.0.0.1');
       sockets.add(socket);
       await once(socket, 'connect');

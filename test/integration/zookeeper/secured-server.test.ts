@@ -32,21 +32,21 @@ beforeAll(async () => {
 });
 
 /** On a busy machine Java takes seconds for the first connections with TLS. */
-const PATIENCE = { timeoutMs: 20_000 };
+const LONG_TIMEOUT = { timeoutMs: 20_000 };
 
 const open = async (options: Partial<SessionOptions>) => {
-  const session = await openSession({ servers: [server.secure], ...PATIENCE, ...options });
+  const session = await openSession({ servers: [server.secure], ...LONG_TIMEOUT, ...options });
   ensembles.later(() => session.close());
   return session;
 };
 const problemOf = async (options: Partial<SessionOptions>): Promise<readonly [unknown, string]> => {
-  const error = await failureOf(openSession({ servers: [server.secure], ...PATIENCE, ...options }));
+  const error = await failureOf(openSession({ servers: [server.secure], ...LONG_TIMEOUT, ...options }));
   const [first] = error.details['servers'] as { problem: string }[];
   return [first?.problem, error.message];
 };
 
-describe('a server that wants TLS and a certificate', () => {
-  it('is read, written and watched, and goes on with the session where the connection is lost', async () => {
+describe('a server that requires TLS and a client certificate', () => {
+  it('supports reads, writes and watches, and resumes the session after a connection loss', async () => {
     const proxy = await openServerProxy([server.secure]);
     ensembles.later(() => proxy.close());
     const session = await open({ servers: [{ ...proxy.address, host: 'localhost' }], tls: server.tls });
@@ -63,7 +63,7 @@ describe('a server that wants TLS and a certificate', () => {
     ]);
   });
 
-  it('is told from one that wants something else, in words that name the way out', async () => {
+  it('reports each kind of TLS mismatch together with its fix', async () => {
     const { ca } = server.tls;
     const folder = mkdtempSync(join(tmpdir(), 'zkd-other-'));
     ensembles.later(async () => rmSync(folder, { recursive: true, force: true }));
@@ -79,13 +79,13 @@ describe('a server that wants TLS and a certificate', () => {
     ).toEqual([
       ['tls-only', expect.stringContaining('requires TLS: use --tls-ca')],
       ['tls-failed', expect.stringContaining('use --tls-cert and --tls-key')],
-      ['tls-failed', expect.stringContaining('an authority that --tls-ca does not contain')],
-      ['tls-failed', expect.stringContaining('a certificate for another name: ')],
+      ['tls-failed', expect.stringContaining('a CA that is not in --tls-ca')],
+      ['tls-failed', expect.stringContaining('a certificate for a different name: ')],
       ['no-tls', expect.stringContaining('does not use TLS on this port')],
     ]);
   });
 
-  it('is refused where its certificate has expired', async () => {
+  it('is rejected if its certificate has expired', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-expired-'));
     ensembles.later(async () => rmSync(folder, { recursive: true, force: true }));
     const { cert, key } = makeExpiredCertificate(folder, 'localhost');
@@ -101,10 +101,10 @@ describe('a server that wants TLS and a certificate', () => {
       servers: [{ host: 'localhost', port }],
       tls: { ca: readFileSync(cert) },
     });
-    expect([problem, message]).toEqual(['tls-failed', expect.stringContaining('has a certificate that has expired')]);
+    expect([problem, message]).toEqual(['tls-failed', expect.stringContaining('has an expired certificate')]);
   });
 
-  it('is given up in time where it says nothing', async () => {
+  it('times out if it does not respond', async () => {
     const silent = createServer().listen(0, '127.0.0.1');
     await once(silent, 'listening');
     ensembles.later(async () => void silent.close());
@@ -117,36 +117,36 @@ describe('a server that wants TLS and a certificate', () => {
   });
 });
 
-describe('a server that knows names by SASL', () => {
+describe('a server that authenticates with SASL', () => {
   const onlyAlice: AclEntry[] = [
     { scheme: 'sasl', id: 'alice', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
   ];
   const alice = [{ scheme: 'sasl', credential: 'alice:wonder' }];
 
-  it('lets in who has the password, also after the connection was lost', async () => {
+  it('accepts the correct password, also after a connection loss', async () => {
     const proxy = await openServerProxy([server.plain]);
     ensembles.later(() => proxy.close());
     const session = await open({ servers: [proxy.address], auth: alice });
     await session.create('/alice', Buffer.from('hers'), { acl: onlyAlice, mode: 'ephemeral' });
     for (let round = 0; round < 3; round++) {
       proxy.drop();
-      // Asked before the new connection has said who it is.
+      // This request is made before the new connection has authenticated.
       expect((await session.get('/alice')).data.toString()).toBe('hers');
     }
     const other = await open({ servers: [server.plain] });
     expect((await failureOf(other.get('/alice'))).details['reason']).toBe('no-auth');
   });
 
-  it('refuses another password, which is in no message', async () => {
+  it('rejects a wrong password, which appears in no message', async () => {
     const auth = [{ scheme: 'sasl', credential: 'alice:guess-of-mine' }];
-    const error = await failureOf(openSession({ servers: [server.plain], auth, ...PATIENCE }));
+    const error = await failureOf(openSession({ servers: [server.plain], auth, ...LONG_TIMEOUT }));
     expect(error).toMatchObject({ code: 'denied', details: { reason: 'auth-failed', scheme: 'sasl' } });
-    expect(error.message).toBe('ZooKeeper refuses the credentials of the scheme "sasl"');
+    expect(error.message).toBe('ZooKeeper rejected the credentials for the scheme "sasl"');
     expect(`${error.message}${JSON.stringify(error.details)}`).not.toContain('guess-of-mine');
   });
 
   it('names FIPS mode from 3.9.6 on, where it rejects the right password; older releases accept it', async () => {
-    const status = await sendFourLetterWord(fipsServer.plain, 'srvr', PATIENCE);
+    const status = await sendFourLetterWord(fipsServer.plain, 'srvr', LONG_TIMEOUT);
     const opening = open({ servers: [fipsServer.plain], auth: alice });
     if (compareVersions(status, '3.9.6') < 0) {
       await expect(opening).resolves.toBeDefined();
@@ -158,7 +158,7 @@ describe('a server that knows names by SASL', () => {
     expect(error.suggestions).toEqual([expect.stringContaining('set fips-mode=false')]);
   });
 
-  it('is told apart from a server without a SASL configuration', async () => {
+  it('is distinguished from a server without a SASL configuration', async () => {
     const { cluster } = await ensembles.share();
     const error = await failureOf(open({ servers: parseConnectString(cluster.connect).servers, auth: alice }));
     expect(error.message).toContain('did not ask for the SASL password, because it has no SASL configuration');

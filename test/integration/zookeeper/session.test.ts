@@ -1,4 +1,4 @@
-/** With the older release too: test/soak/session.test.ts. */
+/** test/soak/session.test.ts runs the same contract with the older release. */
 import { describeRealSessions } from '../../support/clients/real-sessions.js';
 
 const clients = ['the client in ZooKeeper’s protocol', 'the client of the npm package'] as const;

@@ -1,4 +1,4 @@
-/** TLS files as openssl makes them. */
+/** Tests TLS files in the formats that openssl creates. */
 // @module-tag openssl
 import { X509Certificate } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -58,7 +58,7 @@ describe.each(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])('with a key o
     ['me.jks', 'me.jks', 'JKS'],
     ['me.pem me.pem encrypted.key', 'encrypted.key', 'the passphrase does not open it'],
     ['trust.p12', 'trust.p12', 'the passphrase does not open it'],
-  ])('%s is refused, and %s named', async (names, file, words) => {
+  ])('%s is rejected with an error that names %s', async (names, file, words) => {
     const { code, message, details } = await failureOf(read(names, ['hidden']));
     expect([code, details['file']]).toEqual(['usage', join(folder, file)]);
     expect(message).toContain(words);

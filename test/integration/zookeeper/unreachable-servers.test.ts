@@ -11,12 +11,12 @@ import { openSession, type ServerAddress } from '../../../src/zookeeper/index.js
 import { makeCertificates } from '../../support/certificates.js';
 import { failureOf } from '../../support/failure-of.js';
 
-/** What a command waits in these tests, and what it may take beyond that on a busy machine. */
+/** The timeout in these tests, and the extra time that a busy machine may need. */
 const TIMEOUT_MS = 4000;
 const TOLERANCE_MS = 3500;
 
-// Nearly all of it is waiting.
-describe.concurrent('opening a session where there is none', () => {
+// The tests run concurrently, because they spend nearly all their time waiting.
+describe.concurrent('opening a session without a usable server', () => {
   const servers: { server: Server; sockets: Set<Socket> }[] = [];
   let folder: string;
   beforeAll(() => {
@@ -68,7 +68,7 @@ describe.concurrent('opening a session where there is none', () => {
   const problemsOf = async (addresses: readonly ServerAddress[]): Promise<unknown[]> =>
     (await Promise.all(addresses.map(problemOf))).map(({ problem }) => problem);
 
-  it('says at once which name does not resolve', async () => {
+  it('immediately reports a name that does not resolve', async () => {
     const { problem, message, tookMs } = await problemOf({ host: 'no-such-host.invalid', port: 2181 });
     expect([problem, message]).toEqual([
       'unresolved',
@@ -77,16 +77,16 @@ describe.concurrent('opening a session where there is none', () => {
     expect(tookMs).toBeLessThan(TIMEOUT_MS);
   });
 
-  it('says that nobody listens', async () => {
+  it('reports that nothing is listening', async () => {
     expect((await problemOf(await refused())).problem).toBe('refused');
   });
 
-  it('says that something else answers, whoever speaks first', async () => {
+  it('reports a server of another protocol, whichever side speaks first', async () => {
     const servers = [await says('SSH-2.0-OpenSSH_9.2\r\n'), await listen(createHttpServer())];
     expect(await problemsOf(servers)).toEqual(['foreign', 'foreign']);
   });
 
-  it('says that only TLS is spoken', async () => {
+  it('reports a server that requires TLS', async () => {
     const { cert, key } = makeCertificates(folder, ['127.0.0.1']);
     const server = createTlsServer({ cert, key });
     server.on('tlsClientError', () => undefined);
@@ -94,14 +94,14 @@ describe.concurrent('opening a session where there is none', () => {
     expect([problem, message]).toEqual(['tls-only', expect.stringContaining('requires TLS')]);
   });
 
-  it('says that a server accepts and says nothing, or hangs up', async () => {
+  it('reports a server that does not respond, or that closes the connection', async () => {
     const servers = [await listen(createServer()), await listen(createServer((socket) => socket.destroy()))];
     expect(await problemsOf(servers)).toEqual(['silent', 'hangs-up']);
   });
 
-  it('says that a server has no quorum', async () => {
+  it('reports a server without a quorum', async () => {
     const noQuorum = await says('This ZooKeeper instance is not currently serving requests\n');
-    // That of a server that answers readers all the same: it hangs up on everybody else.
+    // This is the response of a read-only server, which closes the connections of all other clients.
     const readOnly = await says('Zookeeper version: 3.8.4\nMode: read-only\nNode count: 5\n');
     expect(await problemsOf([noQuorum, readOnly])).toEqual(['no-quorum', 'no-quorum']);
   });
@@ -116,21 +116,21 @@ describe.concurrent('opening a session where there is none', () => {
     );
   });
 
-  it('keeps to a short time, too', async () => {
+  it('respects a short timeout', async () => {
     const address = await listen(createServer());
     const startedAt = performance.now();
     await failureOf(openSession({ servers: [address], timeoutMs: 300 }));
     expect(performance.now() - startedAt).toBeLessThan(2500);
   });
 
-  it('ends in time also if not all servers have been asked', async () => {
+  it('times out even if not all servers have been tried', async () => {
     const servers = await Promise.all([listen(createServer()), listen(createServer()), listen(createServer())]);
     // One attempt ends before the second server has its turn.
     const failure = failureOf(openSession({ servers, timeoutMs: 300 }));
     expect((await failure).code).toBe('zookeeper-unavailable');
   });
 
-  it('gives up when it is told to, with the reason it is told', async () => {
+  it('rejects with the reason of the signal when it is aborted', async () => {
     const given = new AbortController();
     const reason = new Error('enough');
     const opening = openSession({ servers: [await listen(createServer())], timeoutMs: 60_000, signal: given.signal });

@@ -1,7 +1,7 @@
 /**
- * What the rooms rely on in a container engine, as tests: run for the fake and for a real engine, so that they cannot
- * drift apart. A program inside is a shell command here; the fake acts the few that are named below.
- * Everything made carries the label of its run and is removed afterwards.
+ * The behaviour that zkd's modules rely on in a container engine. The tests run against the fake and a real engine, so
+ * that the two cannot drift apart. The programs are shell commands, and the fake simulates the few listed below.
+ * Everything that a run creates carries its label and is removed afterwards.
  */
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -23,26 +23,26 @@ import { END_OF_TAR, encodeTarEntry } from '../../../src/runtime/streams/tar.js'
 
 /** Programs of the contract. */
 export const PROGRAMS = {
-  /** Logs `up` and, on stderr, `complaint`; ends with 0 when told to. */
+  /** Logs `up` and, on stderr, `complaint`. Exits with 0 on TERM. */
   lingers: ['sh', '-c', 'trap "exit 0" TERM; echo up; echo complaint >&2; while :; do sleep 0.05; done'],
-  /** Does not listen to TERM. */
+  /** Ignores TERM. */
   deaf: ['sh', '-c', 'trap "" TERM; while :; do sleep 0.05; done'],
-  /** Logs `last words`, ends with 3. */
+  /** Logs `last words`, and exits with 3. */
   crashes: ['sh', '-c', 'echo last words; exit 3'],
 } as const;
 
-/** Commands run inside in the contract. */
+/** The commands that the contract runs inside containers. */
 export const COMMANDS = {
   /** `out` on stdout, `err` on stderr, exit code 4. */
-  talks: ['sh', '-c', 'echo out; echo err >&2; exit 4'],
+  writesOutput: ['sh', '-c', 'echo out; echo err >&2; exit 4'],
   echoes: ['cat'],
-  /** The variable GREETING. */
+  /** Prints the variable GREETING. */
   greets: ['sh', '-c', 'echo "$GREETING"'],
-  /** Says `ready`; ends with 7 when interrupted. Its own child does not listen. */
+  /** Prints `ready`, and exits with 7 when interrupted. Its child ignores the signal. */
   heeds: ['sh', '-c', 'trap "exit 7" INT; echo ready; while :; do sleep 0.05; done'],
-  /** Says `ready` and waits in a child; no signal is handled. */
+  /** Prints `ready` and waits in a child, without handling any signal. */
   waits: ['sh', '-c', 'echo ready; sleep 600; true'],
-  /** Says rows and columns of its terminal, again when that changes; ends with 0 at the end of a line of input. */
+  /** Prints the size of its terminal, and again when that changes. Exits with 0 after a line of input. */
   measures: [
     'sh',
     '-c',
@@ -60,9 +60,9 @@ export interface ContractSubject {
    * `zkd.zookeeper.version`.
    */
   readonly image: string;
-  /** A port of 127.0.0.1 that nobody holds. */
+  /** Returns a free port of 127.0.0.1. */
   readonly freePort: () => Promise<number>;
-  /** A port of 127.0.0.1 that a process holds which is no container, until the suite ends. */
+  /** Returns a port of 127.0.0.1 that a process outside any container holds until the suite ends. */
   readonly busyPort: () => Promise<number>;
   readonly pause: (id: string) => Promise<unknown>;
   readonly close: () => Promise<void>;
@@ -70,7 +70,7 @@ export interface ContractSubject {
 
 /** Runs the contract for one engine. */
 export function describeEngineContract(name: string, makeSubject: () => Promise<ContractSubject>): void {
-  describe(`the engine contract, kept by ${name}`, () => {
+  describe(`the engine contract of ${name}`, () => {
     const run = `t${randomBytes(4).toString('hex')}`;
     const labels = { 'zkd.test': run };
     let count = 0;
@@ -111,10 +111,10 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       await engine.startContainer(id);
       return id;
     };
-    /** One running container for all tests of commands, which do not change it. No listing of the others shows it. */
+    /** One running container that all tests of commands share, without changing it. Other tests do not list it. */
     const sharedContainer = (): Promise<string> =>
       (shared ??= started({ labels: { 'zkd.test': `${run}-shared` }, network: 'none' }));
-    const refusal = async (attempt: Promise<unknown>, reason: EngineErrorReason): Promise<ZkdError> => {
+    const rejection = async (attempt: Promise<unknown>, reason: EngineErrorReason): Promise<ZkdError> => {
       const error: unknown = await attempt.then(
         (value) => expect.fail(`fulfilled with ${JSON.stringify(value)}, should be refused as ${reason}`),
         (thrown: unknown) => thrown,
@@ -141,20 +141,20 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       gid: 1000,
     });
 
-    it('tells its versions', async () => {
+    it('reports its versions', async () => {
       const info = await engine.info();
       expect(Object.keys(info).sort()).toEqual(['apiVersion', 'architecture', 'engineVersion', 'os']);
       expect(info.apiVersion).toMatch(/^1\.\d+$/);
       expect(info.os).toBe('linux');
     });
 
-    it('is one and the same engine each time', async () => {
+    it('has a stable identity', async () => {
       const { id, name } = await engine.identify();
       expect([id, name].every((word) => word.length > 0)).toBe(true);
       expect(await engine.identify()).toEqual({ id, name });
     });
 
-    it('has a clock, by which it dates what it does', async () => {
+    it('has a clock that matches its timestamps', async () => {
       const before = await engine.readClock();
       const { createdAt } = await found(await create());
       expect(Date.parse(createdAt)).toBeGreaterThanOrEqual(before);
@@ -203,7 +203,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.findContainer(id.slice(0, 12))).toEqual(container);
       });
 
-      it('knows its network by name before it is attached, also when it was given by id', async () => {
+      it('reports its network by name before it is attached, even if it was specified by id', async () => {
         const name = fresh('net');
         const networkId = await engine.createNetwork({ name, labels });
         for (const given of [name, networkId]) {
@@ -213,38 +213,38 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         }
       });
 
-      it('is not found by the beginning of its id, nor by anything that is no name', async () => {
+      it('is not found by an id prefix, or by an invalid name', async () => {
         const id = await create();
         for (const odd of [id.slice(0, 6), 'no-such', '', '.', '../images', 'a/b', 'a?b', 'a b%2f#'])
           expect(await engine.findContainer(odd)).toBeUndefined();
       });
 
-      it('has a name of its own: a second one of that name is refused', async () => {
+      it('has a unique name, so a second one with that name is rejected', async () => {
         const name = fresh();
         await create({ name });
-        const error = await refusal(create({ name }), 'name-taken');
+        const error = await rejection(create({ name }), 'name-taken');
         expect(error).toMatchObject({ code: 'conflict' });
         expect(error.message).toContain(name);
       });
 
-      it('leaves the name with exactly one of several who want it at once', async () => {
+      it('gets its name in exactly one of several concurrent creations', async () => {
         const name = fresh();
         const results = await Promise.allSettled(Array.from({ length: 5 }, () => create({ name })));
         expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
       });
 
-      it('needs an image that is there', async () => {
-        const error = await refusal(create({ image: 'zkd/no-such-image:0' }), 'no-such-image');
+      it('requires an existing image', async () => {
+        const error = await rejection(create({ image: 'zkd/no-such-image:0' }), 'no-such-image');
         expect(error).toMatchObject({ code: 'not-found' });
       });
 
-      it('needs a name that can be one', async () => {
-        await refusal(create({ name: '-no name' }), 'other');
+      it('requires a valid name', async () => {
+        await rejection(create({ name: '-no name' }), 'other');
       });
     });
 
     describe('volumes', () => {
-      it('are made by the container that mounts them, with its labels; existing ones keep their own', async () => {
+      it('are created with the labels of the container that mounts them, and existing ones keep their labels', async () => {
         const made = fresh('vol');
         const there = fresh('vol');
         await engine.createVolume(there, { ...labels, owner: 'first' });
@@ -262,7 +262,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(Object.fromEntries(owners)).toEqual({ [made]: 'second', [there]: 'first' });
       });
 
-      it('outlive the container where they are named; anonymous ones go along on request', async () => {
+      it('outlive the container if they are named, and anonymous ones are removed with it on request', async () => {
         const volume = fresh('vol');
         const id = await create({ mounts: [{ volume, target: '/conf', labels }, { target: '/scratch' }] });
         const { volumes } = await found(id);
@@ -284,7 +284,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.hasFile(next, '/nowhere', 'zoo.')).toBe(false);
       });
 
-      it('take over what the image has at the target, unless told not to', async () => {
+      it('are filled from the image at their target, unless noCopy is set', async () => {
         const full = fresh('vol');
         const empty = fresh('vol');
         const one = await create({ mounts: [{ volume: full, target: '/etc/skel', labels }] });
@@ -293,18 +293,18 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect((await engine.readFiles(other, '/etc/skel')).size).toBe(0);
       });
 
-      it('can be read only, which changes nothing of what they are', async () => {
+      it('can be mounted read-only', async () => {
         const volume = fresh('vol');
         const id = await create({ mounts: [{ volume, target: '/mnt', labels, readOnly: true }] });
         expect((await found(id)).volumes).toMatchObject({ '/mnt': volume });
       });
 
-      it('are none where a path of the host is mounted', async () => {
+      it('are not created for a mounted host path', async () => {
         const id = await create({ mounts: [{ hostPath: '/etc', target: '/mnt', readOnly: true }] });
         expect(Object.keys((await found(id)).volumes)).not.toContain('/mnt');
       });
 
-      it('are made once however often that is asked, and are listed by exact name and by label', async () => {
+      it('are created only once, and are listed by exact name and by label', async () => {
         const name = fresh('vol');
         await engine.createVolume(name, { ...labels, kind: 'data' });
         await engine.createVolume(name, { ...labels, kind: 'other' });
@@ -318,10 +318,10 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         ]);
       });
 
-      it('cannot be removed while a container has them, running or not; removing a gone one is success', async () => {
+      it('cannot be removed while any container mounts them; removing a missing one succeeds', async () => {
         const volume = fresh('vol');
         const id = await create({ mounts: [{ volume, target: '/conf', labels }] });
-        expect(await refusal(engine.removeVolume(volume), 'volume-in-use')).toMatchObject({ code: 'conflict' });
+        expect(await rejection(engine.removeVolume(volume), 'volume-in-use')).toMatchObject({ code: 'conflict' });
         await engine.removeContainer(id, { anonymousVolumes: true });
         await engine.removeVolume(volume);
         await engine.removeVolume(volume);
@@ -329,8 +329,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       });
     });
 
-    describe('the life of a container', () => {
-      it('starts, once; is attached and published; stops with the code its program chose, once', async () => {
+    describe('a container in its life cycle', () => {
+      it('starts once with its network and ports, and stops once with the exit code of its program', async () => {
         const hostPort = await subject.freePort();
         const ports = [{ containerPort: 2181, hostAddress: '127.0.0.1', hostPort }];
         const id = await create({ ports: ports });
@@ -367,7 +367,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.listAttachments(network)).toEqual([]);
       });
 
-      it('has a health from its start on where it has a health check, and none when it does not run', async () => {
+      it('has a health status while it runs if it has a health check, and none otherwise', async () => {
         const id = await create({
           healthCheck: { test: ['CMD-SHELL', 'false'], startPeriodMs: 60_000, intervalMs: 60_000 },
         });
@@ -378,19 +378,19 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect((await found(id)).health).toBeNull();
       });
 
-      it('is killed where it does not stop in time', async () => {
+      it('is killed if it does not stop in time', async () => {
         const id = await started({ command: PROGRAMS.deaf });
         await engine.stopContainer(id, { timeoutMs: 1 });
         expect(await found(id)).toMatchObject({ state: 'exited', exitCode: 137 });
       });
 
-      it('stops without a time of the caller', async () => {
+      it('stops without an explicit timeout', async () => {
         const id = await started();
         await engine.stopContainer(id);
         expect(await found(id)).toMatchObject({ state: 'exited' });
       });
 
-      it('ends by itself, and tells how', async () => {
+      it('reports its exit code when it exits on its own', async () => {
         const id = await started({ command: PROGRAMS.crashes });
         const ended = await until('it ends', async () =>
           (await found(id)).state === 'exited' ? found(id) : undefined,
@@ -398,15 +398,15 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(ended).toMatchObject({ exitCode: 3, outOfMemory: false, restarts: 0 });
       });
 
-      it('takes signals while it runs only', async () => {
+      it('accepts signals only while it runs', async () => {
         const id = await create();
-        expect(await refusal(engine.killContainer(id, 'KILL'), 'not-running')).toMatchObject({ code: 'conflict' });
+        expect(await rejection(engine.killContainer(id, 'KILL'), 'not-running')).toMatchObject({ code: 'conflict' });
         await engine.startContainer(id);
         await engine.killContainer(id, 'KILL');
         await until('it is dead', async () => (await found(id)).exitCode === 137);
       });
 
-      it('is started again whether it runs or not, with its files', async () => {
+      it('can be restarted whether it runs or not, and keeps its files', async () => {
         const id = await create();
         await engine.writeFiles(id, [file('/tmp/x', 'x')]);
         let before: string | null = null;
@@ -420,38 +420,38 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect((await engine.readFile(id, '/tmp/x'))?.toString()).toBe('x');
       });
 
-      it('refuses commands in a pause, and goes on once', async () => {
+      it('rejects commands while it is paused, and can be unpaused repeatedly', async () => {
         const id = await started();
         await subject.pause(id);
         expect(await found(id)).toMatchObject({ state: 'paused', exitCode: null });
-        await refusal(engine.exec(id, { command: COMMANDS.talks }), 'not-running');
-        await refusal(engine.attachExec(id, { command: COMMANDS.talks, hasInput: false }), 'not-running');
+        await rejection(engine.exec(id, { command: COMMANDS.writesOutput }), 'not-running');
+        await rejection(engine.attachExec(id, { command: COMMANDS.writesOutput, hasInput: false }), 'not-running');
         await engine.unpauseContainer(id);
         await engine.unpauseContainer(id);
         expect(await found(id)).toMatchObject({ state: 'running' });
         await engine.stopContainer(id, { timeoutMs: 1000 });
       });
 
-      it('stops out of a pause', async () => {
+      it('can be stopped while it is paused', async () => {
         const id = await started();
         await subject.pause(id);
-        await refusal(engine.startContainer(id), 'not-running');
+        await rejection(engine.startContainer(id), 'not-running');
         await engine.stopContainer(id, { timeoutMs: 1000 });
         expect(await found(id)).toMatchObject({ state: 'exited' });
       });
 
-      it('is restarted by its policy when it crashes, and counts that; a stop ends it', async () => {
+      it('is restarted by its policy after a crash, counts the restarts, and stays down after a stop', async () => {
         const id = await started({ command: PROGRAMS.crashes, restart: 'unless-stopped' });
         const looping = await until('two restarts', async () =>
           (await found(id)).restarts >= 2 ? found(id) : undefined,
         );
         expect(looping.restartPolicy).toBe('unless-stopped');
-        await refusal(engine.removeContainer(id), 'running');
+        await rejection(engine.removeContainer(id), 'running');
         await engine.stopContainer(id, { timeoutMs: 1000 });
         expect(await found(id)).toMatchObject({ state: 'exited', exitCode: 3 });
       });
 
-      it('is not restarted by its policy after a signal by hand', async () => {
+      it('is not restarted by its policy after an explicit signal', async () => {
         const id = await started({ restart: 'unless-stopped' });
         await engine.killContainer(id, 'KILL');
         await until('it is dead', async () => (await found(id)).state === 'exited');
@@ -459,7 +459,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await found(id)).toMatchObject({ state: 'exited', exitCode: 137, restarts: 0 });
       });
 
-      it('can be given another policy, in force at once', async () => {
+      it('accepts a new restart policy, which applies immediately', async () => {
         const id = await started({ command: PROGRAMS.crashes, restart: 'unless-stopped' });
         await engine.setRestartPolicy(id, 'no');
         await until('the loop ends', async () => (await found(id)).state === 'exited');
@@ -467,9 +467,9 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect((await found(id)).restartPolicy).toBe('unless-stopped');
       });
 
-      it('is removed while it runs only by force; removing a gone one is success, also for several at once', async () => {
+      it('needs force to be removed while it runs; removing a missing one succeeds, also concurrently', async () => {
         const id = await started();
-        expect(await refusal(engine.removeContainer(id), 'running')).toMatchObject({ code: 'conflict' });
+        expect(await rejection(engine.removeContainer(id), 'running')).toMatchObject({ code: 'conflict' });
         await Promise.all(
           Array.from({ length: 4 }, () => engine.removeContainer(id, { force: true, anonymousVolumes: true })),
         );
@@ -477,7 +477,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.findContainer(id)).toBeUndefined();
       });
 
-      it('goes on under another name, which one container of several gets', async () => {
+      it('can be renamed, and only one of several containers gets the same name', async () => {
         const first = await create();
         const second = await create();
         const old = (await found(first)).name;
@@ -486,7 +486,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         await engine.renameContainer(first, name);
         expect(await found(name)).toMatchObject({ id: first, state: 'created' });
         expect(await engine.findContainer(old)).toBeUndefined();
-        await refusal(engine.renameContainer(second, name), 'name-taken');
+        await rejection(engine.renameContainer(second, name), 'name-taken');
         await engine.startContainer(first);
         expect((await engine.listAttachments(network)).map(({ containerName }) => containerName)).toEqual([name]);
 
@@ -496,14 +496,14 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(outcomes.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
       });
 
-      it('may begin and end for several at once', async () => {
+      it('can be started and stopped by several callers at once', async () => {
         const ids = await Promise.all(Array.from({ length: 4 }, () => create()));
         await Promise.all(ids.map((id) => engine.startContainer(id)));
         const listed = await engine.listContainers(labels);
         expect(listed.map(({ id, state }) => `${id} ${state}`).sort()).toEqual(ids.map((id) => `${id} running`).sort());
       });
 
-      it('is over for every method once it is removed', async () => {
+      it('is reported as missing by every method after its removal', async () => {
         const id = await create();
         await engine.removeContainer(id, { anonymousVolumes: true });
         const attempts = [
@@ -519,12 +519,12 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           engine.readEntry(id, '/tmp/x'),
           engine.readFiles(id, '/tmp'),
           engine.restartContainer(id, { timeoutMs: 1000 }),
-          engine.exec(id, { command: COMMANDS.talks }),
-          engine.attachExec(id, { command: COMMANDS.talks, hasInput: false }),
+          engine.exec(id, { command: COMMANDS.writesOutput }),
+          engine.attachExec(id, { command: COMMANDS.writesOutput, hasInput: false }),
           collect(engine.logs(id)),
           engine.connectNetwork(network, id),
         ];
-        const errors = await Promise.all(attempts.map((attempt) => refusal(attempt, 'no-such-container')));
+        const errors = await Promise.all(attempts.map((attempt) => rejection(attempt, 'no-such-container')));
         for (const error of errors) expect(error).toMatchObject({ code: 'not-found' });
       });
     });
@@ -535,7 +535,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         const ports = [{ containerPort: 2181, hostAddress: '127.0.0.1', hostPort }];
         const holder = await started({ ports: ports });
         const id = await create({ ports: ports });
-        const error = await refusal(engine.startContainer(id), 'port-taken');
+        const error = await rejection(engine.startContainer(id), 'port-taken');
         expect(error).toMatchObject({ code: 'conflict', details: { port: hostPort, address: '127.0.0.1' } });
         expect(error.message).toContain(`127.0.0.1:${hostPort}`);
         const failed = await found(id);
@@ -549,38 +549,38 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       it('names the port a process holds', async () => {
         const hostPort = await subject.busyPort();
         const id = await create({ ports: [{ containerPort: 2181, hostAddress: '127.0.0.1', hostPort }] });
-        const error = await refusal(engine.startContainer(id), 'port-taken');
+        const error = await rejection(engine.startContainer(id), 'port-taken');
         expect(error.details).toMatchObject({ port: hostPort, address: '127.0.0.1' });
       });
 
-      it('says that the network is not there', async () => {
+      it('reports a network that does not exist', async () => {
         const id = await create({ network: fresh('nowhere') });
-        expect(await refusal(engine.startContainer(id), 'no-such-network')).toMatchObject({ code: 'not-found' });
+        expect(await rejection(engine.startContainer(id), 'no-such-network')).toMatchObject({ code: 'not-found' });
       });
 
-      it('says that two networks have the name; by id there is no doubt', async () => {
+      it('reports an ambiguous network name, but works with the id', async () => {
         const name = fresh('net');
         const first = await engine.createNetwork({ name, labels });
         const second = await engine.createNetwork({ name, labels });
         expect(second).not.toBe(first);
         const id = await create({ network: name });
-        expect(await refusal(engine.startContainer(id), 'network-ambiguous')).toMatchObject({ code: 'conflict' });
+        expect(await rejection(engine.startContainer(id), 'network-ambiguous')).toMatchObject({ code: 'conflict' });
         await engine.startContainer(await create({ network: first }));
         expect(await engine.listAttachments(first)).toHaveLength(1);
       });
 
-      it('remembers the network it was attached to: one recreated under the same name is another', async () => {
+      it('reports a missing network if its network was recreated under the same name', async () => {
         const name = fresh('net');
         const id = await started({ network: await engine.createNetwork({ name, labels }) });
         await engine.stopContainer(id, { timeoutMs: 1000 });
         for (const old of await engine.listNetworks({ name })) await engine.removeNetwork(old.id);
         await engine.createNetwork({ name, labels });
-        await refusal(engine.startContainer(id), 'no-such-network');
+        await rejection(engine.startContainer(id), 'no-such-network');
       });
     });
 
     describe('a listing', () => {
-      it('takes containers by label key and by label value', async () => {
+      it('filters containers by label key and by label value', async () => {
         const one = await create({ labels: { ...labels, color: 'red' } });
         const other = await create({ labels: { ...labels, color: 'blue' } });
         const ids = async (filter: Record<string, string | true>): Promise<string[]> =>
@@ -591,7 +591,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await ids({ size: true })).toEqual([]);
       });
 
-      it('tells what an inspection tells', async () => {
+      it('returns the same information as an inspection', async () => {
         const hostPort = await subject.freePort();
         const volume = fresh('vol');
         const id = await started({
@@ -602,7 +602,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           if (state === 'exited') await engine.stopContainer(id, { timeoutMs: 1000 });
           const [listed] = await engine.listContainers(labels);
           const inspected = await found(id);
-          // A listing's time of creation has no fraction of a second on some engines.
+          // On some engines, the creation time in a listing has no fraction of a second.
           expect({ ...listed, createdAt: '' }).toEqual({
             ...only(inspected, Object.keys(listed ?? {})),
             createdAt: '',
@@ -613,7 +613,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
     });
 
     describe('files', () => {
-      it('come out as they went in, while the container runs and while it does not', async () => {
+      it('are read back unchanged, whether the container runs or not', async () => {
         const id = await create({ mounts: [{ volume: fresh('vol'), target: '/conf', labels, noCopy: true }] });
         const bytes = Buffer.from([0, 255, 10, 13, 128]);
         await engine.writeFiles(id, [
@@ -640,7 +640,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect((await engine.readFile(id, '/conf/zoo.cfg'))?.toString()).toBe('c\n');
       });
 
-      it('that are not there are undefined, as is a directory', async () => {
+      it('that do not exist are undefined, and so is a directory', async () => {
         const id = await create();
         expect(await engine.readFile(id, '/etc/no-such-file')).toBeUndefined();
         expect(await engine.readFile(id, '/no/such/directory/file')).toBeUndefined();
@@ -657,16 +657,16 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.readEntry(id, '/tmp')).toBeUndefined();
       });
 
-      it('never take the place of a directory', async () => {
+      it('never replace a directory', async () => {
         const id = await create();
         await engine.writeFiles(id, [file('/tmp/folder'), file('/tmp/folder/x', 'x')]);
-        expect((await refusal(engine.writeFiles(id, [file('/tmp/folder', 'y')]), 'other')).message).toContain(
+        expect((await rejection(engine.writeFiles(id, [file('/tmp/folder', 'y')]), 'other')).message).toContain(
           'cannot overwrite directory',
         );
         expect((await engine.readFile(id, '/tmp/folder/x'))?.toString()).toBe('x');
       });
 
-      it('are written as an archive, piece by piece', async () => {
+      it('can be written as a streamed archive', async () => {
         const id = await create({ mounts: [{ volume: fresh('vol'), target: '/conf', labels, noCopy: true }] });
         const owner = { mode: 0o640, uid: 1000, gid: 1001 };
         const content = Buffer.alloc(3_000_000, 'large ');
@@ -693,29 +693,29 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           throw new ZkdError('refused', 'the archive is damaged');
         }
         await expect(engine.writeArchive(id, '/tmp', broken())).rejects.toMatchObject({ code: 'refused' });
-        await refusal(engine.writeArchive(id, '/nowhere', Readable.from([END_OF_TAR])), 'no-such-file');
+        await rejection(engine.writeArchive(id, '/nowhere', Readable.from([END_OF_TAR])), 'no-such-file');
       });
 
-      it('need a directory to be written into, unless it is written along', async () => {
+      it('require an existing directory, unless it is written together with them', async () => {
         const id = await create();
-        expect(await refusal(engine.writeFiles(id, [file('/nowhere/x', 'x')]), 'no-such-file')).toMatchObject({
+        expect(await rejection(engine.writeFiles(id, [file('/nowhere/x', 'x')]), 'no-such-file')).toMatchObject({
           code: 'not-found',
         });
         expect(await engine.readFile(id, '/nowhere/x')).toBeUndefined();
         await engine.writeFiles(id, [file('/nowhere'), file('/nowhere/x', 'x')]);
         expect((await engine.readFile(id, '/nowhere/x'))?.toString()).toBe('x');
-        await refusal(engine.writeFiles(id, [file('/nowhere/x/y', 'y')]), 'no-such-file');
+        await rejection(engine.writeFiles(id, [file('/nowhere/x/y', 'y')]), 'no-such-file');
       });
     });
 
-    describe('a command run inside', () => {
-      it('answers its output, streams apart, and its exit code', async () => {
+    describe('a command in a container', () => {
+      it('returns its stdout, stderr and exit code', async () => {
         const id = await sharedContainer();
-        const { exitCode, stdout, stderr } = await engine.exec(id, { command: COMMANDS.talks });
+        const { exitCode, stdout, stderr } = await engine.exec(id, { command: COMMANDS.writesOutput });
         expect([exitCode, stdout.toString(), stderr.toString()]).toEqual([4, 'out\n', 'err\n']);
       });
 
-      it('is given input and variables', async () => {
+      it('receives input and variables', async () => {
         const id = await sharedContainer();
         const input = 'x'.repeat(200_000);
         const echoed = await engine.exec(id, { command: COMMANDS.echoes, stdin: input });
@@ -727,20 +727,20 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
 
       it('needs a running container', async () => {
         const id = await create();
-        expect(await refusal(engine.exec(id, { command: COMMANDS.talks }), 'not-running')).toMatchObject({
+        expect(await rejection(engine.exec(id, { command: COMMANDS.writesOutput }), 'not-running')).toMatchObject({
           code: 'conflict',
         });
       });
     });
 
-    describe('a command run inside with its streams attached', () => {
+    describe('a command in a container with attached streams', () => {
       const attach = async (
         command: readonly string[],
         options: Partial<AttachedExecOptions> = {},
       ): Promise<AttachedExec> => engine.attachExec(await sharedContainer(), { command, hasInput: false, ...options });
       const textOf = (chunks: readonly OutputChunk[], stream: OutputChunk['stream']): string =>
         Buffer.concat(chunks.filter((chunk) => chunk.stream === stream).map(({ data }) => data)).toString();
-      /** Reads on until the output holds the words. */
+      /** Reads until the output contains this text. */
       const reader = ({ output }: AttachedExec) => {
         const iterator = output[Symbol.asyncIterator]();
         let text = '';
@@ -754,15 +754,15 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         };
       };
 
-      it('gives its output, streams apart, and its exit code', async () => {
-        const exec = await attach(COMMANDS.talks);
+      it('streams its stdout and stderr separately, and returns its exit code', async () => {
+        const exec = await attach(COMMANDS.writesOutput);
         const chunks = await collect(exec.output);
         expect([textOf(chunks, 'stdout'), textOf(chunks, 'stderr')]).toEqual(['out\n', 'err\n']);
         expect(await exec.end()).toEqual({ exitCode: 4, startError: null });
         exec.close();
       });
 
-      it('is given input while it answers, until that ends', async () => {
+      it('receives input while it writes output, until the input ends', async () => {
         const exec = await attach(COMMANDS.echoes, { hasInput: true });
         const read = reader(exec);
         await exec.write(Buffer.from('one\n'));
@@ -795,14 +795,14 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         exec.close();
       });
 
-      it('reads the end at once where it has no input', async () => {
+      it('reads the end of stdin immediately if it has no input', async () => {
         const exec = await attach(COMMANDS.echoes);
         expect(await collect(exec.output)).toEqual([]);
         expect(await exec.end()).toMatchObject({ exitCode: 0 });
         exec.close();
       });
 
-      it('is sent signals, with what it started', async () => {
+      it('receives signals together with its child processes', async () => {
         const heeding = await attach(COMMANDS.heeds);
         await reader(heeding)(/ready/);
         expect(await heeding.signal('INT')).toBe(true);
@@ -818,10 +818,10 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         waiting.close();
       });
 
-      it('has a terminal of the given size, and of another one later', async () => {
+      it('has a terminal of the requested size, which can be resized', async () => {
         const exec = await attach(COMMANDS.measures, { hasInput: true, terminal: { columns: 91, rows: 17 } });
         const read = reader(exec);
-        // The first look may come before the size does.
+        // The command may print the size before the first resize has arrived.
         await exec.write(Buffer.from('\n'));
         await read(/17 91\r?\n/);
         await exec.resize({ columns: 132, rows: 43 });
@@ -836,7 +836,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       it.each([
         ['missing', 127],
         ['forbidden', 126],
-      ] as const)('that is %s is no output but an end with %i', async (command, exitCode) => {
+      ] as const)('that is %s has no output and exits with %i', async (command, exitCode) => {
         for (const terminal of [undefined, { columns: 80, rows: 24 }]) {
           const exec = await attach(COMMANDS[command], terminal && { terminal });
           expect(await collect(exec.output)).toEqual([]);
@@ -849,8 +849,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
 
       it('needs a running container', async () => {
         const id = await create();
-        const attempt = engine.attachExec(id, { command: COMMANDS.talks, hasInput: false });
-        expect(await refusal(attempt, 'not-running')).toMatchObject({ code: 'conflict' });
+        const attempt = engine.attachExec(id, { command: COMMANDS.writesOutput, hasInput: false });
+        expect(await rejection(attempt, 'not-running')).toMatchObject({ code: 'conflict' });
       });
     });
 
@@ -868,7 +868,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         for (const { time } of lines) expect(time).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z$/);
         expect(await collect(engine.logs(id, { tail: 1 }))).toEqual(lines.slice(1));
         expect(await collect(engine.logs(id, { tail: 0 }))).toEqual([]);
-        // To the nanosecond, and with the line of that time.
+        // `since` is exact to the nanosecond, and includes the line with that time.
         for (const [index, { time }] of lines.entries())
           expect(await collect(engine.logs(id, { since: time }))).toEqual(
             lines.filter((line, at) => at >= index || line.time >= time),
@@ -884,7 +884,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(texts(await following)).toEqual(['stderr complaint', 'stdout up']);
       });
 
-      it('is followed until the signal, or until nobody looks any more', async () => {
+      it('is followed until the signal aborts or the reader stops', async () => {
         const id = await started();
         const stop = new AbortController();
         const following = collect(engine.logs(id, { follow: true, signal: stop.signal }));
@@ -898,7 +898,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
     });
 
     describe('events', () => {
-      it('tell the life of labelled containers from the call on, in order, until the signal', async () => {
+      it('report the life cycle of labelled containers in order, from the call until the signal', async () => {
         const before = await create({ labels: { ...labels, watched: 'yes' } });
         const stop = new AbortController();
         const events = engine.events({ labels: { ...labels, watched: 'yes' }, signal: stop.signal });
@@ -935,7 +935,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         stop.abort();
       });
 
-      it('end quietly at the signal, looked at or not', async () => {
+      it('end without an error at the signal, whether they are read or not', async () => {
         const stop = new AbortController();
         const watching = collect(engine.events({ labels, signal: stop.signal }));
         engine.events({ labels, signal: stop.signal });
@@ -958,12 +958,12 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           expect(await engine.findImage(odd)).toBeUndefined();
       });
 
-      /** Of a registry that is not there, on this machine: nobody else is asked. */
+      /** An image in a local registry that does not exist, so that no real registry is contacted. */
       const nowhere = async (): Promise<string> => `127.0.0.1:${await subject.freePort()}/zookeeper:3.9`;
 
-      it("that no registry gives are refused in the engine's words", async () => {
+      it("that cannot be pulled are rejected with the engine's message", async () => {
         let signs = 0;
-        const error = await refusal(
+        const error = await rejection(
           engine.pullImage(await nowhere(), { onProgress: () => signs++ }),
           'image-unavailable',
         );
@@ -974,12 +974,12 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       it('are no longer waited for once the signal is aborted', async () => {
         const reason = new ZkdError('interrupted', 'Interrupted');
         await expect(engine.pullImage(await nowhere(), { signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
-        await refusal(engine.pullImage(await nowhere(), { signal: AbortSignal.abort() }), 'image-unavailable');
+        await rejection(engine.pullImage(await nowhere(), { signal: AbortSignal.abort() }), 'image-unavailable');
       });
     });
 
     describe('networks', () => {
-      it('are listed by label and by exact name, the earliest tellable', async () => {
+      it('are listed by label and by exact name, with creation times that show their order', async () => {
         const name = fresh('net');
         const first = await engine.createNetwork({ name, labels: { ...labels, kind: 'mine' } });
         const second = await engine.createNetwork({ name, labels });
@@ -993,27 +993,27 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         ]);
       });
 
-      it('cannot be removed while a running container is attached; removing a gone one is success', async () => {
+      it('cannot be removed while a running container is attached; removing a missing one succeeds', async () => {
         const busy = await engine.createNetwork({ name: fresh('net'), labels });
         const id = await started({ network: busy });
-        expect(await refusal(engine.removeNetwork(busy), 'network-in-use')).toMatchObject({ code: 'conflict' });
+        expect(await rejection(engine.removeNetwork(busy), 'network-in-use')).toMatchObject({ code: 'conflict' });
         await engine.stopContainer(id, { timeoutMs: 1000 });
         await engine.removeNetwork(busy);
         await engine.removeNetwork(busy);
-        await refusal(engine.listAttachments(busy), 'no-such-network');
+        await rejection(engine.listAttachments(busy), 'no-such-network');
       });
 
       it('do not share a subnet', async () => {
         const subnet = `10.${200 + Math.floor(Math.random() * 50)}.${Math.floor(Math.random() * 250)}.0/24`;
         await engine.createNetwork({ name: fresh('net'), labels, subnet });
         expect(
-          await refusal(engine.createNetwork({ name: fresh('net'), labels, subnet }), 'subnet-taken'),
+          await rejection(engine.createNetwork({ name: fresh('net'), labels, subnet }), 'subnet-taken'),
         ).toMatchObject({
           code: 'conflict',
         });
       });
 
-      it('connect and disconnect a running container, each once', async () => {
+      it('connect and disconnect a running container idempotently', async () => {
         const id = await started();
         const other = await engine.createNetwork({ name: fresh('net'), labels });
         await engine.connectNetwork(other, id, ['alias']);
@@ -1024,7 +1024,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         await engine.disconnectNetwork(other, id);
         await engine.disconnectNetwork(other, id);
         expect(await engine.listAttachments(other)).toEqual([]);
-        await refusal(engine.connectNetwork('no-such-network', id), 'no-such-network');
+        await rejection(engine.connectNetwork('no-such-network', id), 'no-such-network');
       });
     });
   });

@@ -1,6 +1,6 @@
 /**
- * What the rooms rely on in a ZooKeeper session, as tests: run for the fake and for the real one, so that they cannot
- * drift apart.
+ * The behaviour that zkd's modules rely on in a ZooKeeper session. The tests run against the fake and the real session,
+ * so that the two cannot drift apart.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
@@ -16,19 +16,19 @@ import {
 } from '../../../src/zookeeper/index.js';
 
 export interface OpenOptions extends Pick<SessionOptions, 'auth' | 'chroot' | 'timeoutMs'> {
-  /** The test is going to break its connection. */
+  /** Whether the test is going to break the session's connection. */
   readonly isBreakable?: true;
 }
 
 /** What the suite needs besides sessions. */
 export interface SessionSubject {
-  /** Whether it can watch whole trees. */
+  /** Whether the sessions can watch entire trees. */
   readonly watchesTrees: boolean;
   open(options?: OpenOptions): Promise<ZooKeeperSession>;
-  /** The connection of a breakable session is gone, and none comes before `reconnect`. */
+  /** Drops the connection of a breakable session, and blocks new ones until `reconnect`. */
   disconnect(session: ZooKeeperSession): Promise<void>;
   reconnect(session: ZooKeeperSession): Promise<void>;
-  /** The server has forgotten the session, and the session learns of it. */
+  /** Expires the session on the server, and lets the session find out. */
   expire(session: ZooKeeperSession): Promise<void>;
   close(): Promise<void>;
 }
@@ -57,15 +57,15 @@ const entry = (credential: string, permissions: AclEntry['permissions']): AclEnt
   permissions,
 });
 const ALL = OPEN_ACL[0]?.permissions ?? [];
-/** Permissions are a set: in one order. */
+/** Sorts the permissions, because their order does not matter. */
 const asText = (acl: readonly AclEntry[]): string[] => acl.map(formatAclEntry);
 
-/** Several run on the same servers. */
+/** Several suites run on the same servers. */
 let count = 0;
 
 /** Runs the contract for one way to open sessions. */
 export function describeSession(name: string, makeSubject: () => Promise<SessionSubject>): void {
-  describe(`the session contract, kept by ${name}`, () => {
+  describe(`the session contract of ${name}`, () => {
     let subject: SessionSubject;
     let session: ZooKeeperSession;
     let root: string;
@@ -75,7 +75,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       opened.push(made);
       return made;
     };
-    const refusal = async (attempt: Promise<unknown>, reason: SessionReason, path?: string): Promise<ZkdError> => {
+    const rejection = async (attempt: Promise<unknown>, reason: SessionReason, path?: string): Promise<ZkdError> => {
       const error: unknown = await attempt.then(
         (value) => expect.fail(`fulfilled with ${JSON.stringify(value)}, should be refused as ${reason}`),
         (thrown: unknown) => thrown,
@@ -124,20 +124,20 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(await session.exists(`${root}/a`)).toEqual(node.stat);
     });
 
-    it('returns the stat of a node that it creates, and refuses one that exists already', async () => {
+    it('returns the stat of a node that it creates, and rejects one that already exists', async () => {
       await fresh();
       const stat = await session.createWithStat(`${root}/a`, bytes('abc'));
       expect(stat).toMatchObject({ version: 0, dataLength: 3, kind: 'persistent' });
       expect(await session.get(`${root}/a`)).toEqual({ data: bytes('abc'), stat });
-      await refusal(session.createWithStat(`${root}/a`, bytes('')), 'node-exists', `${root}/a`);
-      await refusal(session.createWithStat(`${root}/none/a`, bytes('')), 'no-node');
+      await rejection(session.createWithStat(`${root}/a`, bytes('')), 'node-exists', `${root}/a`);
+      await rejection(session.createWithStat(`${root}/none/a`, bytes('')), 'no-node');
       const below = await open({ chroot: root });
       const created = await below.createWithStat('/b', bytes(''));
       await session.sync(root);
       expect(await session.exists(`${root}/b`)).toEqual(created);
     });
 
-    it('answers null for a node that is not there, and refuses to read it', async () => {
+    it('returns null from exists for a missing node, and fails to read it', async () => {
       await fresh();
       const path = `${root}/none`;
       expect(await session.exists(path)).toBeNull();
@@ -150,12 +150,12 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         () => session.setAcl(path, OPEN_ACL),
         () => session.watchChildren(path),
       ]) {
-        expect((await refusal(attempt(), 'no-node', path)).message).toContain(`"${path}"`);
+        expect((await rejection(attempt(), 'no-node', path)).message).toContain(`"${path}"`);
       }
-      await refusal(session.create(`${path}/child`, bytes('')), 'no-node');
+      await rejection(session.create(`${path}/child`, bytes('')), 'no-node');
     });
 
-    it('takes data that is a view of something larger, and none at all', async () => {
+    it('accepts data that is a view into a larger buffer, and empty data', async () => {
       await fresh();
       await session.create(`${root}/view`, new Uint8Array(bytes('abcdef')).subarray(2, 4));
       expect((await session.get(`${root}/view`)).data.toString()).toBe('cd');
@@ -163,20 +163,20 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect((await session.get(`${root}/empty`)).data).toHaveLength(0);
     });
 
-    it('refuses what exists already, and what has children', async () => {
+    it('rejects creating an existing node, and deleting one with children', async () => {
       await fresh();
       await session.create(`${root}/a`, bytes(''));
-      await refusal(session.create(`${root}/a`, bytes('')), 'node-exists', `${root}/a`);
-      await refusal(session.delete(root), 'not-empty', root);
+      await rejection(session.create(`${root}/a`, bytes('')), 'node-exists', `${root}/a`);
+      await rejection(session.delete(root), 'not-empty', root);
     });
 
-    it('sets and deletes on condition of a version', async () => {
+    it('sets and deletes only at the expected version', async () => {
       await fresh();
       await session.create(`${root}/a`, bytes('0'));
       expect(await session.set(`${root}/a`, bytes('1'), { version: 0 })).toMatchObject({ version: 1, dataLength: 1 });
-      await refusal(session.set(`${root}/a`, bytes('2'), { version: 0 }), 'bad-version', `${root}/a`);
+      await rejection(session.set(`${root}/a`, bytes('2'), { version: 0 }), 'bad-version', `${root}/a`);
       expect((await session.set(`${root}/a`, bytes('3'))).version).toBe(2);
-      await refusal(session.delete(`${root}/a`, { version: 0 }), 'bad-version');
+      await rejection(session.delete(`${root}/a`, { version: 0 }), 'bad-version');
       expect((await session.get(`${root}/a`)).data.toString()).toBe('3');
       await session.delete(`${root}/a`, { version: 2 });
       expect(await session.exists(`${root}/a`)).toBeNull();
@@ -192,7 +192,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       for (const child of names) expect((await session.get(`${root}/${child}`)).data.toString()).toBe(child);
     });
 
-    it('refuses paths that are none, before anything is done', async () => {
+    it('rejects invalid paths before it sends anything', async () => {
       await fresh();
       for (const path of [
         '',
@@ -205,13 +205,13 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         `${root}/\u0007`,
         `${root}/\u{1F600}`,
       ]) {
-        await refusal(session.create(path, bytes('')), 'invalid-path', path);
-        await refusal(session.get(path), 'invalid-path', path);
+        await rejection(session.create(path, bytes('')), 'invalid-path', path);
+        await rejection(session.get(path), 'invalid-path', path);
       }
       expect((await session.children(root)).children).toEqual([]);
     });
 
-    it('answers requests in the order in which they were sent', async () => {
+    it('completes requests in the order in which they were sent', async () => {
       await fresh();
       const created = session.create(`${root}/a`, bytes('1'));
       const listed = session.children(root);
@@ -222,11 +222,11 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(String((await read).data)).toBe('2');
     });
 
-    it('refuses data that no server takes, and goes on', async () => {
+    it('rejects data that is too large for the servers, and stays usable', async () => {
       await fresh();
-      await refusal(session.create(`${root}/a`, Buffer.alloc(1_048_576)), 'too-large');
+      await rejection(session.create(`${root}/a`, Buffer.alloc(1_048_576)), 'too-large');
       await session.create(`${root}/a`, Buffer.alloc(1_000_000, 7));
-      await refusal(session.set(`${root}/a`, Buffer.alloc(1_048_576)), 'too-large');
+      await rejection(session.set(`${root}/a`, Buffer.alloc(1_048_576)), 'too-large');
       expect((await session.get(`${root}/a`)).data.equals(Buffer.alloc(1_000_000, 7))).toBe(true);
     });
 
@@ -249,10 +249,10 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         kind: 'ephemeral',
         ephemeralOwner: session.id,
       });
-      await refusal(session.create(`${root}/ephemeral/a`, bytes('')), 'no-children-for-ephemerals');
+      await rejection(session.create(`${root}/ephemeral/a`, bytes('')), 'no-children-for-ephemerals');
     });
 
-    it('wants a time to live exactly where the mode has one, and in its range', async () => {
+    it('requires a time to live in range for the TTL modes, and rejects it for all others', async () => {
       await fresh();
       for (const options of [
         { mode: 'ttl' },
@@ -265,45 +265,45 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(await session.exists(`${root}/a`)).toBeNull();
     });
 
-    it('takes its ephemeral nodes along when it ends', async () => {
+    it('removes its ephemeral nodes when it is closed', async () => {
       await fresh();
       const other = await open();
       await other.create(`${root}/e`, bytes(''), { mode: 'ephemeral' });
       await session.sync(root);
       expect(await session.exists(`${root}/e`)).toMatchObject({ ephemeralOwner: other.id });
       await other.close();
-      // At once, not when the session runs out after 4 s. The client of the npm package does not wait for the answer.
+      // This must happen before the session timeout of 4 s. The client of the npm package does not wait for the reply.
       await expect.poll(() => session.exists(`${root}/e`), { timeout: 3000 }).toBeNull();
     });
 
-    it('creates a node with its ACL, which binds others', async () => {
+    it('creates a node with an ACL that restricts other sessions', async () => {
       await fresh();
       const acl = [entry(ALICE.credential, ALL)];
       await session.create(`${root}/closed`, bytes('secret'), { acl });
-      await refusal(session.get(`${root}/closed`), 'no-auth', `${root}/closed`);
-      await refusal(session.set(`${root}/closed`, bytes('')), 'no-auth');
-      await refusal(session.getAcl(`${root}/closed`), 'no-auth');
-      await refusal(session.watchNode(`${root}/closed`), 'no-auth');
+      await rejection(session.get(`${root}/closed`), 'no-auth', `${root}/closed`);
+      await rejection(session.set(`${root}/closed`, bytes('')), 'no-auth');
+      await rejection(session.getAcl(`${root}/closed`), 'no-auth');
+      await rejection(session.watchNode(`${root}/closed`), 'no-auth');
       const alice = await open({ auth: [ALICE] });
       await alice.sync(root);
       expect((await alice.get(`${root}/closed`)).data.toString()).toBe('secret');
       expect(asText((await alice.getAcl(`${root}/closed`)).acl)).toEqual(asText(acl));
       const bob = await open({ auth: [BOB] });
-      await refusal(bob.get(`${root}/closed`), 'no-auth');
+      await rejection(bob.get(`${root}/closed`), 'no-auth');
     });
 
-    it('gives a node an ACL that lets nobody write it, with its data in it', async () => {
+    it('creates a node with data and an ACL that lets nobody write it', async () => {
       await fresh();
       const acl: AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }];
       for (const one of [session, await open({ auth: [ALICE] })]) {
         const path = await one.create(`${root}/r-`, bytes('fixed'), { acl, mode: 'persistent-sequential' });
         expect((await one.get(path)).data.toString()).toBe('fixed');
         expect(asText((await one.getAcl(path)).acl)).toEqual(asText(acl));
-        await refusal(one.set(path, bytes('other')), 'no-auth');
+        await rejection(one.set(path, bytes('other')), 'no-auth');
       }
     });
 
-    it('does all steps of a transaction or none, and names the one that is refused', async () => {
+    it('applies all steps of a transaction or none, and reports the one that failed', async () => {
       await fresh();
       const create = (path: string, data = '', acl: readonly AclEntry[] = OPEN_ACL): TransactionStep => ({
         kind: 'create',
@@ -324,7 +324,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect((await alice.children(`${root}/a`)).children).toEqual(['c']);
       expect(asText((await alice.getAcl(`${root}/a/c`)).acl)).toEqual(asText(hers));
       await session.sync(root);
-      await refusal(session.get(`${root}/a/c`), 'no-auth');
+      await rejection(session.get(`${root}/a/c`), 'no-auth');
       for (const [step, reason] of [
         [create(`${root}/a`), 'node-exists'],
         [create(`${root}/none/x`), 'no-node'],
@@ -334,21 +334,21 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         [create(`${root}/z`, '', []), 'invalid-acl'],
         [create(`${root}/a//b`), 'invalid-path'],
       ] as const) {
-        const error = await refusal(
+        const error = await rejection(
           session.transact([create(`${root}/new`), step, create(`${root}/newer`)]),
           reason,
           step.path,
         );
         if (reason !== 'invalid-path') expect(error.details['outcome']).toBe('not-applied');
       }
-      await refusal(
+      await rejection(
         session.transact([create(`${root}/1`, 'x'.repeat(600_000)), create(`${root}/2`, 'x'.repeat(600_000))]),
         'too-large',
       );
       expect((await session.children(root)).children).toEqual(['a']);
     });
 
-    it('sets, deletes and checks in a transaction, on condition of versions, and gives all its steps one zxid', async () => {
+    it('sets, deletes and checks at expected versions in a transaction, and gives all its steps one zxid', async () => {
       await fresh();
       const a = `${root}/a`;
       const b = `${root}/b`;
@@ -380,7 +380,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         [{ kind: 'set', path: `${root}/none`, data: bytes('') }, 'no-node'],
         [{ kind: 'delete', path: b, version: 1 }, 'bad-version'],
       ] as const) {
-        const error = await refusal(session.transact([change, step, change]), reason, step.path);
+        const error = await rejection(session.transact([change, step, change]), reason, step.path);
         expect(error.details['outcome']).toBe('not-applied');
       }
       await expect(session.transact([{ kind: 'check', path: a, version: -1 }])).rejects.toMatchObject({
@@ -389,7 +389,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(await session.get(a)).toEqual(first);
     });
 
-    it('asks for permission for each step of a transaction, also where a later one is refused', async () => {
+    it('checks the permission for each step of a transaction, even if a later one fails', async () => {
       await fresh();
       const readable: AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }];
       await session.transact([
@@ -397,13 +397,13 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         { kind: 'create', path: `${root}/closed`, data: bytes('x'), acl: [entry(ALICE.credential, ALL)] },
       ]);
       const last: TransactionStep = { kind: 'check', path: root, version: 7 };
-      await refusal(session.transact([{ kind: 'check', path: `${root}/fixed` }, last]), 'bad-version', root);
-      await refusal(
+      await rejection(session.transact([{ kind: 'check', path: `${root}/fixed` }, last]), 'bad-version', root);
+      await rejection(
         session.transact([{ kind: 'set', path: `${root}/fixed`, data: bytes('') }, last]),
         'no-auth',
         `${root}/fixed`,
       );
-      await refusal(session.transact([{ kind: 'check', path: `${root}/closed` }, last]), 'no-auth', `${root}/closed`);
+      await rejection(session.transact([{ kind: 'check', path: `${root}/closed` }, last]), 'no-auth', `${root}/closed`);
     });
 
     it('reads what a transaction wrote, and transacts on what it wrote', async () => {
@@ -424,7 +424,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       await Promise.all(names.map((child) => session.set(`${root}/${child}`, bytes(`${child}!`))));
       const read = names.map((child) => session.get(`${root}/${child}`));
       const others = [session.exists(`${root}/7`), session.exists(`${root}/none`), session.children(root)] as const;
-      const denied = refusal(session.get(`${root}/none`), 'no-node', `${root}/none`);
+      const denied = rejection(session.get(`${root}/none`), 'no-node', `${root}/none`);
       expect((await Promise.all(read)).map(({ data }) => data.toString())).toEqual(names.map((child) => `${child}!`));
       const [there, none, listed] = await Promise.all(others);
       expect([there?.version, none, listed.children]).toEqual([1, null, [...names].sort()]);
@@ -432,26 +432,26 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       await denied;
     });
 
-    it('sets an ACL, on condition of its version', async () => {
+    it('sets an ACL only at the expected version', async () => {
       await fresh();
       const alice = await open({ auth: [ALICE] });
       await alice.create(`${root}/a`, bytes(''));
       expect(asText((await alice.getAcl(`${root}/a`)).acl)).toEqual(asText(OPEN_ACL));
       const acl = [entry(ALICE.credential, ALL), { scheme: 'world', id: 'anyone', permissions: ['read' as const] }];
       expect((await alice.setAcl(`${root}/a`, acl, { version: 0 })).aversion).toBe(1);
-      await refusal(alice.setAcl(`${root}/a`, OPEN_ACL, { version: 0 }), 'bad-version');
+      await rejection(alice.setAcl(`${root}/a`, OPEN_ACL, { version: 0 }), 'bad-version');
       const now = await alice.getAcl(`${root}/a`);
       expect([asText(now.acl), now.stat.aversion]).toEqual([asText(acl), 1]);
       expect((await alice.setAcl(`${root}/a`, OPEN_ACL)).aversion).toBe(2);
     });
 
-    it('refuses an ACL that is none, and leaves no node behind', async () => {
+    it('rejects an invalid ACL, and leaves no node behind', async () => {
       await fresh();
       const nonsense: AclEntry = { scheme: 'nonsense', id: 'x', permissions: ['read'] };
       const nobody: AclEntry = { scheme: 'auth', id: '', permissions: ['read'] };
       for (const acl of [[], [nonsense], [nobody]]) {
-        await refusal(session.create(`${root}/a`, bytes('secret'), { acl }), 'invalid-acl');
-        await refusal(session.setAcl(root, acl), 'invalid-acl');
+        await rejection(session.create(`${root}/a`, bytes('secret'), { acl }), 'invalid-acl');
+        await rejection(session.setAcl(root, acl), 'invalid-acl');
       }
       expect((await session.children(root)).children).toEqual([]);
     });
@@ -459,7 +459,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
     it('fires a watch on a node once: created, changed, deleted', async () => {
       await fresh();
       const path = `${root}/w`;
-      await refusal(session.watchNode(path, { isExpected: true }), 'no-node', path);
+      await rejection(session.watchNode(path, { isExpected: true }), 'no-node', path);
       const created = await session.watchNode(path);
       expect(created.node).toBeNull();
       await session.create(path, bytes('1'));
@@ -480,24 +480,24 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         false,
         true,
       ]);
-      for (const { watch } of [created, changed, twin, deleted]) await refusal(watch.next(), 'closed', path);
+      for (const { watch } of [created, changed, twin, deleted]) await rejection(watch.next(), 'closed', path);
     });
 
-    it('is done with a watch that has fired: whoever waits for more is refused, and it hears of no connection', async () => {
+    it('rejects next() on a watch that has fired, and sends it no connection signals', async () => {
       await fresh();
       const other = await open({ isBreakable: true });
       const { watch } = await other.watchNode(root);
       const first = watch.next();
-      const second = refusal(watch.next(), 'closed', root);
+      const second = rejection(watch.next(), 'closed', root);
       await session.set(root, bytes('changed'));
       expect(await first).toBe('fired');
       await second;
       await subject.disconnect(other);
       await subject.reconnect(other);
-      await refusal(watch.next(), 'closed', root);
+      await rejection(watch.next(), 'closed', root);
     });
 
-    it('fires a watch on children for names that come and go, and for the end of the node', async () => {
+    it('fires a watch on children when one is added or removed, and when the node is deleted', async () => {
       await fresh();
       const other = await open();
       const created = await session.watchChildren(root);
@@ -524,7 +524,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       }
     });
 
-    it('sees after sync what another session has done, however many reads are under way', async () => {
+    it('sees after sync what another session has done, however many reads are in flight', async () => {
       await fresh();
       const other = await open();
       const names = Array.from({ length: 40 }, (_, index) => `${root}/${index}`);
@@ -550,11 +550,11 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       const { watch } = await other.watchNode('/a');
       await session.set(`${root}/a`, bytes('y'));
       expect(await watch.next()).toBe('fired');
-      await refusal(watch.next(), 'closed', '/a');
-      await refusal(other.get('/none'), 'no-node', '/none');
+      await rejection(watch.next(), 'closed', '/a');
+      await rejection(other.get('/none'), 'no-node', '/none');
     });
 
-    it('has many requests under way at once, and answers each its own', async () => {
+    it('has many requests in flight at once, and gives each its own reply', async () => {
       await fresh();
       const numbers = Array.from({ length: 500 }, (_, index) => index);
       await Promise.all(numbers.map((number) => session.create(`${root}/${number}`, bytes(`data ${number}`))));
@@ -566,7 +566,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect((await session.children(root)).children).toEqual([]);
     });
 
-    it('waits for what is under way when it is closed, and does nothing afterwards', async () => {
+    it('waits for pending requests when it is closed, and rejects later ones', async () => {
       await fresh();
       const other = await open();
       // Few, because `close` waits two seconds at most, also on a busy machine.
@@ -574,13 +574,13 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       const closed = other.close();
       await Promise.all([...writes, closed, other.close()]);
       expect(other.state).toBe('closed');
-      await refusal(other.get(root), 'closed', root);
-      await refusal(other.create(`${root}/x`, bytes('')), 'closed');
+      await rejection(other.get(root), 'closed', root);
+      await rejection(other.create(`${root}/x`, bytes('')), 'closed');
       await session.sync(root);
       expect((await session.children(root)).children).toHaveLength(5);
     });
 
-    it('watches a whole tree, told of each change before anybody can read it; or says that it cannot', async () => {
+    it('reports each change in a watched tree before it can be read, or returns null if that is not supported', async () => {
       await fresh();
       const other = await open({ isBreakable: true });
       const changes: string[] = [];
@@ -590,10 +590,10 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(watch !== null).toBe(subject.watchesTrees);
       if (!watch) return;
       expect(watch.zxid).toBeGreaterThanOrEqual(BigInt((await other.get(root)).stat.czxid));
-      const expectChanges = async (...wanted: string[]): Promise<void> => {
+      const expectChanges = async (...expected: string[]): Promise<void> => {
         await other.sync(root);
         await other.get(root);
-        expect(changes.splice(0)).toEqual(wanted);
+        expect(changes.splice(0)).toEqual(expected);
       };
       await session.create(`${root}/a`, bytes(''));
       await session.create(`${root}/a/b`, bytes(''));
@@ -614,20 +614,20 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       await session.set(`${root}/a`, bytes('x'));
       await expectChanges('changed /a');
       await other.close();
-      await refusal(watch.connection.next(), 'closed');
+      await rejection(watch.connection.next(), 'closed');
     });
 
     it('ends its watches when it is closed', async () => {
       await fresh();
       const other = await open();
       const { watch } = await other.watchNode(root);
-      const waiting = refusal(watch.next(), 'closed');
+      const waiting = rejection(watch.next(), 'closed');
       await other.close();
       await waiting;
-      await refusal(watch.next(), 'closed');
+      await rejection(watch.next(), 'closed');
     });
 
-    it('survives a connection that goes and comes back: requests wait, watches stay and fire for what was missed', async () => {
+    it('survives a reconnect: requests wait, and watches stay set and fire for missed changes', async () => {
       await fresh();
       const other = await open({ isBreakable: true });
       const { watch } = await other.watchNode(root);
@@ -645,19 +645,19 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       expect(await session.exists(`${root}/e`)).toMatchObject({ ephemeralOwner: other.id });
     });
 
-    it('gives a request up after its time while there is no connection', async () => {
+    it('times out a request while there is no connection', async () => {
       await fresh();
       const other = await open({ timeoutMs: 1500, isBreakable: true });
       await subject.disconnect(other);
-      const error = await refusal(other.create(`${root}/a`, bytes('')), 'connection-lost');
+      const error = await rejection(other.create(`${root}/a`, bytes('')), 'connection-lost');
       expect(error.details['outcome'] ?? 'not-applied').toBe('not-applied');
-      await refusal(other.get(root), 'connection-lost');
+      await rejection(other.get(root), 'connection-lost');
       await subject.reconnect(other);
       await session.sync(root);
       expect(await session.exists(`${root}/a`)).toBeNull();
     });
 
-    it('tells everybody that it has expired', async () => {
+    it('reports its expiry to all requests and watches', async () => {
       await fresh();
       const other = await open({ isBreakable: true });
       await other.create(`${root}/e`, bytes(''), { mode: 'ephemeral' });
@@ -667,9 +667,9 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       const signals = async (): Promise<never> => {
         for (;;) await watch.next();
       };
-      await refusal(signals(), 'session-expired');
-      await refusal(other.get(root), 'session-expired');
-      await refusal(other.create(`${root}/a`, bytes('')), 'session-expired');
+      await rejection(signals(), 'session-expired');
+      await rejection(other.get(root), 'session-expired');
+      await rejection(other.create(`${root}/a`, bytes('')), 'session-expired');
       await session.sync(root);
       expect((await session.children(root)).children).toEqual([]);
       await other.close();

@@ -1,4 +1,4 @@
-/** What ensembles rely on in an engine that manages a swarm, as tests: for the fake and for a real one. */
+/** The behaviour that ensembles rely on in a swarm manager. The tests run against the fake and a real engine. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ContainerSpec, Engine, SwarmHost } from '../../../src/engine/index.js';
 import { ZkdError } from '../../../src/errors.js';
@@ -53,12 +53,12 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
       );
     const idOf = async (): Promise<string> => (await engine.findContainer('contract-1'))?.id ?? '';
 
-    it('name their hosts, which can take them', () => {
+    it('have an available host in the list of hosts', () => {
       expect(host).toMatchObject({ unavailableReason: null, isManager: true, isLocal: true });
       expect(host?.address).toMatch(/^10\./);
     });
 
-    it('are created, and have their name alone', async () => {
+    it('are created with a unique name', async () => {
       const id = await engine.createContainer(spec);
       expect(await engine.findContainer('contract-1')).toMatchObject({ id, state: 'created', startedAt: null });
       expect(await reasonOf(engine.createContainer(spec))).toBe('name-taken');
@@ -78,12 +78,14 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
       expect(await engine.findContainer(id)).toMatchObject({ id, state: 'exited' });
     });
 
-    it('let a command run beside them', async () => {
-      const { exitCode, stdout, stderr } = await engine.swarm.execInSidecar(await idOf(), { command: COMMANDS.talks });
+    it('can run a command in a sidecar', async () => {
+      const { exitCode, stdout, stderr } = await engine.swarm.execInSidecar(await idOf(), {
+        command: COMMANDS.writesOutput,
+      });
       expect([exitCode, String(stdout).trim(), String(stderr).trim()]).toEqual([4, 'out', 'err']);
     });
 
-    it('are not needed for a secret, which keeps its first content', async () => {
+    it('are not needed to store a secret, which keeps its first content', async () => {
       const { swarm } = engine;
       const read = () =>
         swarm.readSecret('contract-keys', { image: spec.image, folders: ['/data', '/datalog', '/logs'] });
@@ -97,7 +99,7 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
       expect(await read()).toBeUndefined();
     });
 
-    it('leave the labels of their volumes until these are removed', async () => {
+    it('leave their labelled volumes behind until those are removed', async () => {
       await engine.removeContainer(await idOf());
       await engine.createVolume('contract-note', { ...LABELS, note: 'x' }, { isShared: true });
       const names = async (): Promise<string[]> =>

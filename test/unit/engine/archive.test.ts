@@ -12,7 +12,7 @@ const file = (path: string, content = ''): FileEntry => ({ path, content, ...own
 const directory = (path: string): FileEntry => ({ path, ...owner });
 
 describe('an archive', () => {
-  it('gives back the files that went in, whatever their names and bytes', async () => {
+  it('returns the packed files unchanged, whatever their names and bytes', async () => {
     // Long names and names beyond ASCII need extended headers.
     const part = fc
       .string({ unit: 'grapheme', minLength: 1, maxLength: 80 })
@@ -36,7 +36,7 @@ describe('an archive', () => {
     );
   });
 
-  it('gives back regular files only, a hard link with the content it shares', async () => {
+  it('returns only regular files, and a hard link with the content of its target', async () => {
     const archive = pack();
     archive.entry({ name: 'conf', type: 'directory' });
     archive.entry({ name: 'conf/a' }, 'content');
@@ -54,12 +54,12 @@ describe('an archive', () => {
     ]);
   });
 
-  it('rejects where it is cut short', async () => {
+  it('is rejected if it is truncated', async () => {
     const archive = await packArchive([file('/a', 'x'.repeat(2000))]);
     await expect(unpack(archive.subarray(0, 1000))).rejects.toThrow();
   });
 
-  it('of nothing is an archive of nothing', async () => {
+  it('can be empty', async () => {
     expect((await unpack(await packArchive([]))).size).toBe(0);
   });
 });
@@ -70,14 +70,14 @@ describe('files to write', () => {
       [...groupByExistingDirectory(files)].map(([root, entries]) => [root, entries.map(({ path }) => path)]),
     );
 
-  it('go below the directory that must exist', () => {
+  it('are grouped by the directory that must exist', () => {
     expect(grouped(file('/conf/zoo.cfg'), file('/data/myid'), file('/conf/log.xml'))).toEqual({
       '/conf': ['/conf/zoo.cfg', '/conf/log.xml'],
       '/data': ['/data/myid'],
     });
   });
 
-  it('go below the deepest directory that is not written along', () => {
+  it('are grouped by the deepest directory that is not written with them', () => {
     expect(grouped(directory('/conf/a'), directory('/conf/a/b'), file('/conf/a/b/c'))).toEqual({
       '/conf': ['/conf/a', '/conf/a/b', '/conf/a/b/c'],
     });
@@ -85,7 +85,7 @@ describe('files to write', () => {
     expect(grouped(file('/x'))).toEqual({ '/': ['/x'] });
   });
 
-  it('go into the deepest mount, and a mounted file beside it', () => {
+  it('are grouped by the deepest mount, and a mounted file by its parent', () => {
     const entries = [directory('/conf'), file('/conf/x'), directory('/conf/d'), file('/conf/d/y'), file('/etc/f')];
     const groups = groupByExistingDirectory(entries, ['/conf', '/conf/d', '/etc/f']);
     expect([...groups].map(([root, found]) => [root, found.map(({ path }) => path)])).toEqual([
@@ -95,7 +95,7 @@ describe('files to write', () => {
     ]);
   });
 
-  it('have their paths made plain first', () => {
+  it('have their paths normalized first', () => {
     expect(grouped(directory('/conf/'), file('/conf//a/../x'))).toEqual({ '/': ['/conf', '/conf/x'] });
   });
 });

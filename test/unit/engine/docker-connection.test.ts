@@ -6,7 +6,7 @@ describe('a connection to an engine', () => {
     { kind: 'unix', socketPath: '/run/nothing.sock' },
     { kind: 'tcp', host: 'engine.invalid', port: 2375 },
     { kind: 'ssh', host: 'engine.invalid' },
-  ] as const)('over $kind waits a minute at most for the first answer', (transport) => {
+  ] as const)('over $kind waits at most a minute for the first response', (transport) => {
     const { agent, pingTimeoutMs } = createDockerConnection(transport);
     agent.destroy();
     expect(pingTimeoutMs).toBeGreaterThanOrEqual(15_000);

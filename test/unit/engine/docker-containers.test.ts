@@ -38,7 +38,7 @@ const INSPECTED: InspectedContainer = {
 };
 
 describe('a listed container', () => {
-  it('tells what is published, once, and its own name', () => {
+  it('has each published port once, and its own name', () => {
     expect(toContainerSummary(LISTED)).toEqual({
       id: 'c1',
       name: 'zkd-dev-1',
@@ -60,7 +60,7 @@ describe('a listed container', () => {
     });
   });
 
-  it('tells how it is, as its check says, in the words for people', () => {
+  it('has the health that its status text reports', () => {
     const status = [
       'Up 2 minutes (healthy)',
       'Up 1 second (health: starting)',
@@ -78,7 +78,7 @@ describe('a listed container', () => {
     expect(toContainerSummary(LISTED).health).toBeNull();
   });
 
-  it('may lack what engines leave out', () => {
+  it('may omit the fields that some engines leave out', () => {
     expect(
       toContainerSummary({ ...LISTED, Names: null, Labels: null, Ports: null, Mounts: null, NetworkSettings: null }),
     ).toMatchObject({
@@ -90,7 +90,7 @@ describe('a listed container', () => {
 });
 
 describe('an inspected container', () => {
-  it('tells where its networks meet the host', () => {
+  it('has the gateway of each network', () => {
     const Networks = {
       zk: { NetworkID: 'n', IPAddress: '172.20.0.2', Gateway: '172.20.0.1' },
       inner: { NetworkID: 'm', IPAddress: '172.21.0.2', Gateway: '' },
@@ -117,7 +117,7 @@ describe('an inspected container', () => {
     });
   });
 
-  it('tells its last health check, and whose processes it sees', () => {
+  it('has its last health check, and reports whether it has its own PID namespace', () => {
     const Log = [0, 1].map((ExitCode) => ({ Start: `2026-11-22T15:48:3${ExitCode}.5+01:00`, ExitCode }));
     const State = { ...INSPECTED.State, Status: 'running', Health: { Status: 'healthy', Log } };
     expect(toContainerDetails({ ...INSPECTED, State, HostConfig: { PidMode: 'host' } })).toMatchObject({
@@ -128,7 +128,7 @@ describe('an inspected container', () => {
     expect(toContainerDetails(INSPECTED)).toMatchObject({ lastHealthCheck: null, hasOwnPidNamespace: true });
   });
 
-  it('tells the ports of its image and those that are published, and how it is stopped', () => {
+  it('has its declared and published ports, and its stop signal', () => {
     const seen = toContainerDetails({
       ...INSPECTED,
       Config: {
@@ -163,13 +163,13 @@ describe('an inspected container', () => {
     ).toEqual([null, null, null, 3, 3, 3]);
   });
 
-  it('that has run is not "created", which podman 4 calls it after a power cut', () => {
+  it('that has run is not "created", which podman 4 reports after a power failure', () => {
     const StartedAt = '2026-12-23T17:50:24.411023884Z';
     expect(toContainerDetails({ ...INSPECTED, State: { ...INSPECTED.State, StartedAt } }).state).toBe('exited');
     expect(toContainerDetails(INSPECTED).state).toBe('created');
   });
 
-  it('has the health its check says, if there is a check and it runs', () => {
+  it('has a health status only if it has a check and is running', () => {
     const health = (Status: string, state = 'running'): unknown =>
       toContainerDetails({ ...INSPECTED, State: { ...INSPECTED.State, Status: state, Health: { Status } } }).health;
     expect(['healthy', 'unhealthy', 'starting', 'none'].map((word) => health(word))).toEqual([
@@ -183,7 +183,7 @@ describe('an inspected container', () => {
 });
 
 describe('the body that creates a container', () => {
-  it('says nothing that was not specified', () => {
+  it('contains nothing that was not specified', () => {
     expect(toCreateBody({ name: 'n', image: 'i' })).toEqual({
       Image: 'i',
       ExposedPorts: {},
@@ -191,7 +191,7 @@ describe('the body that creates a container', () => {
     });
   });
 
-  it('names a network that was given by id twice, so that its name cannot be ambiguous', () => {
+  it('repeats the id of a network, so that its name cannot be ambiguous', () => {
     const endpoint = (network: string): unknown =>
       toCreateBody({ name: 'n', image: 'i', network, networkAliases: ['a'] })['NetworkingConfig'];
     expect(endpoint(NETWORK_ID)).toEqual({
@@ -238,11 +238,11 @@ describe('other resources', () => {
     ['localhost:5000/a/b:1', 'localhost:5000/a/b', '1'],
     ['a/b@sha256:abc', 'a/b', 'sha256:abc'],
     ['a/b:1@sha256:abc', 'a/b', 'sha256:abc'],
-  ])('a pull of %s asks for one image', (reference, fromImage, tag) => {
+  ])('a pull of %s requests exactly one image', (reference, fromImage, tag) => {
     expect(toPullQuery(reference)).toEqual({ fromImage, tag });
   });
 
-  it('filters say labels by key or by value, or nothing', () => {
+  it('filters list labels by key or by value, or are empty', () => {
     expect(formatFilters({ a: true, b: 'c' }, { name: ['n'] })).toBe('{"name":["n"],"label":["a","b=c"]}');
     expect([formatFilters({}), formatFilters(undefined)]).toEqual(['{}', '{}']);
   });

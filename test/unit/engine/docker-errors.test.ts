@@ -8,7 +8,7 @@ const endpoint: EngineEndpoint = { kind: 'unix', url: 'unix:///run/d.sock', remo
 const attempt = { action: 'start container "zkd-dev-1"', endpoint };
 const ID = '3fd3bbd242e58f2969c3b2dfac89876efd9532282ef65c955f580b24faad0769';
 
-describe('the words of an engine', () => {
+describe('the error messages of an engine', () => {
   // Seen on 20.10.24 unless another version is named.
   it.each([
     [
@@ -108,13 +108,13 @@ describe('the words of an engine', () => {
 });
 
 describe('an error of the engine', () => {
-  it('says what could not be done, keeps the words and the cause, and shortens ids', () => {
-    const refusal = new EngineApiError(404, `network ${ID} not found`);
-    const error = toZkdError(refusal, attempt);
+  it('names the failed action, keeps the message and the cause, and shortens ids', () => {
+    const rejection = new EngineApiError(404, `network ${ID} not found`);
+    const error = toZkdError(rejection, attempt);
     expect(error).toMatchObject({
       code: 'not-found',
       details: { reason: 'no-such-network', engine: `network ${ID} not found` },
-      cause: refusal,
+      cause: rejection,
     });
     expect(error.message).toBe('Cannot start container "zkd-dev-1": network 3fd3bbd242e5 not found');
   });
@@ -128,11 +128,11 @@ describe('an error of the engine', () => {
       code: 'conflict',
       details: { reason: 'port-taken', port: 2181, address: '127.0.0.1' },
     });
-    expect(error.message).toBe('Cannot start container "zkd-dev-1": port 127.0.0.1:2181 is taken');
+    expect(error.message).toBe('Cannot start container "zkd-dev-1": port 127.0.0.1:2181 is already in use');
     expect(error.suggestions).toContainEqual('docker ps --filter publish=2181');
   });
 
-  it('means what the attempt means, unless the disk is full or what answers is no engine', () => {
+  it('has the reason of its operation, unless the disk is full or the engine is unreachable', () => {
     const pull = { action: 'pull image "x"', endpoint, reason: 'image-unavailable' } as const;
     const reason = (words: string): unknown => toZkdError(new EngineApiError(500, words), pull).details['reason'];
     expect(reason('manifest for x not found: manifest unknown')).toBe('image-unavailable');
@@ -140,7 +140,7 @@ describe('an error of the engine', () => {
     expect(reason('Client sent an HTTP request to an HTTPS server.')).toBe('unreachable');
   });
 
-  it('passes as it is where it is one of ours', () => {
+  it('is returned unchanged if it is already a ZkdError', () => {
     const ours = new ZkdError('interrupted', 'x');
     expect(toZkdError(ours, attempt)).toBe(ours);
   });
@@ -148,13 +148,13 @@ describe('an error of the engine', () => {
 
 describe('a connection that fails', () => {
   it.each([
-    ['ENOENT', 'unreachable', 'there is no such socket'],
+    ['ENOENT', 'unreachable', 'the socket does not exist'],
     ['ECONNREFUSED', 'unreachable', 'nothing is listening there'],
-    ['ENOTFOUND', 'unreachable', 'the host name is unknown'],
+    ['ENOTFOUND', 'unreachable', 'the host name does not resolve'],
     ['ETIMEDOUT', 'unreachable', 'raw words'],
     ['ECONNRESET', 'unreachable', 'it closed the connection'],
-    ['EACCES', 'permission-denied', 'No permission'],
-    ['EPERM', 'permission-denied', 'No permission'],
+    ['EACCES', 'permission-denied', 'Permission denied'],
+    ['EPERM', 'permission-denied', 'Permission denied'],
   ])('%s', (code, reason, words) => {
     const cause = Object.assign(new Error('raw words'), { code });
     const error = toZkdError(cause, attempt);
@@ -168,23 +168,23 @@ describe('a connection that fails', () => {
     expect(error.suggestions.length).toBeGreaterThan(0);
   });
 
-  it('tells what answers but is no engine', () => {
+  it('reports a server that is not an engine', () => {
     expect(toZkdError(new SyntaxError('Unexpected token <'), attempt).message).toContain('not a container engine');
   });
 
   it.each([
     ['DEPTH_ZERO_SELF_SIGNED_CERT', 'its certificate is not trusted (raw words)'],
     ['ERR_TLS_CERT_ALTNAME_INVALID', 'its certificate is not trusted (raw words)'],
-    ['ERR_SSL_WRONG_VERSION_NUMBER', 'it does not speak TLS'],
+    ['ERR_SSL_WRONG_VERSION_NUMBER', 'it does not use TLS'],
     ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'it rejects the client certificate, or requires one'],
-  ])('by TLS: %s', (code, words) => {
+  ])('over TLS: %s', (code, words) => {
     const far: EngineEndpoint = { ...endpoint, kind: 'tcp', url: 'tcp://far:2376' };
     const error = toZkdError(Object.assign(new Error('raw words'), { code }), { ...attempt, endpoint: far });
     expect(error).toMatchObject({ code: 'engine-unavailable', details: { reason: 'unreachable', errno: code } });
     expect(error.message).toContain(words);
   });
 
-  it('because there is no ssh is not taken for a socket that is missing', () => {
+  it('reports a missing ssh, not a missing socket', () => {
     const far: EngineEndpoint = { ...endpoint, kind: 'ssh', url: 'ssh://far' };
     expect(
       toZkdError(Object.assign(new Error('x'), { code: 'ENOENT' }), { ...attempt, endpoint: far }).message,
@@ -226,7 +226,7 @@ describe('a connection that fails', () => {
     expect(taken.suggestions).toContain('lsof -nP -iTCP:2181 -sTCP:LISTEN');
   });
 
-  it('suggests what fits the kind of engine', () => {
+  it('suggests fixes for the kind of endpoint', () => {
     const cause = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
     const of = (kind: EngineEndpoint['kind'], url: string): string =>
       toZkdError(cause, { ...attempt, platform: 'linux', endpoint: { ...endpoint, kind, url } }).suggestions.map(

@@ -10,7 +10,7 @@ useQuickTime();
 
 const FILE = { path: '/tmp/a', content: 'text', mode: 0o644, uid: 0, gid: 0 };
 
-/** Refuses so many requests first, as Docker 20.10 did once for a container that had just been stopped. */
+/** Fails the first requests, as Docker 20.10 once did for a container that had just been stopped. */
 async function engineWithoutRoot(times: number, why = 'Error after fallback to chroot: no such file or directory') {
   const archive = await packArchive([FILE], '/tmp');
   const stat = Buffer.from(JSON.stringify({ mode: 0o644, size: 4 })).toString('base64');
@@ -24,7 +24,7 @@ async function engineWithoutRoot(times: number, why = 'Error after fallback to c
   return { docker, calls: () => calls };
 }
 
-it('files are asked for again while the engine does not find the root directory of their container', async () => {
+it('a file request is retried while the engine cannot find the root directory of the container', async () => {
   const { docker } = await engineWithoutRoot(3);
   expect((await readFile(docker, 'c1', '/tmp/a'))?.toString()).toBe('text');
   const other = await engineWithoutRoot(1);
@@ -32,7 +32,7 @@ it('files are asked for again while the engine does not find the root directory 
   expect(other.calls()).toBe(2);
 });
 
-it('another refusal is told at once, and the same one after a second', async () => {
+it('other errors are reported immediately, and a missing root directory after one second', async () => {
   const full = await engineWithoutRoot(1, 'no space left on device');
   await expect(readFile(full.docker, 'c1', '/tmp/a')).rejects.toThrow('no space left');
   expect(full.calls()).toBe(1);

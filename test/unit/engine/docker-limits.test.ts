@@ -11,7 +11,7 @@ describe('the limits of a container', () => {
     expect(toHostLimits(readLimits({ CpusetMems: '', KernelMemory: 0, PidsLimit: null, ...host }))).toEqual(host);
   });
 
-  it('give way to a new memory limit and a new number of CPUs, which the engine would reject beside them', () => {
+  it('yield to a new memory limit and number of CPUs, which the engine would reject in combination with them', () => {
     const old = readLimits({ Memory: 64, MemorySwap: 96, MemoryReservation: 48, CpuPeriod: 50_000, CpuQuota: 25_000 });
     expect(toHostLimits({ ...old, memoryBytes: 40, cpus: 1 })).toEqual({
       Memory: 40,

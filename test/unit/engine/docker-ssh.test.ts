@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { sshLoginArgs, summarizeSshError } from '../../../src/engine/docker/ssh.js';
 
-describe('what ssh complains of', () => {
+describe('the error output of ssh', () => {
   it('about a host key is one line', () => {
     const box = '@'.repeat(59);
     const changed = `${box}\r\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\r\n${box}\r\nIT IS POSSIBLE...\r\nHost key verification failed.\r\n`;
-    expect(summarizeSshError(changed)).toBe('its host key has changed: another machine may be answering there');
+    expect(summarizeSshError(changed)).toBe('its host key has changed: this may be a different machine');
     expect(summarizeSshError('Host key verification failed.\r\n')).toBe('its host key is unknown');
     const strict =
       'No ED25519 host key is known for far and you have requested strict checking.\r\nHost key verification failed.\r\n';
     expect(summarizeSshError(strict)).toBe('its host key is unknown');
   });
 
-  it('about anything else is in its own words, less what is no complaint', () => {
+  it('about anything else is kept, without the informational lines', () => {
     const words =
       "Warning: Permanently added 'far' (ED25519) to the list of known hosts.\r\nann@far: Permission denied (publickey).\r\n";
     expect(summarizeSshError(words)).toBe('ann@far: Permission denied (publickey).');
@@ -23,7 +23,7 @@ describe('what ssh complains of', () => {
   });
 });
 
-it('tells ssh where to log in, and where its options end', () => {
+it('the login arguments name the user, port and host, and end the options', () => {
   expect(sshLoginArgs({ kind: 'ssh', host: 'far' })).toEqual(['--', 'far']);
   expect(sshLoginArgs({ kind: 'ssh', host: 'far', port: 2222, user: 'ann' })).toEqual([
     '-l',

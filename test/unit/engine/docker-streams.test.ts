@@ -14,7 +14,7 @@ function encode(stream: Frame['stream'] | 'error', data: Buffer | string): Buffe
   return Buffer.concat([header, bytes]);
 }
 
-/** Cuts bytes at the given places, in a source that knows whether it was ended. */
+/** Splits bytes at the given offsets, and returns a source that records whether it was ended. */
 function source(bytes: Buffer, cuts: readonly number[] = []): AsyncIterable<Buffer> & { ended: boolean } {
   const places = [...new Set([0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length])].sort(
     (one, other) => one - other,
@@ -44,7 +44,7 @@ const cuts = fc.array(fc.nat(5000), { maxLength: 30 });
 const stream = fc.constantFrom('stdout' as const, 'stderr' as const);
 
 describe('a multiplexed stream', () => {
-  it('comes out frame by frame wherever it is cut', async () => {
+  it('is parsed into the same frames wherever it is split', async () => {
     const frame = fc.record({ stream, data: fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)) });
     await fc.assert(
       fc.asyncProperty(fc.array(frame, { maxLength: 20 }), cuts, async (sent, places) => {
@@ -60,7 +60,7 @@ describe('a multiplexed stream', () => {
     );
   });
 
-  it('rejects where it is cut short, and with an error frame of the engine', async () => {
+  it('is rejected if it is truncated or contains an error frame', async () => {
     const whole = encode('stdout', 'abc');
     for (const size of [1, 7, 8, 10])
       for (const wholeBytes of [Infinity, 1])
@@ -74,7 +74,7 @@ describe('a multiplexed stream', () => {
 });
 
 describe('a log', () => {
-  it('comes out line by line, streams apart, wherever it is cut', async () => {
+  it('is parsed into the same lines of stdout and stderr wherever it is split', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((line) => !/[\r\n]/.test(line));
     await fc.assert(
       fc.asyncProperty(fc.array(fc.record({ stream, line: text }), { maxLength: 20 }), cuts, async (sent, places) => {
@@ -86,7 +86,7 @@ describe('a log', () => {
     );
   });
 
-  it('comes out the same from a terminal, which is not multiplexed', async () => {
+  it('is parsed the same for a terminal, which is not multiplexed', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((line) => !/[\r\n]/.test(line));
     await fc.assert(
       fc.asyncProperty(fc.array(text, { maxLength: 20 }), cuts, async (sent, places) => {
@@ -98,7 +98,7 @@ describe('a log', () => {
     );
   });
 
-  it('has a line whole that the engine stored in parts, also where a part ends inside a character or the other stream speaks between', async () => {
+  it('joins a line that was stored in parts, even if a part ends inside a character or the other stream comes in between', async () => {
     const line = Buffer.from('x'.repeat(10) + 'ü' + 'y'.repeat(10));
     const bytes = Buffer.concat([
       encode('stdout', Buffer.concat([Buffer.from(`${TIME} `), line.subarray(0, 11)])),
@@ -111,20 +111,20 @@ describe('a log', () => {
     ]);
   });
 
-  it('gives a last line without an end, empty lines, and nothing for nothing', async () => {
+  it('handles an unterminated last line, empty lines and empty input', async () => {
     const bytes = Buffer.concat([encode('stdout', `${TIME} \n`), encode('stdout', `${TIME} rest`)]);
     expect((await collect(readLogLines(source(bytes)))).map(({ line }) => line)).toEqual(['', 'rest']);
     expect(await collect(readLogLines(source(Buffer.alloc(0))))).toEqual([]);
   });
 
-  it('cuts a line that never ends, so that following it does not fill the memory', async () => {
+  it('splits a line that never ends, so that following it does not fill the memory', async () => {
     const part = encode('stdout', `${TIME} ${'x'.repeat(16_384)}`);
     const cut = await collect(readLogLines(source(Buffer.concat(Array.from({ length: 200 }, () => part)))));
     expect(cut.length).toBeGreaterThan(2);
     expect(cut.map(({ line }) => line.length).reduce((one, other) => one + other)).toBe(200 * 16_384);
   });
 
-  it('ends its source when nobody looks any more', async () => {
+  it('ends its source when the reader stops', async () => {
     for (const bytes of [encode('stdout', `${TIME} a\n`), Buffer.from(`${TIME} a\r\n`)]) {
       const many = source(
         Buffer.concat(Array.from({ length: 50 }, () => bytes)),
@@ -137,7 +137,7 @@ describe('a log', () => {
 });
 
 describe('lines', () => {
-  it('come out wherever they are cut, empty ones left out', async () => {
+  it('are the same wherever the input is split, without empty ones', async () => {
     const documents = fc.array(fc.json(), { maxLength: 20 });
     await fc.assert(
       fc.asyncProperty(documents, cuts, fc.constantFrom('\n', '\r\n', '\n\n'), async (sent, places, end) => {
@@ -147,12 +147,12 @@ describe('lines', () => {
     );
   });
 
-  it('include a last one without an end', async () => {
+  it('include an unterminated last one', async () => {
     expect(await collect(readLines(source(Buffer.from('{"a":1}\n{"b":2}'))))).toEqual(['{"a":1}', '{"b":2}']);
   });
 });
 
-describe('a time to read a log from', () => {
+describe('the start time of a log', () => {
   it('keeps its nanoseconds', () => {
     expect(formatTimeQuery(LATER)).toBe(`${Date.parse(LATER.slice(0, 19) + 'Z') / 1000}.571546446`);
     expect(formatTimeQuery('2026-11-22T15:48:30.5Z')).toMatch(/^\d+\.500000000$/);

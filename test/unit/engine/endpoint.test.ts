@@ -64,15 +64,15 @@ function context(
   return { [SYSTEM_SOCKET]: '', [`${folder}/contexts/meta/${id}/meta.json`]: meta, ...Object.fromEntries(pems) };
 }
 
-describe('which engine', () => {
-  it('is the system socket where nothing says otherwise', () => {
+describe('the selected engine', () => {
+  it('is the system socket by default', () => {
     expect(resolve()).toEqual({
       endpoint: { kind: 'unix', url: 'unix:///var/run/docker.sock', remoteHost: null, source: 'default socket' },
       transport: { kind: 'unix', socketPath: SYSTEM_SOCKET },
     });
   });
 
-  it('is a rootless socket where there is no system socket', () => {
+  it('is a rootless socket if there is no system socket', () => {
     const runtime = resolve({
       env: { XDG_RUNTIME_DIR: '/run/user/7' },
       files: { '/run/user/7/docker.sock': '', [`${HOME}/.docker/run/docker.sock`]: '' },
@@ -91,7 +91,7 @@ describe('which engine', () => {
     expect(resolve({ files: { [socketPath]: '' } }).transport).toMatchObject({ socketPath });
   });
 
-  it("is podman's socket where there is no socket of Docker", () => {
+  it("is podman's socket if there is no Docker socket", () => {
     const podman = { '/run/podman/podman.sock': '' };
     expect(resolve({ files: podman })).toMatchObject({
       endpoint: { source: 'podman socket' },
@@ -100,7 +100,7 @@ describe('which engine', () => {
     expect(resolve({ files: { ...podman, [SYSTEM_SOCKET]: '' } }).endpoint.source).toBe('default socket');
   });
 
-  it('is the system socket where there is none at all, so that the error names the usual one', () => {
+  it('is the system socket if no socket exists, so that the error names the usual one', () => {
     expect(resolve({ files: {} }).endpoint).toMatchObject({
       url: 'unix:///var/run/docker.sock',
       source: 'default socket',
@@ -138,7 +138,7 @@ describe('which engine', () => {
     });
   });
 
-  it('takes TLS material of a context, checked unless the context says no', () => {
+  it('uses the TLS files of a context, and verifies the engine unless the context disables that', () => {
     const id = createHash('sha256').update('safe').digest('hex');
     const folder = `${HOME}/.docker/contexts/tls/${id}/docker`;
     const safe = resolve({ context: 'safe', files: context('safe', 'tcp://far:2376', {}, ['ca', 'cert', 'key']) });
@@ -156,7 +156,7 @@ describe('which engine', () => {
     expect(resolve({ context: 'safe', files: context('safe', 'tcp://far:2375') }).transport).not.toHaveProperty('tls');
   });
 
-  it('takes TLS material of the environment for a tcp engine', () => {
+  it('uses the TLS files from the environment for a TCP engine', () => {
     const files = { '/certs/ca.pem': '', '/certs/cert.pem': '', '/certs/key.pem': '' };
     const env = { DOCKER_HOST: 'tcp://far', DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: '/certs' };
     const tls = { ca: '/certs/ca.pem', cert: '/certs/cert.pem', key: '/certs/key.pem' };
@@ -210,7 +210,7 @@ describe('the URL of an engine', () => {
     'tcp://',
     'tcp://far:notaport',
     'tcp://far:99999',
-  ])('is refused as malformed: %j', (dockerHost) => {
+  ])('is rejected as malformed: %j', (dockerHost) => {
     const error = usageError({ dockerHost });
     expect(error.message).toContain('--docker-host');
     expect(error.suggestions.join(' ')).toContain('tcp://host:2376');
@@ -224,7 +224,7 @@ describe('the URL of an engine', () => {
     'tcp://far?x=pa55',
     'ssh://-oProxyCommand=x',
     'ssh://-l@far',
-  ])('is refused for what cannot be done, and not repeated: %j', (url) => {
+  ])('is rejected as unsupported, without being repeated in the error: %j', (url) => {
     const error = usageError({ env: { DOCKER_HOST: url } });
     expect(error.message).toContain('DOCKER_HOST');
     expect(JSON.stringify([error.message, error.suggestions, error.details])).not.toContain('pa55');
@@ -232,21 +232,21 @@ describe('the URL of an engine', () => {
 });
 
 describe('a docker configuration that cannot be used', () => {
-  it('names the contexts that are known', () => {
+  it('lists the available contexts', () => {
     const error = usageError({
       context: 'typo',
       files: { ...context('prod', 'tcp://p'), ...context('lab', 'tcp://l') },
     });
-    expect(error.message).toBe('There is no docker context "typo"; known here: default, lab, prod');
+    expect(error.message).toBe('Docker context "typo" does not exist. Available contexts: default, lab, prod');
     expect(error.suggestions).toEqual(['docker context ls']);
   });
 
-  it('is not passed over where it is no JSON: the default socket would be another engine', () => {
+  it('is an error if it is not valid JSON, because the default socket could be a different engine', () => {
     const path = `${HOME}/.docker/config.json`;
     expect(usageError({ files: { [path]: '{"currentContext"' } }).message).toContain(path);
   });
 
-  it('means the default socket where it names no context', () => {
+  it('selects the default socket if it names no context', () => {
     for (const text of ['{}', '{"currentContext":""}', '{"currentContext":"default"}', 'null']) {
       expect(resolve({ files: { [SYSTEM_SOCKET]: '', [`${HOME}/.docker/config.json`]: text } }).endpoint.source).toBe(
         'default socket',

@@ -1,4 +1,4 @@
-/** A crash loop of the fake engine must not hold back the quick clock of other tests. */
+/** A crash loop of the fake engine must not slow down the fake clock of other tests. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';

@@ -87,7 +87,7 @@ describeEngineContract('FakeEngine', () => {
   });
 });
 
-describe('FakeEngine in the hands of a test', () => {
+describe('the test controls of FakeEngine', () => {
   it('records calls and fails the next one on request', async () => {
     const engine = contractEngine();
     const error = new ZkdError('engine-unavailable', 'gone', { details: { reason: 'unreachable' } });
@@ -99,7 +99,7 @@ describe('FakeEngine in the hands of a test', () => {
     expect(engine.calls[2]?.args).toEqual([id]);
   });
 
-  it('lets a started program write files, and a program end out of memory', async () => {
+  it('lets a program write files at its start, and run out of memory', async () => {
     const engine = contractEngine();
     engine.onStart = ({ files }) =>
       void files.put({ path: '/conf/zoo.cfg.dynamic.0', content: 'server.1=x\n', mode: 0o644, uid: 0, gid: 0 });
@@ -114,7 +114,7 @@ describe('FakeEngine in the hands of a test', () => {
     expect(await engine.findContainer('one')).toMatchObject({ state: 'exited', exitCode: 137, outOfMemory: true });
   });
 
-  it('pulls what the test says a registry has, and waits no longer than the signal', async () => {
+  it('pulls the image that the test provides, and stops waiting at the signal', async () => {
     const engine = new FakeEngine();
     engine.onPull = (reference) => (reference === 'there:1' ? { labels: { a: 'b' } } : 'pull access denied');
     await engine.pullImage('there:1');

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** A client whose requests end in `sent`. */
+/** Returns a client that records its requests in `sent`. */
 function recorded() {
   const sent: object[] = [];
   const modem: Modem = {
@@ -34,7 +34,7 @@ it('the body of a request is neither in its URL nor in its headers, which proxie
   ]);
 });
 
-it('ZKD_DEBUG=engine logs a request with its status and duration, and without what it carries', async () => {
+it('ZKD_DEBUG=engine logs a request with its status and duration, but without its data', async () => {
   vi.stubEnv('ZKD_DEBUG', 'zookeeper,engine');
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   await recorded().docker.createSecret({ Name: 'key', Data: 'hidden' });

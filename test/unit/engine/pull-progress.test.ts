@@ -28,7 +28,7 @@ describe('the progress of a pull', () => {
     });
   });
 
-  it('is described by the set-up in the same words as by zkd', () => {
+  it('is formatted the same by bin/setup and by zkd', () => {
     const tracker = new PullTracker();
     const ofSetup = new PullProgress();
     const messages = [

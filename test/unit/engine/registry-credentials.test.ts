@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** What is found where `config.json` says this. */
+/** Looks up the credentials with this content in `config.json`. */
 function find(reference: string, config: unknown) {
   const text = typeof config === 'string' ? config : JSON.stringify(config);
   return findCredentials(reference, {
@@ -55,7 +55,7 @@ describe('credentials for a pull', () => {
     expect(problem).toBeNull();
   });
 
-  it('are a token where the file has one', async () => {
+  it('are an identity token if the file has one', async () => {
     const auths = { 'r.example.com': { auth: base64('jane:'), identitytoken: 't0ken' } };
     expect((await find('r.example.com/zk', { auths })).credentials).toEqual({
       serveraddress: 'r.example.com',
@@ -63,7 +63,7 @@ describe('credentials for a pull', () => {
     });
   });
 
-  it('are those of the helper for this registry before those of the general one', async () => {
+  it('come from the helper for this registry rather than the default helper', async () => {
     const config = { credsStore: 'token', credHelpers: { 'r.example.com': 'chain' } };
     expect((await find('r.example.com/zk', config)).credentials).toEqual({
       serveraddress: 'r.example.com',
@@ -80,7 +80,7 @@ describe('credentials for a pull', () => {
     ['there is no file', '{}'],
     ['the login was for another registry', { auths: { 'other.example.com': { auth: base64('jane:x') } } }],
     ['the helper has none', { credsStore: 'empty' }],
-  ])('are none, without a problem, where %s', async (_, config) => {
+  ])('are missing, without a problem, if %s', async (_, config) => {
     expect(await find('r.example.com/zk', config)).toEqual({
       registry: 'r.example.com',
       credentials: null,
@@ -91,12 +91,8 @@ describe('credentials for a pull', () => {
   it.each([
     ['the helper is missing', { credsStore: 'absent' }, /docker-credential-absent is not installed/],
     ['the helper fails', { credsStore: 'locked' }, /docker-credential-locked failed/],
-    [
-      'the file is broken',
-      `{"auths":{"r.example.com":{"auth":s3cret}}}`,
-      /config\.json cannot be read: it is not valid/,
-    ],
-  ])('are none, and the reason is known and has no secret in it, where %s', async (_, config, reason) => {
+    ['the file is broken', `{"auths":{"r.example.com":{"auth":s3cret}}}`, /config\.json: it is not valid/],
+  ])('are missing, with a problem that contains no secret, if %s', async (_, config, reason) => {
     const { credentials, problem } = await find('r.example.com/zk', config);
     expect(credentials).toBeNull();
     expect(problem).toMatch(reason);

@@ -3,7 +3,7 @@ import { DockerClient } from '../../../src/engine/docker/client.js';
 import { ZkdError } from '../../../src/errors.js';
 import { Services } from '../../../src/engine/swarm/services.js';
 
-it('removes a service when the manager has forgotten its ended container, because it could crash before', async () => {
+it('removes a service only after its finished tasks are deleted, because the manager could otherwise crash', async () => {
   const service = {
     ID: 's1',
     Spec: { Name: 'zk', Mode: { Replicated: { Replicas: 0 } }, TaskTemplate: { ContainerSpec: {} } },
@@ -19,7 +19,7 @@ it('removes a service when the manager has forgotten its ended container, becaus
   expect(removedWith).toEqual([0]);
 });
 
-it('says where the managers are if the engine is a worker', async () => {
+it('suggests the addresses of the managers if the engine is a worker', async () => {
   const docker = new DockerClient(({ path }) =>
     path === '/info'
       ? Promise.resolve({
@@ -66,7 +66,7 @@ describe('a start on a host that is pulling the image', () => {
     expect(await startThrough(stateAt, AbortSignal.abort())).toMatchObject(preparing);
   });
 
-  it('stops waiting if the swarm has given the task up', async () => {
+  it('stops waiting if the swarm has abandoned the task', async () => {
     const stateAt = (poll: number): object => (poll < 8 ? { ...preparing, DesiredState: 'shutdown' } : running);
     expect(await startThrough(stateAt, new AbortController().signal)).toMatchObject(preparing);
   });

@@ -7,7 +7,7 @@ import { failureOf } from '../../support/failure-of.js';
 const permissions = fc.subarray(['read', 'write', 'create', 'delete', 'admin'] as const, { minLength: 1 });
 
 describe('entries of an access control list', () => {
-  it('are read and written as zkCli.sh has them', () => {
+  it('are parsed and formatted as in zkCli.sh', () => {
     const alice = digestId('alice:wonder');
     for (const text of [
       'world:anyone:cdrwa',
@@ -32,7 +32,7 @@ describe('entries of an access control list', () => {
       expect(parseAclEntry(`digest:a:${Buffer.alloc(length).toString('base64')}:r`).scheme).toBe('digest');
   });
 
-  it('come back from their bits', () => {
+  it('survive a round trip through their permission bits', () => {
     fc.assert(
       fc.property(permissions, (some) => {
         expect(permissionsOf(permissionBits(some))).toEqual(some);
@@ -42,7 +42,7 @@ describe('entries of an access control list', () => {
     expect(permissionsOf(32)).toEqual([]);
   });
 
-  it('are refused where they are none', async () => {
+  it('are rejected if they are invalid', async () => {
     for (const text of [
       '',
       'world',
@@ -67,12 +67,12 @@ describe('entries of an access control list', () => {
     }
   });
 
-  it('have the digest that ZooKeeper makes', () => {
+  it('have the same digest as in ZooKeeper', () => {
     // DigestAuthenticationProvider.generateDigest("super:test"), as in ZooKeeper's documentation of the super user.
     expect(digestId('super:test')).toBe('super:D/InIHSb7yEEbrWz8b9l71RjZJU=');
   });
 
-  it('are open only where everybody may do everything and nothing else is said', () => {
+  it('are open only if a single entry grants everybody all permissions', () => {
     expect(isOpenAcl(OPEN_ACL)).toBe(true);
     for (const acl of [
       [],

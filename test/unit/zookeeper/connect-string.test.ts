@@ -42,27 +42,27 @@ describe('parseConnectString', () => {
     );
   });
 
-  it('refuses nonsense and says which part it is', async () => {
+  it('rejects an invalid string and names the invalid part', async () => {
     for (const [text, says] of [
       ['', 'it is empty'],
       [' ', 'it is empty'],
       ['a,,b', 'a host is missing'],
-      ['a:1/x,b:2', 'give one chroot for all hosts'],
-      ['a:1/x,b:2/y', 'give one chroot for all hosts'],
-      ['a:', 'the port is a number from 1 to 65535'],
-      ['a:0', 'the port is a number'],
-      ['a:65536', 'the port is a number'],
-      ['a:2181x', 'the port is a number'],
+      ['a:1/x,b:2', 'use one chroot for all hosts'],
+      ['a:1/x,b:2/y', 'use one chroot for all hosts'],
+      ['a:', 'the port must be a number from 1 to 65535'],
+      ['a:0', 'the port must be a number'],
+      ['a:65536', 'the port must be a number'],
+      ['a:2181x', 'the port must be a number'],
       ['::1', 'an IPv6 address needs brackets'],
-      ['[::1:2181', 'it is not host:port'],
-      ['user@a:1', 'it is not host:port'],
+      ['[::1:2181', 'use host:port'],
+      ['user@a:1', 'use host:port'],
       ['zk://a:1', '"zk:"'],
       ['a:1/x/', 'it ends with "/"'],
-      ['a:1//x', 'give host:port, not a URL'],
+      ['a:1//x', 'use host:port, not a URL'],
     ] as const) {
       const failure = await failureOf(() => parseConnectString(text));
       expect(failure.code).toBe('usage');
-      expect(failure.message, text).toContain(text === 'zk://a:1' ? 'give host:port, not a URL' : says);
+      expect(failure.message, text).toContain(text === 'zk://a:1' ? 'use host:port, not a URL' : says);
     }
   });
 });

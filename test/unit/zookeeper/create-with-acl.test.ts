@@ -5,7 +5,7 @@ import { makeStepwiseCreate } from '../../../src/zookeeper/npm-client/create-wit
 import type { CreationSteps } from '../../../src/zookeeper/session/writes.js';
 import { failureOf } from '../../support/failure-of.js';
 
-/** Steps that are written down; the named ones fail. */
+/** Returns steps that record their calls. The named ones fail. */
 function recorded(...failing: readonly string[]): { steps: CreationSteps; log: string[]; own: string[] } {
   const log: string[] = [];
   const own: string[] = [];
@@ -41,38 +41,38 @@ const ACL = parseAcl('world:anyone:r');
 const WHOLE = ['create', 'acl closed 0', 'set 0', 'acl world:anyone:r 1'];
 
 describe('a node with an ACL, by the client of the npm package', () => {
-  it('closes the node before there is anything to read, and opens it last', async () => {
+  it('is restricted before it has data, and gets its final ACL last', async () => {
     const { steps, log } = recorded();
     expect(await makeStepwiseCreate()(steps, ACL, false)).toBe('/a');
     expect(log).toEqual(WHOLE);
   });
 
-  it('needs no closing where there is nothing to read', async () => {
+  it('needs no temporary restriction if it has no data', async () => {
     const { steps, log } = recorded();
     await makeStepwiseCreate()(steps, ACL, true);
     expect(log).toEqual(['create', 'acl world:anyone:r 0']);
   });
 
-  it.each(WHOLE.slice(1))('removes the node where "%s" fails', async (failing) => {
+  it.each(WHOLE.slice(1))('is removed if "%s" fails', async (failing) => {
     const { steps, log } = recorded(failing);
     expect((await failureOf(makeStepwiseCreate()(steps, ACL, false))).message).toBe(`no ${failing}`);
     expect(log).toEqual([...WHOLE.slice(0, WHOLE.indexOf(failing) + 1), 'remove']);
   });
 
-  it('removes nothing it has not made', async () => {
+  it('is not removed if this session did not create it', async () => {
     const { steps, log } = recorded('create');
     await failureOf(makeStepwiseCreate()(steps, ACL, false));
     expect(log).toEqual(['create']);
   });
 
-  it('says what is left where it cannot be removed', async () => {
+  it('is reported as left behind if it cannot be removed', async () => {
     const { steps } = recorded('set 0', 'remove');
     const failure = await failureOf(makeStepwiseCreate()(steps, ACL, false));
     expect(failure).toMatchObject({ code: 'denied', details: { left: '/a', reason: 'no-auth' } });
     expect(failure.suggestions).toContain('zkd znode rm /a');
   });
 
-  it('closes with an identity nobody else has, one for a session', async () => {
+  it('is restricted to a random identity, one for each session', async () => {
     const { steps, own } = recorded();
     const create = makeStepwiseCreate();
     await create(steps, ACL, false);

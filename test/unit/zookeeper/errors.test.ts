@@ -4,7 +4,7 @@ import { codeError, sessionError, timeoutError } from '../../../src/zookeeper/er
 const ASKED = { verb: 'read', path: '/a b' };
 
 describe('errors of a session', () => {
-  it('say what is the matter with which node', () => {
+  it('name the node and the problem', () => {
     expect(
       [-101, -110, -103, -111, -102, -112, -4, -6, -114]
         .map((code) => codeError(code, ASKED))
@@ -12,14 +12,14 @@ describe('errors of a session', () => {
     ).toMatchInlineSnapshot(`
       [
         "not-found: Znode "/a b" does not exist",
-        "conflict: Znode "/a b" exists already",
-        "conflict: Znode "/a b" has another version than the one asked for",
+        "conflict: Znode "/a b" already exists",
+        "conflict: Znode "/a b" does not have the expected version",
         "conflict: Znode "/a b" has children",
-        "denied: Cannot read znode "/a b": access control denies it",
+        "denied: Cannot read znode "/a b": permission denied by the ACL",
         "zookeeper-unavailable: Cannot read znode "/a b": the session has expired",
         "zookeeper-unavailable: Cannot read znode "/a b": the connection to ZooKeeper was lost",
-        "failure: Cannot read znode "/a b": the server cannot do this",
-        "usage: Cannot read znode "/a b": ZooKeeper refuses the access control list",
+        "failure: Cannot read znode "/a b": the server does not support this operation",
+        "usage: Cannot read znode "/a b": ZooKeeper rejected the ACL",
       ]
     `);
   });
@@ -44,13 +44,13 @@ describe('errors of a session', () => {
       code: 'zookeeper-unavailable',
       details: { reason: 'timeout', path: '/a b' },
     });
-    expect(timeoutError(ASKED, 500).message).toBe('Cannot read znode "/a b": no answer within 500 ms');
+    expect(timeoutError(ASKED, 500).message).toBe('Cannot read znode "/a b": no response within 500 ms');
     expect(codeError(-14, ASKED)).toMatchObject({ code: 'failure', details: { code: -14, path: '/a b' } });
   });
 
-  it('say where nobody knows whether it was done, and how to look', () => {
+  it('report an unknown outcome, and suggest how to check it', () => {
     const error = sessionError('connection-lost', ASKED, { outcome: 'unknown' });
-    expect(error.message).toMatch(/; whether it was done is not known$/);
+    expect(error.message).toMatch(/; the change may or may not have been applied$/);
     expect(error.details['outcome']).toBe('unknown');
     expect(error.suggestions).toEqual(['zkd cluster status', "zkd znode stat '/a b'"]);
   });

@@ -50,8 +50,8 @@ Mode: standalone
 Node count: 5
 `;
 
-describe('the answer to srvr', () => {
-  it('is read whole from a 3.9 leader', () => {
+describe('the response to srvr', () => {
+  it('is parsed completely from a 3.9 leader', () => {
     expect(parseServerStatus(LEADER_3_9)).toEqual({
       version: '3.9.3',
       mode: 'leader',
@@ -84,7 +84,7 @@ describe('the answer to srvr', () => {
     expect(parseServerStatus('Zxid: 0x7fffffffffffffff').zxid).toBe(0x7fffffffffffffffn);
   });
 
-  it('is unknown where it is not there, and never an invented mode', () => {
+  it('has null for missing values, and never an invented mode', () => {
     const unknown = {
       version: null,
       mode: null,
@@ -98,7 +98,7 @@ describe('the answer to srvr', () => {
     expect(parseServerStatus('Mode: read-only')).toEqual({ ...unknown, isReadOnly: true });
   });
 
-  it('survives any text and any cut', () => {
+  it('is parsed without an error from any text, however it is truncated', () => {
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseServerStatus(text)));
     fc.assert(
       fc.property(fc.nat({ max: LEADER_3_9.length }), (length) => {
@@ -109,8 +109,8 @@ describe('the answer to srvr', () => {
   });
 });
 
-describe('the answer to mntr', () => {
-  it('is read as pairs, with blanks and further tabs in values', () => {
+describe('the response to mntr', () => {
+  it('is read as pairs, with spaces and additional tabs in values', () => {
     const monitor = parseMonitor(
       'zk_version\t3.9.3-abc, built on 2024\tx\nzk_synced_followers\t2\n\nnot a pair\nzk_quorum_size \t 3\n',
     );
@@ -122,7 +122,7 @@ describe('the answer to mntr', () => {
   });
 });
 
-describe('the answer to conf', () => {
+describe('the response to conf', () => {
   it('is read from a member of an ensemble', () => {
     const text = `clientPort=2181
 secureClientPort=-1
@@ -144,7 +144,7 @@ version=100000000`;
     ]);
   });
 
-  it('lists no servers for a standalone one, and knows nothing from nothing', () => {
+  it('lists no servers for a standalone server, and has no values for empty text', () => {
     const nothing = {
       serverId: null,
       servers: new Map(),
@@ -161,7 +161,7 @@ version=100000000`;
     expect(parseServerConfiguration('')).toEqual(nothing);
   });
 
-  it('knows of an observer that the others have not listed by its own word', () => {
+  it('detects an observer from its own peerType, even if it is not listed', () => {
     expect(parseServerConfiguration('serverId=4\npeerType=1\n').hasObservers).toBe(true);
   });
 });

@@ -12,7 +12,7 @@ import {
 import { PacketSplitter, PacketReader } from '../../../src/zookeeper/protocol/packet-reader.js';
 
 describe('packets', () => {
-  it('are what the protocol wants', () => {
+  it('have the format of the protocol', () => {
     expect(pathPacket(7, 'getAcl', '/ü').toString('hex')).toBe(
       '0000000f' + '00000007' + '00000006' + '00000003' + '2fc3bc',
     );
@@ -48,7 +48,7 @@ describe('packets', () => {
     expect(transactionPacket(7, [{ kind: 'delete', path: long }]).includes(Buffer.from(long))).toBe(true);
   });
 
-  it('carry conditions', () => {
+  it('carry expected versions', () => {
     const steps = [
       { kind: 'set', path: '/a', data: Buffer.from('x'), version: 3 },
       { kind: 'delete', path: '/a', version: 4 },
@@ -67,7 +67,7 @@ describe('packets', () => {
     expect(transactionPacket(7, steps).toString('hex')).toBe((body.length / 2).toString(16).padStart(8, '0') + body);
   });
 
-  it('say which step of a transaction was refused', () => {
+  it('report which step of a transaction failed', () => {
     const end = 'ffffffff01ffffffff';
     const set = '00000005' + '00' + '00000000' + '00'.repeat(68);
     const done =
@@ -82,16 +82,16 @@ describe('packets', () => {
       '0000000d' +
       '00' +
       '00000000';
-    const refusal = (code: string): string => `ffffffff00${code}${code}`;
+    const failure = (code: string): string => `ffffffff00${code}${code}`;
     const read = (hex: string): unknown => new PacketReader(Buffer.from(hex, 'hex')).failedStep();
     expect(read(done + end)).toBeUndefined();
-    expect(read(refusal('00000000') + refusal('ffffff92') + refusal('fffffffe') + end)).toEqual({
+    expect(read(failure('00000000') + failure('ffffff92') + failure('fffffffe') + end)).toEqual({
       index: 1,
       code: -110,
     });
   });
 
-  it('are found again however the bytes arrive', () => {
+  it('are reassembled however the bytes arrive', () => {
     fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1 }),
@@ -115,7 +115,7 @@ describe('packets', () => {
     );
   });
 
-  it('are refused where they are too short', () => {
+  it('are rejected if they are too short', () => {
     expect(() => new PacketReader(Buffer.from('0000', 'hex')).int()).toThrow(RangeError);
     expect(() => new PacketReader(Buffer.from('0000000561', 'hex')).string()).toThrow(RangeError);
   });

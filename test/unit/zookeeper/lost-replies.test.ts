@@ -28,8 +28,8 @@ const seen = (data: string | null, changes: Partial<Stat> = {}) => ({
   data: data === null ? null : Buffer.from(data),
 });
 
-describe('a set on condition whose reply was lost', () => {
-  const asked = { version: 3, data: Buffer.from('x') };
+describe('a conditional set whose reply was lost', () => {
+  const request = { version: 3, data: Buffer.from('x') };
   it.each([
     ['applied', seen('x', { version: 4 })],
     ['not-applied', seen('a', { version: 3 })],
@@ -38,21 +38,21 @@ describe('a set on condition whose reply was lost', () => {
     ['unknown', seen('x', { version: 0 })],
     ['unknown', seen(null, { version: 4 })],
     ['unknown', null],
-  ] as const)('is %s', (judgement, now) => expect(evaluateSet(asked, now)).toBe(judgement));
+  ] as const)('is %s', (outcome, current) => expect(evaluateSet(request, current)).toBe(outcome));
 });
 
-describe('a delete on condition whose reply was lost', () => {
-  const asked = { version: 3, knownZxid: 0x10n };
+describe('a conditional delete whose reply was lost', () => {
+  const request = { version: 3, knownZxid: 0x10n };
   it.each([
     ['unknown', null],
     ['not-applied', stat({ version: 3 })],
     ['not-applied', stat({ version: 4, czxid: '0x10' })],
     ['unknown', stat({ version: 4, czxid: '0x11' })],
-  ] as const)('is %s', (judgement, now) => expect(evaluateDelete(asked, now)).toBe(judgement));
+  ] as const)('is %s', (outcome, current) => expect(evaluateDelete(request, current)).toBe(outcome));
 });
 
 describe('a create whose reply was lost', () => {
-  const asked = { isEphemeral: false, data: Buffer.from('x'), hasAcl: false, sessionId: '0xa', knownZxid: 0x10n };
+  const request = { isEphemeral: false, data: Buffer.from('x'), hasAcl: false, sessionId: '0xa', knownZxid: 0x10n };
   it.each([
     ['not-applied', null],
     ['applied', seen('x')],
@@ -62,10 +62,10 @@ describe('a create whose reply was lost', () => {
     ['not-applied', seen('x', { ephemeralOwner: '0xa' })],
     ['not-applied', seen(null)],
     ['unknown', seen(null, { aversion: 1 })],
-  ] as const)('is %s', (judgement, now) => expect(evaluateCreate(asked, now)).toBe(judgement));
+  ] as const)('is %s', (outcome, current) => expect(evaluateCreate(request, current)).toBe(outcome));
 
-  it('is unknown where its own access control list may keep us from reading it', () => {
-    expect(evaluateCreate({ ...asked, hasAcl: true }, seen(null))).toBe('unknown');
+  it('is unknown if its own ACL may prevent reading it', () => {
+    expect(evaluateCreate({ ...request, hasAcl: true }, seen(null))).toBe('unknown');
   });
 
   it.each([
@@ -73,19 +73,19 @@ describe('a create whose reply was lost', () => {
     ['not-applied', seen('x', { ephemeralOwner: '0xb' })],
     ['not-applied', seen('x')],
     ['not-applied', seen('x', { ephemeralOwner: '0xa', czxid: '0x9' })],
-  ] as const)('of an ephemeral node is %s', (judgement, now) =>
-    expect(evaluateCreate({ ...asked, isEphemeral: true }, now)).toBe(judgement),
+  ] as const)('of an ephemeral node is %s', (outcome, current) =>
+    expect(evaluateCreate({ ...request, isEphemeral: true }, current)).toBe(outcome),
   );
 });
 
 describe('sequentialCandidates', () => {
-  it('are the names with ten digits after the asked one, youngest first', () => {
+  it('are the requested name followed by ten digits, newest first', () => {
     const children = ['n-0000000001', 'n-0000000003', 'n-x', 'm-0000000009', 'n-00000000010', 'n-0000000002', 'n-'];
     expect(sequentialCandidates('n-', children)).toEqual(['n-0000000003', 'n-0000000002', 'n-0000000001']);
     expect(sequentialCandidates('', ['0000000001', 'a'])).toEqual(['0000000001']);
   });
 
-  it('are in the order in which they were made also where the numbers have gone below zero', () => {
+  it('stay in creation order after the numbers have become negative', () => {
     const made = ['n-2147483646', 'n-2147483647', 'n--2147483648', 'n--2147483647'];
     expect(sequentialCandidates('n-', made)).toEqual([...made].reverse());
     expect(sequentialCandidates('n-', ['n-0000000000', 'n--000000001'])).toEqual(['n-0000000000', 'n--000000001']);

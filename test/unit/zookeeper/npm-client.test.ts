@@ -31,14 +31,14 @@ const STAT = {
   numChildren: 0,
 };
 
-/** The client library with answers that are written down: each request takes the next one, later than its call. */
+/** A fake of the client library with scripted replies. Each request gets the next one, asynchronously. */
 class ScriptedClient extends EventEmitter implements NativeClient {
   readonly asked: string[] = [];
   readonly answers: Answer[] = [];
   isInCallback = false;
   closedInCallback: boolean | undefined;
   readonly native: NativeRequests;
-  /** The library's: 3 while connected. */
+  /** The library's state, which is 3 while connected. */
   readonly state = { client_id: 'abc', client_password: 'def', timeout: 4000, state: 3 };
   readonly #unanswered = new Set<(code: number, text: string) => void>();
   isClosed = false;
@@ -66,7 +66,7 @@ class ScriptedClient extends EventEmitter implements NativeClient {
     this.#unanswered.clear();
   }
 
-  /** Answers the next request with a code, and what belongs to it. */
+  /** Replies to the next request with a code and its response. */
   next(code: number, ...rest: unknown[]): this {
     this.answers.push((done) => {
       done(code, 'text', ...rest);
@@ -83,16 +83,16 @@ class ScriptedClient extends EventEmitter implements NativeClient {
       this.#unanswered.add(done);
       return 0;
     }
-    let refusal: number | undefined;
+    let errorCode: number | undefined;
     setImmediate(() => {
       this.isInCallback = true;
-      if (refusal === undefined) answer((...given) => done(...given), ...args);
+      if (errorCode === undefined) answer((...given) => done(...given), ...args);
       this.isInCallback = false;
     });
     if (answer.length === 0) {
-      refusal = answer(() => undefined) ?? 0;
-      if (refusal === 0) this.#unanswered.add(done);
-      return refusal;
+      errorCode = answer(() => undefined) ?? 0;
+      if (errorCode === 0) this.#unanswered.add(done);
+      return errorCode;
     }
     return 0;
   }
@@ -102,9 +102,9 @@ interface Scripted {
   readonly client: ScriptedClient;
   readonly session: Session;
   readonly connection: SessionConnection;
-  /** What takes the session up when its client is lost, one after the other; nothing where there is none. */
+  /** The clients that resume the session after each loss, in order. Without one, it stays disconnected. */
   readonly next: (ScriptedClient | EndReason)[];
-  /** For which session time it was asked to do so. */
+  /** The session timeouts that were requested on reconnects. */
   readonly asked: readonly number[];
 }
 
@@ -136,35 +136,35 @@ const at = (ms: number): Timestamp => ({ monotonicMs: ms, wallMs: ms });
 const none = Buffer.alloc(0);
 
 describe('requests over the client of the npm package', () => {
-  it('are sent again where the server refused them unseen, without looking', async () => {
+  it('are retried without a lookup if the server did not execute them', async () => {
     const { client, session } = scripted();
     client.next(-127).next(-118).next(0, '/a');
     expect(await session.create('/a', none)).toBe('/a');
     expect(client.asked).toEqual(['a_create', 'a_create', 'a_create']);
   });
 
-  it('are looked up after the leader was caught up with, where the reply was lost', async () => {
+  it('are looked up after a sync if the reply was lost', async () => {
     const { client, session } = scripted();
     client.next(-4).next(0).next(0, STAT, none);
     expect(await session.create('/a', none)).toBe('/a');
     expect(client.asked).toEqual(['a_create', 'a_sync', 'a_get']);
   });
 
-  it('are sent again where they were not done', async () => {
+  it('are retried if they were not applied', async () => {
     const { client, session } = scripted();
     client.next(-4).next(0).next(-101).next(0, '/a');
     expect(await session.create('/a', none)).toBe('/a');
     expect(client.asked).toEqual(['a_create', 'a_sync', 'a_get', 'a_create']);
   });
 
-  it('take a lost delete for done where the node is gone then, and no other', async () => {
+  it('treat a missing node as success only when they retry a lost delete', async () => {
     const { client, session } = scripted();
     client.next(-7).next(-101).next(-101);
     await session.delete('/a');
     expect((await failureOf(session.delete('/a'))).details).toMatchObject({ reason: 'no-node' });
   });
 
-  it('end with the reason the library gives only afterwards, and say that nobody knows of a write', async () => {
+  it('fail with the reason that the library reports afterwards, and with an unknown outcome for a write', async () => {
     const { client, session } = scripted();
     client.next(0, STAT, none);
     const watching = await session.watchNode('/a');
@@ -184,13 +184,13 @@ describe('requests over the client of the npm package', () => {
     expect(client.asked).toEqual(['aw_get', 'a_set']);
   });
 
-  it('end in time where nothing comes', async () => {
+  it('time out if there is no reply', async () => {
     const { session } = scripted(50);
     expect((await failureOf(session.get('/a'))).details['reason']).toBe('timeout');
     expect((await failureOf(session.set('/a', none))).details).toMatchObject({ reason: 'timeout', outcome: 'unknown' });
   });
 
-  it('are not sent while there is no connection, and are said not to be done', async () => {
+  it('are not sent while there is no connection, and are reported as not applied', async () => {
     const { client, session } = scripted(50);
     client.emit('connecting', client);
     const error = await failureOf(session.set('/a', none));
@@ -198,7 +198,7 @@ describe('requests over the client of the npm package', () => {
     expect(client.asked).toEqual([]);
   });
 
-  it('never have the library closed from inside one of its callbacks', async () => {
+  it('never close the library from inside one of its callbacks', async () => {
     const { client, session } = scripted();
     client.next(0, STAT, none);
     await session.get('/a').then(() => session.close());
@@ -206,7 +206,7 @@ describe('requests over the client of the npm package', () => {
     expect(client.asked).toEqual(['a_get']);
   });
 
-  it('go out over another client for the same session where one is lost, after it has caught up', async () => {
+  it('use a new client for the same session after a loss, once it has caught up', async () => {
     const { client, session, connection, next } = scripted();
     const other = new ScriptedClient().next(0).next(0, STAT).next(-127).next(0).next(0, STAT, none);
     next.push(other);
@@ -218,7 +218,7 @@ describe('requests over the client of the npm package', () => {
     expect(session.state).toBe('disconnected');
     expect((await reading).stat.version).toBe(0);
     expect(other.asked).toEqual(['add_auth', 'a_exists', 'a_sync', 'a_sync', 'a_get']);
-    // To close a client that is connected would end the session.
+    // Closing a connected client would end the session.
     expect(other.isClosed).toBe(false);
     expect([client.isClosed, client.closedInCallback, session.state, session.id]).toEqual([
       true,
@@ -228,7 +228,7 @@ describe('requests over the client of the npm package', () => {
     ]);
   });
 
-  it('close a client at once that could not send', async () => {
+  it('immediately close a client that could not send', async () => {
     const { client, session, next } = scripted();
     const other = new ScriptedClient().next(0).next(0);
     next.push(other);
@@ -243,7 +243,7 @@ describe('requests over the client of the npm package', () => {
     expect([client.asked, other.asked]).toEqual([['a_delete_'], ['a_sync', 'a_delete_']]);
   });
 
-  it('end with the session where its time was over before another client came', async () => {
+  it('fail if the session expired before a new client connected', async () => {
     const { client, session, next } = scripted();
     next.push('session-expired');
     const failing = failureOf(session.set('/a', none));
@@ -253,7 +253,7 @@ describe('requests over the client of the npm package', () => {
     expect(session.state).toBe('expired');
   });
 
-  it('learn with each connection how long the session lasts, and never count on more than it was granted before', async () => {
+  it('track the session timeout of each connection, and never rely on more than was granted before', async () => {
     const { client, session, next, asked } = scripted();
     const seen = [[session.timeoutMs, session.connectedAt.wallMs]];
     let lost = client;
@@ -273,7 +273,7 @@ describe('requests over the client of the npm package', () => {
     expect(asked).toEqual([4000, 2000]);
   });
 
-  it('leave watches that are set again with another client, and fire for what has changed meanwhile', async () => {
+  it('set their watches again on a new client, and fire those whose node has changed', async () => {
     const { client, session, next } = scripted();
     client.next(0, STAT, none).next(0, ['x'], STAT).next(-101).next(-101);
     const changed = await session.watchNode('/changed');
@@ -297,7 +297,7 @@ describe('requests over the client of the npm package', () => {
     expect(last.asked).toEqual(['a_sync', 'aw_exists', 'aw_get_children2']);
   });
 
-  it('are refused by the library itself without a word of what was in them', async () => {
+  it('do not reveal their content if the library itself rejects them', async () => {
     const { client, session } = scripted();
     client.answers.push(() => -8);
     const error = await failureOf(session.set('/a', Buffer.from('secret')));

@@ -10,12 +10,12 @@ const complaint = async (path: string): Promise<string> => {
 };
 
 describe('checkPath', () => {
-  it('takes what ZooKeeper takes', () => {
+  it('accepts the paths that ZooKeeper accepts', () => {
     for (const path of ['/', '/a', '/a b/c', '/ü/日本', '/...', '/a.b', '/%2F', '/..a', '/zookeeper/config'])
       expect(checkPath(path)).toBe(path);
   });
 
-  it('takes a path if all names in it are valid', () => {
+  it('accepts a path if all names in it are valid', () => {
     const name = fc.constantFrom('a', '...', '.a', 'a.', 'ü', '', '.', '..', 'a\0', '\uffff');
     const isValid = (text: string): boolean => !['', '.', '..', 'a\0', '\uffff'].includes(text);
     fc.assert(
@@ -28,15 +28,15 @@ describe('checkPath', () => {
     );
   });
 
-  it('says what is wrong', async () => {
-    expect(await complaint('a/b')).toBe('"a/b" is not a valid znode path: it does not begin with "/"');
+  it('explains why a path is invalid', async () => {
+    expect(await complaint('a/b')).toBe('"a/b" is not a valid znode path: it does not start with "/"');
     expect(await complaint('/a/')).toContain('it ends with "/"');
     expect(await complaint('/a//b')).toContain('it contains "//"');
     expect(await complaint('/a/../b')).toContain('".." is not allowed');
     expect(await complaint('/.')).toContain('"." is not allowed');
   });
 
-  it('refuses a NUL and what the server refuses, without putting it on the terminal', async () => {
+  it('rejects a NUL and other forbidden characters, without printing them', async () => {
     for (const [path, name] of [
       ['/a\0b', 'U+0000'],
       ['/a\u001b[2J', 'U+001B'],
@@ -51,7 +51,7 @@ describe('checkPath', () => {
     }
   });
 
-  it('suggests the slash that is missing', async () => {
+  it('suggests a missing leading slash', async () => {
     expect((await failureOf(() => checkPath('a'))).suggestions).toEqual(['Did you mean "/a"?']);
     for (const path of ['', '.', 'a//b', 'a/', 'a/../b', 'a\0'])
       expect((await failureOf(() => checkPath(path))).suggestions).toEqual([]);
@@ -61,7 +61,7 @@ describe('checkPath', () => {
 describe('parts of a path', () => {
   const name = fc.string({ minLength: 1, maxLength: 8 }).filter((text) => !text.includes('/'));
 
-  it('come together again', () => {
+  it('can be joined again', () => {
     fc.assert(
       fc.property(fc.array(name, { minLength: 1, maxLength: 5 }), (names) => {
         const path = names.reduce(joinPath, '/');
@@ -71,7 +71,7 @@ describe('parts of a path', () => {
     );
   });
 
-  it('know the root', () => {
+  it('handle the root', () => {
     expect([parentPath('/'), nodeName('/'), parentPath('/a')]).toEqual([null, '', '/']);
     expect([joinPath('/', '/'), joinPath('/a', ''), joinPath('/a', '/b/c')]).toEqual(['/', '/a', '/a/b/c']);
   });

@@ -4,8 +4,8 @@ import { useQuickTime } from '../../support/run/quick-time.js';
 
 useQuickTime();
 
-describe('a request without an answer', () => {
-  it('ends at its own deadline, whatever the others have', async () => {
+describe('a request without a reply', () => {
+  it('is abandoned at its own deadline, regardless of the others', async () => {
     const pending = new PendingRequests();
     const startedAt = performance.now();
     const end = (ms: number): Promise<number> =>
@@ -22,7 +22,7 @@ describe('a request without an answer', () => {
     }
   });
 
-  it('ends at once if all are abandoned, and an answer that comes later is none', () => {
+  it('ends immediately if all are abandoned, and a late reply is ignored', () => {
     const pending = new PendingRequests();
     const ended: string[] = [];
     const request = { deadline: performance.now() + 1000, abandon: () => ended.push('abandoned') };

@@ -10,7 +10,7 @@ import { SessionConnection } from '../../../src/zookeeper/session/session-connec
 import { Session } from '../../../src/zookeeper/session/session.js';
 import { Watches } from '../../../src/zookeeper/watches.js';
 
-/** A connection that goes nowhere, and what was written to it. */
+/** Returns a client on a fake socket, and the packets that were written to it. */
 function connected({ timeoutMs = 6000, takesReadGroups = false } = {}) {
   const written: Buffer[] = [];
   const socket = new Duplex({
@@ -46,7 +46,7 @@ const header = (xid: number, code: number): Buffer => {
 };
 
 describe('a client', () => {
-  it('answers each request by its number, with whatever code the server has', () => {
+  it('matches each reply to its request by number, with any code', () => {
     const { client } = connected();
     const codes: number[] = [];
     client.requests.sync('/', (code) => codes.push(code));
@@ -71,14 +71,14 @@ describe('a client', () => {
     client.drop();
   });
 
-  it('takes an answer that nobody has asked for as nonsense', () => {
+  it('rejects a reply that matches no request', () => {
     const { client } = connected();
     client.requests.sync('/', () => undefined);
     expect(() => client.receive(header(2, 0))).toThrow(RangeError);
     client.drop();
   });
 
-  it('says that all is lost that was under way, once, and takes nothing more', () => {
+  it('fails all pending requests once when the connection is lost, and accepts no more', () => {
     const { client, lost } = connected();
     const codes: number[] = [];
     client.requests.sync('/', (code) => codes.push(code));
@@ -89,7 +89,7 @@ describe('a client', () => {
     expect([codes, lost]).toEqual([[-4, -4, -4], ['lost']]);
   });
 
-  it('is over where the server refuses who it says it is', () => {
+  it('ends if the server rejects its credentials', () => {
     const { client, lost } = connected();
     const codes: number[] = [];
     client.requests.authenticate('digest', 'a:b', (code) => codes.push(code));
@@ -97,7 +97,7 @@ describe('a client', () => {
     expect([codes, lost]).toEqual([[-115], ['auth-failed', 'lost']]);
   });
 
-  it('holds back what is asked while it says who it is by SASL, and forgets nothing of it where the connection goes', () => {
+  it('holds requests during a SASL handshake, and fails all of them if the connection is lost', () => {
     const { client } = connected();
     const codes: number[] = [];
     client.requests.authenticate('sasl', 'a:b', (code) => codes.push(code));
@@ -125,7 +125,7 @@ describe('a client', () => {
     await expect(session.get('/a')).rejects.toThrow('without checking the password, because it runs in FIPS mode');
   });
 
-  it('answers each request once, whatever comes', () => {
+  it('completes each request exactly once, whatever the server sends', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 })), fc.boolean(), (packets, isAnswer) => {
         const { client } = connected();
@@ -166,7 +166,7 @@ describe('reads that are made together', () => {
     Buffer.concat([int(4), Buffer.alloc(5), int(data.length), Buffer.from(data), Buffer.alloc(68)]);
   const failed = (code: number): Buffer => Buffer.concat([int(-1), Buffer.alloc(1), int(code), int(code)]);
 
-  /** A connection on which so many nodes were read that the client has found out about groups. */
+  /** Returns a connection that has read enough nodes for the client to check whether groups are supported. */
   const busy = async (takesReadGroups: boolean) => {
     const connection = connected({ takesReadGroups });
     const { client, written } = connection;
@@ -182,7 +182,7 @@ describe('reads that are made together', () => {
     return { ...connection, answers, get };
   };
 
-  it('share a request, and each gets its own answer', async () => {
+  it('share a request, and each gets its own result', async () => {
     const { client, written, answers, get } = await busy(true);
     for (const path of ['/a', '/b', '/c']) get(path);
     await nextTurn();
@@ -193,7 +193,7 @@ describe('reads that are made together', () => {
     client.drop();
   });
 
-  it('stay before and after the requests between them', async () => {
+  it('keep their order relative to other requests', async () => {
     const { client, written, get } = await busy(true);
     get('/a');
     get('/b');
@@ -215,7 +215,7 @@ describe('reads that are made together', () => {
     client.drop();
   });
 
-  it('are sent one by one to servers that do not know groups', async () => {
+  it('are sent one by one to servers that do not support groups', async () => {
     const { client, written, get } = await busy(false);
     get('/a');
     get('/b');
@@ -224,7 +224,7 @@ describe('reads that are made together', () => {
     client.drop();
   });
 
-  it('are answered once each if the answer is malformed, refused, or lost', async () => {
+  it('complete exactly once if the reply is malformed, an error, or lost', async () => {
     const { client, written, answers, get } = await busy(true);
     const ask = async (): Promise<number> => {
       get('/a');
@@ -232,7 +232,7 @@ describe('reads that are made together', () => {
       await nextTurn();
       return sent(written)[0]?.[1] ?? 0;
     };
-    // The server does not know groups in spite of its version, so the session has to read again.
+    // The server does not support groups despite its version, so the session has to read again.
     client.receive(header(await ask(), -6));
     expect(answers.splice(0)).toEqual([-4, -4]);
     const xid = await ask();
@@ -245,7 +245,7 @@ describe('reads that are made together', () => {
     expect(answers).toEqual([-4, -4, -4, -4]);
   });
 
-  it('are groups after a few large answers, which the server would keep in its cache', async () => {
+  it('are grouped after a few large replies, which the server would cache', async () => {
     const { client, written } = connected({ takesReadGroups: true });
     const types: number[] = [];
     for (let count = 0; count < 4; count += 1) {
@@ -261,7 +261,7 @@ describe('reads that are made together', () => {
 });
 
 describe('a stream of bytes', () => {
-  it('takes no more memory than what has come, and is refused where a length cannot be', () => {
+  it('uses no more memory than has arrived, and is rejected for an impossible length', () => {
     const before = process.memoryUsage().arrayBuffers;
     const length = Buffer.alloc(4);
     length.writeInt32BE(200 * 1024 ** 2);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ReadWindow } from '../../../src/zookeeper/session/read-window.js';
 
-/** Asks for all at once and answers them in order. Returns the bytes that were under way before each answer. */
+/** Starts all reads at once and completes them in order. Returns the bytes in flight before each reply. */
 async function bytesUnderWay(sizes: readonly number[]): Promise<number[]> {
   const window = new ReadWindow();
   const underWay: number[] = [];

@@ -25,7 +25,7 @@ describe("a session with zkd's own keys", () => {
     ['does not answer', () => new Promise<Access>(() => undefined)],
     ['fails', () => Promise.reject(new Error('no engine'))],
     ['has an ensemble of that name at other addresses', async () => accessOf(2281, 'other')],
-  ])('goes on with its keys if the engine %s', async (_, read) => {
+  ])('keeps its keys if the engine %s', async (_, read) => {
     expect(await keysOfAttempts(read)).toEqual(['old', 'old']);
   });
 });

@@ -6,8 +6,8 @@ import { failureOf } from '../../support/failure-of.js';
 
 const ASKED = { verb: 'create', path: '/a' };
 
-describe('what is refused before it is sent', () => {
-  it('is a time to live that is missing, in the wrong place, or out of range', async () => {
+describe('the checks before a request is sent', () => {
+  it('reject a time to live that is missing, not allowed, or out of range', async () => {
     expect(() => checkTtl({})).not.toThrow();
     expect(() => checkTtl({ mode: 'ttl', ttlMs: 1 })).not.toThrow();
     expect(() => checkTtl({ mode: 'ttl-sequential', ttlMs: 2 ** 31 - 1 })).not.toThrow();
@@ -21,13 +21,13 @@ describe('what is refused before it is sent', () => {
     }
   });
 
-  it('is an invalid version; without one, any version matches', async () => {
+  it('reject an invalid version, and let a missing one match any version', async () => {
     expect([toVersionNumber(undefined), toVersionNumber(0), toVersionNumber(7)]).toEqual([-1, 0, 7]);
     for (const version of [-1, 1.5, NaN, 2 ** 31])
       expect((await failureOf(() => toVersionNumber(version))).code).toBe('usage');
   });
 
-  it('is an access control list that would mean something else', async () => {
+  it('reject an ACL that the server would misinterpret', async () => {
     expect(() =>
       checkAcl(ASKED, parseAcl('world:anyone:r,auth::cdrwa'), { hasCredentials: true, isSuperUser: false }),
     ).not.toThrow();

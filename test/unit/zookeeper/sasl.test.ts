@@ -3,8 +3,8 @@ import { respondToChallenge } from '../../../src/zookeeper/protocol/sasl.js';
 
 const CHALLENGE = 'realm="elwood.innosoft.com",nonce="OA6MG9tEQGm2hh",qop="auth",algorithm=md5-sess,charset=utf-8';
 
-describe('an answer by DIGEST-MD5', () => {
-  it('is that of the example in RFC 2831', () => {
+describe('a DIGEST-MD5 response', () => {
+  it('matches the example in RFC 2831', () => {
     const answer = respondToChallenge(CHALLENGE, 'chris:secret', {
       nonce: 'OA6MHXh6VqTrRk',
       uri: 'imap/elwood.innosoft.com',
@@ -13,7 +13,7 @@ describe('an answer by DIGEST-MD5', () => {
     expect(answer?.proof).toBe('rspauth=ea40f60335c427b5527b84dbabcdfffd');
   });
 
-  it('keeps what a name has in it, and is another one each time', () => {
+  it('preserves special characters in the user name, and differs each time', () => {
     const one = respondToChallenge(CHALLENGE, 'a"b\\c:x');
     const two = respondToChallenge(CHALLENGE, 'a"b\\c:x');
     expect(one?.response).toContain('username="a\\"b\\\\c",');
@@ -21,7 +21,7 @@ describe('an answer by DIGEST-MD5', () => {
     expect(`${one?.response}`).not.toContain(':x');
   });
 
-  it('is none to a challenge of something else', () => {
+  it('is undefined for the challenge of another mechanism', () => {
     expect(respondToChallenge('', 'a:b')).toBeUndefined();
     expect(respondToChallenge('n,,n=user,r=abc', 'a:b')).toBeUndefined();
   });

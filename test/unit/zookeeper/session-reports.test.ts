@@ -6,7 +6,7 @@ import { FOLLOWER, LEADER, SESSION } from '../../support/session-words.js';
 const EXPIRY = Date.parse('2026-12-17T06:03:39Z');
 
 it.each(['CST', 'CEST', 'IST', 'GMT+05:45'])(
-  'the time zone %s of the server does not move the end of a session',
+  'the time zone %s of the server does not shift the expiry of a session',
   (zone) => {
     const now = Date.parse('2026-12-17T06:03:20Z');
     // 14:03:31 in China, 07:03:31 or 08:03:31 in Europe, 11:33:31 in India, 11:48:31 in Nepal.
@@ -16,8 +16,8 @@ it.each(['CST', 'CEST', 'IST', 'GMT+05:45'])(
   },
 );
 
-describe('who is connected', () => {
-  it('is told with address and times; who only asks has no session', () => {
+describe('the response to cons', () => {
+  it('is parsed with address and times, and omits connections without a session', () => {
     expect(parseConnections(FOLLOWER.cons)).toMatchObject([
       {
         session: SESSION,
@@ -35,13 +35,13 @@ describe('who is connected', () => {
     ['/[0:0:0:0:0:0:0:1]:5000', '[0:0:0:0:0:0:0:1]:5000'],
     ['/10.0.0.1:5000', '10.0.0.1:5000'],
     ['job.example.com/10.0.0.1:5000', '10.0.0.1:5000'],
-  ])('is told as Java prints it: %s', (printed, address) => {
+  ])('is parsed with addresses as Java prints them: %s', (printed, address) => {
     expect(parseConnections(` ${printed}[1](queued=0,recved=1,sent=1,sid=0x1,lop=NA,est=1,to=4000)`)).toMatchObject([
       { address, lastOperation: null },
     ]);
   });
 
-  it('keeps session ids whole that do not fit a number', () => {
+  it('keeps session ids exact that do not fit into a number', () => {
     const [found] = parseConnections(' /10.0.0.1:1[1](queued=0,sid=0xFFFFFFFFFFFFFFF1,lop=GETD)');
     expect(found).toEqual({
       session: '0xfffffffffffffff1',
@@ -54,8 +54,8 @@ describe('who is connected', () => {
   });
 });
 
-describe('what servers know of sessions', () => {
-  it('is the time-out on a follower, and the end on the leader', () => {
+describe('the response to dump', () => {
+  it('has the timeout on a follower, and the expiry on the leader', () => {
     expect(parseDump(FOLLOWER.dump)).toMatchObject({ timeouts: new Map([[SESSION, 30_000]]), expiries: new Map() });
     expect(parseDump(LEADER.dump)).toMatchObject({
       timeouts: new Map([[SESSION, null]]),
@@ -63,11 +63,11 @@ describe('what servers know of sessions', () => {
     });
   });
 
-  it.each([FOLLOWER, LEADER])('is their ephemeral nodes on all', ({ dump }) => {
+  it.each([FOLLOWER, LEADER])('has the ephemeral nodes on every server', ({ dump }) => {
     expect(parseDump(dump).ephemerals).toEqual(new Map([[SESSION, ['/app-2', '/app-1']]]));
   });
 
-  it('is both where sessions of one server only are allowed', () => {
+  it('has both the timeout and the expiry if local sessions are enabled', () => {
     const local = LEADER.dump.replace('Session Sets', 'Local Session Sets').split('ephemeral nodes')[0] ?? '';
     const { timeouts, expiries } = parseDump(`${local}Global Sessions(1):\n0x2\t4000ms\nephemeral nodes dump:\n`);
     expect(timeouts).toEqual(
@@ -79,7 +79,7 @@ describe('what servers know of sessions', () => {
     expect(expiries).toEqual(new Map([[SESSION, EXPIRY]]));
   });
 
-  it('takes no znode for anything else, whatever it is called', () => {
+  it('does not mistake any znode name for a heading or a session', () => {
     const paths = [
       '/0x5:',
       '/ephemeral nodes dump:',
@@ -93,8 +93,8 @@ describe('what servers know of sessions', () => {
   });
 });
 
-describe('what sessions watch', () => {
-  it('is by session', () => {
+describe('the response to wchc', () => {
+  it('lists the watched paths by session', () => {
     expect(parseWatches(FOLLOWER.wchc)).toEqual(new Map([[SESSION, ['/app-1']]]));
     expect(parseWatches(LEADER.wchc)).toEqual(new Map());
     expect(parseWatches('0x1\n\t/a\n\t/0x2\n0x3\n\t/b\n')).toEqual(
@@ -136,7 +136,7 @@ it('any text is read without a failure', () => {
 });
 
 // The samples follow Keeper's source; no build of it is available to the tests.
-describe("ClickHouse Keeper's answers", () => {
+describe("ClickHouse Keeper's responses", () => {
   it('cons has no brackets, and pads session ids', () => {
     const cons = ` [::1]:4100(recved=7,sent=7,sid=0x000000000000002a,lop=List,est=1,to=30000,llat=2)\n 10.0.0.2:9(recved=0,sent=0)\n`;
     expect(parseConnections(cons)).toMatchObject([

@@ -5,13 +5,13 @@ import { PacketReader } from '../../../src/zookeeper/protocol/packet-reader.js';
 import { kindOf, toStat } from '../../../src/zookeeper/stat.js';
 
 describe('the kind of a node', () => {
-  it('is told by its owner', () => {
+  it('is derived from its owner', () => {
     expect(kindOf(0n)).toEqual({ kind: 'persistent', ephemeralOwner: null, ttlMs: null });
     expect(kindOf(0x8000000000000000n)).toEqual({ kind: 'container', ephemeralOwner: null, ttlMs: null });
     expect(kindOf(0x30001c9529d0000n)).toEqual({ kind: 'ephemeral', ephemeralOwner: '0x30001c9529d0000', ttlMs: null });
   });
 
-  it('takes every session for the owner of its ephemeral nodes, also those of the server 255', () => {
+  it('is ephemeral for every session id, including those of server 255', () => {
     expect(kindOf(0xff0000000000ea60n).kind).toBe('ephemeral');
     fc.assert(
       fc.property(fc.bigInt(1n, 2n ** 64n - 1n), (id) => {

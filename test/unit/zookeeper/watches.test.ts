@@ -5,7 +5,7 @@ import { Watches, watchedState } from '../../../src/zookeeper/watches.js';
 import { failureOf } from '../../support/failure-of.js';
 
 describe('watches of a session', () => {
-  it('fire for their node and kind only, once, all that are there', async () => {
+  it('all fire once, and only for their node and kind', async () => {
     const watches = new Watches();
     const one = watches.add('node', '/a', '1 1');
     const other = watches.add('node', '/a', '1 2');
@@ -20,7 +20,7 @@ describe('watches of a session', () => {
     expect(await children.next()).toBe('fired');
   });
 
-  it('keep signals in order until somebody asks, and stay over a lost connection', async () => {
+  it('queue signals in order until they are read, and survive a lost connection', async () => {
     const watches = new Watches();
     const watch = watches.add('node', '/a', '1 1');
     watches.notifyAll('disconnected');
@@ -33,7 +33,7 @@ describe('watches of a session', () => {
     ]);
   });
 
-  it('end with the session, after what they were told before', async () => {
+  it('end with the session, after their queued signals', async () => {
     const watches = new Watches();
     const told = watches.add('node', '/a', '1 1');
     const waiting = watches.add('children', '/b', '1 1');
@@ -47,7 +47,7 @@ describe('watches of a session', () => {
     expect(await told.next()).toBe('fired');
   });
 
-  it('fire, of those left at another state than the one there is now', async () => {
+  it('fire if they were set at a different state than the current one', async () => {
     const watches = new Watches();
     const old = watches.add('node', '/a', '1 1');
     const young = watches.add('node', '/a', '1 2');
@@ -67,7 +67,7 @@ describe('watches of a session', () => {
     expect(watches.all()).toEqual([]);
   });
 
-  it('are settled when they fire, also where their watchers are told later', async () => {
+  it('are selected when they fire, even if the delivery is deferred', async () => {
     const toDo: (() => void)[] = [];
     const watches = new Watches((tell) => toDo.push(tell));
     const first = watches.add('node', '/a', '1 1');
@@ -83,7 +83,7 @@ describe('watches of a session', () => {
   it.each([
     ['node', { czxid: 1, mzxid: 2, pzxid: 3 }, { czxid: 1, mzxid: 2, pzxid: 9 }, { czxid: 1, mzxid: 9, pzxid: 3 }],
     ['children', { czxid: 1, mzxid: 2, pzxid: 3 }, { czxid: 1, mzxid: 9, pzxid: 3 }, { czxid: 1, mzxid: 2, pzxid: 9 }],
-  ] as const)('of the kind %s wait for what changes it', (kind, seen, same, changed) => {
+  ] as const)('of the kind %s observe only the changes of that kind', (kind, seen, same, changed) => {
     const state = (stat: object) => watchedState(kind, stat as RawStat);
     expect(state(same)).toBe(state(seen));
     for (const other of [changed, { ...seen, czxid: 5 }]) expect(state(other)).not.toBe(state(seen));
