@@ -53,14 +53,19 @@ export class DataCopy {
    * taken back to the zxid `since`.
    */
   async *parts(since?: bigint): AsyncGenerator<Uint8Array, void, undefined> {
-    for (const folder of FOLDERS) for (const name of [folder, `${folder}/${VERSION_FOLDER}`]) yield* folderEntry(name);
+    for (const folder of FOLDERS) {
+      yield* folderEntry(folder);
+      yield* folderEntry(`${folder}/${VERSION_FOLDER}`);
+    }
     const { data, datalog } = this.source.files;
     const completeZxids: bigint[] = [];
     for (const name of snapshotsIn([...data.keys()])) {
       const sealed = isSealed(name, yield* this.#copyFile('data', name));
       if (sealed !== false) completeZxids.push(zxidIn(name));
-      // The newest one may not be finished yet. Of compressed ones this cannot be seen, so two are copied.
-      if ((sealed ?? completeZxids.length > 1) && (since === undefined || zxidIn(name) <= since)) break;
+      // The newest snapshot may be unfinished. That cannot be seen in a compressed one, so two of those are copied.
+      const hasCompleteSnapshot = sealed ?? completeZxids.length > 1;
+      const isOldEnough = since === undefined || zxidIn(name) <= since;
+      if (hasCompleteSnapshot && isOldEnough) break;
     }
     const oldest = completeZxids.at(-1);
     if (oldest === undefined)

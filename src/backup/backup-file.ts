@@ -7,10 +7,13 @@ import { messageOf, ZkdError } from '../errors.js';
 import { isFolderError, replaceFile } from '../runtime/replace-file.js';
 import type { Bytes } from '../runtime/streams/tar.js';
 import { checkWritable } from '../runtime/check-writable.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 const EXTENSION = '.tar.gz';
 /** An unfinished file that has not changed for this time belongs to a process that has ended. */
 const ABANDONED_AFTER_MS = 3600_000;
+/** The end of the name of an unfinished file. */
+const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;
 
 /** The name of a new backup, such as `zk-20261223T031500Z.tar.gz`. Later ones sort after earlier ones. */
 export const backupName = (cluster: string, time: Date): string =>
@@ -18,7 +21,7 @@ export const backupName = (cluster: string, time: Date): string =>
 
 /** Returns the size. */
 export async function writeBackupFile(file: string, bytes: Bytes): Promise<number> {
-  await removeAbandonedParts(await realpath(file).catch(() => file));
+  await removeAbandonedParts(await resolveLinks(file));
   const temporaryPathOf = (target: string): string => `${target}.${randomBytes(4).toString('hex')}.part`;
   return replaceFile(
     file,
@@ -34,16 +37,23 @@ export async function writeBackupFile(file: string, bytes: Bytes): Promise<numbe
   );
 }
 
+function resolveLinks(file: string): Promise<string> {
+  return realpath(file).catch(ignoreError('The backup file may not exist yet', { fallback: file }));
+}
+
 /** Removes what killed processes have left of this file, or of other backups with names of the same kind. */
 async function removeAbandonedParts(file: string): Promise<void> {
   const folder = dirname(file);
   const nameWithoutDigits = basename(file).replace(/\d/g, '');
-  const names = await readdir(folder).catch(() => []);
+  const names = await readdir(folder).catch(
+    ignoreError('Writing the backup reports an unusable folder', { fallback: [] }),
+  );
   const parts = names.filter(
-    (name) => /\.[0-9a-f]{8}\.part$/.test(name) && name.slice(0, -14).replace(/\d/g, '') === nameWithoutDigits,
+    (name) => PART_SUFFIX.test(name) && name.replace(PART_SUFFIX, '').replace(/\d/g, '') === nameWithoutDigits,
   );
   for (const name of parts) {
-    const modifiedAtMs = (await stat(join(folder, name)).catch(() => undefined))?.mtimeMs ?? Date.now();
+    const stats = await stat(join(folder, name)).catch(ignoreError('Another process may have removed the file'));
+    const modifiedAtMs = stats?.mtimeMs ?? Date.now();
     if (Date.now() - modifiedAtMs > ABANDONED_AFTER_MS) await rm(join(folder, name), { force: true });
   }
 }
@@ -60,17 +70,20 @@ export async function findBackupsToRemove(
 ): Promise<string[]> {
   const belongsToCluster = (name: string): boolean =>
     name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.tar\.gz$/.test(name.slice(cluster.length + 1));
-  const names = (existsSync(folder) ? await readdir(folder) : []).filter(belongsToCluster).sort().reverse();
-  return [newest, ...names.filter((name) => name < newest), ...names.filter((name) => name > newest)].slice(keep);
+  const entries = existsSync(folder) ? await readdir(folder) : [];
+  const names = entries.filter(belongsToCluster).sort().reverse();
+  const older = names.filter((name) => name < newest);
+  const misdated = names.filter((name) => name > newest);
+  return [newest, ...older, ...misdated].slice(keep);
 }
 
 /** Rejects like {@link writeBackupFile} if the file cannot be written, but writes nothing. */
 export async function checkBackupFile(file: string): Promise<void> {
-  const stats = await stat(file).catch(() => undefined);
+  const stats = await stat(file).catch(ignoreError('The backup file may not exist yet'));
   if (stats?.isDirectory()) throw unwritableError(file, { code: 'EISDIR' });
   const isDevice = stats?.isFile() === false;
   if (isDevice) return;
-  const target = await realpath(file).catch(() => file);
+  const target = await resolveLinks(file);
   await checkWritable(dirname(target)).catch((error: unknown) => Promise.reject(unwritableError(file, error)));
 }
 

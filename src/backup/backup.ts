@@ -6,7 +6,7 @@ import { gzip } from '../runtime/streams/compress.js';
 import type { Bytes } from '../runtime/streams/tar.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
-import { VerificationServer, unloadableError } from './verification-server.js';
+import { VerificationServer, unloadableError, type LoadedData } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
 import { isChange } from './formats/log-chain.js';
 import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
@@ -87,17 +87,13 @@ const isCausedByMember = (error: unknown): boolean =>
   !['usage', 'engine-unavailable'].includes(error.code) &&
   error.details['file'] === undefined;
 
-async function copyMember(
-  {
-    name,
-    verify,
-    since,
-    member,
-    createdAt,
-  }: BackupRequest & { readonly member: BackupMember; readonly createdAt: string },
-  write: BackupWriter,
-  context: ActionContext,
-): Promise<BackupManifest> {
+interface CopyRequest extends BackupRequest {
+  readonly member: BackupMember;
+  readonly createdAt: string;
+}
+
+async function copyMember(request: CopyRequest, write: BackupWriter, context: ActionContext): Promise<BackupManifest> {
+  const { name, verify, since, member } = request;
   const { engine, observer, signal } = context;
   const { image, settings } = member.record;
   const stepName = `copy the data of member ${member.id}`;
@@ -112,21 +108,10 @@ async function copyMember(
     }
     checkCopyIsCurrent(copy, member);
     observer.end(stepName, 'done');
-    for (const { key, value, reason } of findMissingSettings(copy, settings)) {
-      const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
-      observer.warn(advice`the logs have ${reason}, with which a member may not start again: ${fix}`);
-    }
+    warnAboutMissingSettings(copy, request, context);
     const loaded = await server?.load({ zxid: copy.zxid, hasDisputedDigests: member.hasDisputedDigests }, observer);
     if (loaded?.inconsistency) throw unloadableError(loaded.inconsistency);
-    const content = formatManifest({
-      createdAt,
-      ...factsOf(member),
-      zxid: formatHex(copy.zxid),
-      lastChangeAt: copy.timeMs === undefined ? null : new Date(copy.timeMs).toISOString(),
-      znodes: loaded?.znodes ?? null,
-      digest: loaded?.digest ?? null,
-      files: copy.files,
-    });
+    const content = formatCopyManifest(copy, request, loaded);
     manifest = parseManifest(content, name);
     yield* endArchive({ name: MANIFEST_NAME, content });
   }
@@ -145,12 +130,36 @@ async function copyMember(
   return manifest;
 }
 
+function warnAboutMissingSettings(copy: DataCopy, { name, member }: CopyRequest, { observer }: ActionContext): void {
+  for (const { key, value, reason } of findMissingSettings(copy, member.record.settings)) {
+    const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
+    observer.warn(advice`the logs have ${reason}, with which a member may not start again: ${fix}`);
+  }
+}
+
+function formatCopyManifest(
+  copy: DataCopy,
+  { createdAt, member }: CopyRequest,
+  loaded: LoadedData | undefined,
+): Buffer {
+  return formatManifest({
+    createdAt,
+    ...factsOf(member),
+    zxid: formatHex(copy.zxid),
+    lastChangeAt: copy.timeMs === undefined ? null : new Date(copy.timeMs).toISOString(),
+    znodes: loaded?.znodes ?? null,
+    digest: loaded?.digest ?? null,
+    files: copy.files,
+  });
+}
+
 /** A member may have answered a moment before it wrote its last transactions to its log. */
 function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (copy.zxid >= member.zxid) return;
   copy.throwIfDamaged();
   if (!isChange(member.zxid)) return;
-  const [reached, known] = [copy.zxid, member.zxid].map(formatHex);
+  const reached = formatHex(copy.zxid);
+  const known = formatHex(member.zxid);
   throw new ZkdError('failure', `Member ${member.id} has not written its last changes yet (${reached} of ${known})`, {
     suggestions: ['Run the backup again'],
   });

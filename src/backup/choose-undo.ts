@@ -29,14 +29,14 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
   const others = deletions.filter(
     (candidate) => candidate !== deletion && (unusual.includes(candidate) || backlogs.includes(candidate)),
   );
-  const rivals = others.filter((other) => isAlternative(other, deletion));
-  const earlier = rivals.filter(({ first }) => first.zxid < deletion.first.zxid);
-  const later = rivals.filter(({ first }) => first.zxid > deletion.first.zxid);
+  const alternatives = others.filter((other) => isAlternative(other, deletion));
+  const earlier = alternatives.filter(({ first }) => first.zxid < deletion.first.zxid);
+  const later = alternatives.filter(({ first }) => first.zxid > deletion.first.zxid);
   // Only the earliest one brings back everything that a loop of commands has deleted.
   const [earliest, ...between] = earlier.toSorted((a, b) => Number(a.first.zxid - b.first.zxid));
   const listed = earliest ? [earliest, ...between.slice(-MAX_ALTERNATIVES)] : [];
   listed.push(...later.slice(-MAX_ALTERNATIVES));
-  return { deletion, alternatives: listed, omitted: rivals.length - listed.length };
+  return { deletion, alternatives: listed, omitted: alternatives.length - listed.length };
 }
 
 /** Recognizes the consumer of a queue, and an application that keeps creating and deleting znodes. */
@@ -44,9 +44,8 @@ function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
   if (deletion.isTree) return false;
   if (deletion.isSequential || 2 * deletion.best.restoredCount <= deletion.count) return true;
   if (deletion.count > 1) return false;
-  return (
-    all.filter(({ session, count }) => session === deletion.session && count === 1).length >= MIN_ROUTINE_DELETIONS
-  );
+  const singleDeletions = all.filter(({ session, count }) => session === deletion.session && count === 1);
+  return singleDeletions.length >= MIN_ROUTINE_DELETIONS;
 }
 
 const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.restoredCount === count;

@@ -27,14 +27,19 @@ export async function findCutoff(source: DataSource, point: LogPoint): Promise<C
     if (isGap(fault)) last = undefined;
     for (const transaction of transactions) {
       const { zxid } = transaction;
-      if (compareToPoint(transaction, point) < 0) last = zxid;
-      else if ('zxid' in point) return zxid === point.zxid ? { zxid, latest: zxid - 1n } : undefined;
-      else return last === undefined ? undefined : { zxid, latest: last };
+      if (compareToPoint(transaction, point) >= 0) return cutoffAt(zxid, last, point);
+      last = zxid;
     }
   }
   if (last === undefined) return undefined;
   const isCovered = 'zxid' in point ? point.zxid === last + 1n : point.timeMs <= (source.completeUntil?.timeMs ?? 0);
   return isCovered ? { zxid: last + 1n, latest: last } : undefined;
+}
+
+/** Returns the cutoff at the first zxid that is not before the point. `previous` is undefined after a gap. */
+function cutoffAt(zxid: bigint, previous: bigint | undefined, point: LogPoint): Cutoff | undefined {
+  if ('zxid' in point) return zxid === point.zxid ? { zxid, latest: zxid - 1n } : undefined;
+  return previous === undefined ? undefined : { zxid, latest: previous };
 }
 
 interface Range {

@@ -76,14 +76,19 @@ export class History {
     for await (const { fault, transactions } of readLogs(source)) {
       const [next] = transactions;
       if (next && (!this.first || fault?.kind === 'loss')) this.#tracker?.resumeAt(next);
-      if (fault && !(next && this.#isBeforePeriod(next)) && !(this.last && this.#isAfterPeriod(this.last)))
-        onFault(fault);
+      if (fault && this.#isGapInPeriod(next)) onFault(fault);
       this.first ??= next;
       this.last = transactions.at(-1) ?? this.last;
       const entries: HistoryEntry[] = [];
       for (const transaction of transactions) this.#collectEntries(transaction, entries);
       if (entries.length > 0) yield entries;
     }
+  }
+
+  /** Returns whether the gap between the last transaction and `next` overlaps the requested period. */
+  #isGapInPeriod(next: TransactionStamp | undefined): boolean {
+    if (next && this.#isBeforePeriod(next)) return false;
+    return !this.last || !this.#isAfterPeriod(this.last);
   }
 
   #isBeforePeriod(change: TransactionStamp): boolean {
@@ -105,7 +110,8 @@ export class History {
     for (const change of changes) {
       const declared = change.type === 'created' && change.owner !== null && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
-      if (recursive ? !isWithin(path, change.path) : change.path !== path) continue;
+      const isRequested = recursive ? isWithin(path, change.path) : change.path === path;
+      if (!isRequested) continue;
       // Thousands of these raise a sequence counter, and none outlives its transaction.
       if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
       this.#trackEphemeralOwner(change);
@@ -123,7 +129,9 @@ export class History {
     const { path } = change;
     if (change.type === 'created' && change.owner !== null) {
       this.#owners.set(path, change.owner);
-      this.#ephemerals.set(change.owner, (this.#ephemerals.get(change.owner) ?? new Set<string>()).add(path));
+      const paths = this.#ephemerals.get(change.owner) ?? new Set<string>();
+      paths.add(path);
+      this.#ephemerals.set(change.owner, paths);
     } else if (change.type === 'deleted') {
       this.#ephemerals.get(this.#owners.get(path) ?? 0n)?.delete(path);
       this.#owners.delete(path);

@@ -13,6 +13,7 @@ import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';
 import { withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
+import { step } from '../runtime/step-observer.js';
 
 /** Gets the znodes of a snapshot, and then the changes after its beginning. Some of those are in the snapshot too. */
 export interface DataVisitor {
@@ -45,34 +46,42 @@ interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
 }
 
 /**
- * Takes the newest snapshot that fits, each with a new visitor. Rejects with `refused` if data is damaged or missing,
- * or does not cover the moment.
+ * Loads the newest usable snapshot and the logs after it. Each snapshot that is tried gets a new visitor. Rejects with
+ * `refused` if data is damaged or missing, or does not cover the requested point in time.
  */
-export async function loadData<Visitor extends DataVisitor>(
+export function loadData<Visitor extends DataVisitor>(
   files: DataSource,
   request: LoadRequest,
   createVisitor: () => Visitor,
-  { observer, signal }: ReadContext,
+  context: ReadContext,
 ): Promise<LoadedState<Visitor>> {
-  const step = 'check the snapshots and logs';
-  observer.start(step);
-  const source = withProgress(files, signal, (note) => observer.update(step, note));
-  const { before } = request;
+  const { observer, signal } = context;
+  const stepName = 'check the snapshots and logs';
+  const source = withProgress(files, signal, (note) => observer.update(stepName, note));
+  return step(context, stepName, () => loadBestState(source, request, createVisitor, context), {
+    note: (state) => `up to ${formatStamp(state)}`,
+  });
+}
+
+async function loadBestState<Visitor extends DataVisitor>(
+  source: DataSource,
+  { before, acceptDataLoss }: LoadRequest,
+  createVisitor: () => Visitor,
+  { observer }: ReadContext,
+): Promise<LoadedState<Visitor>> {
   const cutoff = before && (await findCutoff(source, before));
   if (before && !cutoff) throw await notCoveredError(source, before);
   const { best, damaged } = await findBestSnapshot(source, cutoff, createVisitor);
-  if (!best)
-    throw before
-      ? await notCoveredError(source, before)
-      : new ZkdError('refused', `The data has no whole snapshot: ${damaged.join('; ')}`);
+  if (!best && before) throw await notCoveredError(source, before);
+  if (!best) throw new ZkdError('refused', `The data has no whole snapshot: ${damaged.join('; ')}`);
   const loss = describeLoss(best);
-  if (loss !== undefined && !request.acceptDataLoss)
+  if (loss !== undefined && !acceptDataLoss)
     throw incompleteDataError([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
-  const torn = best.faults.filter(({ kind }) => kind === 'torn').map(({ message }) => message);
-  for (const text of [...damaged.map((one) => `${one}; taking an older snapshot`), ...torn, ...(loss ? [loss] : [])])
-    observer.warn(text);
+
+  for (const damage of damaged) observer.warn(`${damage}; taking an older snapshot`);
+  for (const { kind, message } of best.faults) if (kind === 'torn') observer.warn(message);
+  if (loss !== undefined) observer.warn(loss);
   if (source.warning !== undefined) observer.warn(source.warning);
-  observer.end(step, 'done', `up to ${formatStamp(best)}`);
   return best;
 }
 
@@ -134,12 +143,13 @@ async function replay<Visitor extends DataVisitor>(
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
     const included = transactions.filter(({ zxid }) => cutoffZxid === undefined || zxid < cutoffZxid);
-    for (last of included) {
-      if (last.type === OP.open) sessions.add(last.session);
-      if (last.type === OP.close) sessions.delete(last.session);
-      largestBytes = Math.max(largestBytes, last.largestBytes);
-      logs.add(last, server);
-      for (const change of changesOf(last)) visitor.visit(change);
+    for (const transaction of included) {
+      if (transaction.type === OP.open) sessions.add(transaction.session);
+      if (transaction.type === OP.close) sessions.delete(transaction.session);
+      largestBytes = Math.max(largestBytes, transaction.largestBytes);
+      logs.add(transaction, server);
+      for (const change of changesOf(transaction)) visitor.visit(change);
+      last = transaction;
     }
     if (included.length < transactions.length) break;
   }

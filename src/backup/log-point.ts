@@ -1,8 +1,8 @@
 /** A place in the history of an ensemble. Pure. */
-import { ZkdError } from '../errors.js';
 import { parsePointInTime } from '../runtime/text/quantities.js';
 import { formatHex } from '../zookeeper/index.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
+import { invalidValue } from '../errors.js';
 
 /** `text` is what the user has typed. */
 export type LogPoint = { readonly text: string } & ({ readonly zxid: bigint } | { readonly timeMs: number });
@@ -17,7 +17,7 @@ export function parseLogPoint(input: string, now = Date.now()): LogPoint {
     return { text, timeMs: Date.parse(parsePointInTime(text, 'Time', now)) };
   } catch (cause) {
     const forms = 'a zxid such as 0x100000007, a time such as 2026-11-22T15:48:30Z, or a duration such as 10m';
-    throw new ZkdError('usage', `Moment ${JSON.stringify(input)} is not valid: use ${forms}`, { cause });
+    throw invalidValue('Moment', input, forms, { cause });
   }
 }
 
@@ -28,5 +28,7 @@ export const compareToPoint = (change: TransactionStamp, point: LogPoint): numbe
 export const formatPoint = (point: LogPoint): string =>
   'zxid' in point ? formatHex(point.zxid) : new Date(point.timeMs).toISOString();
 
-export const formatStamp = ({ zxid, timeMs }: { readonly zxid: bigint; readonly timeMs: number | undefined }): string =>
-  `${formatHex(zxid)}${timeMs === undefined ? '' : ` (${new Date(timeMs).toISOString()})`}`;
+export function formatStamp({ zxid, timeMs }: { readonly zxid: bigint; readonly timeMs: number | undefined }): string {
+  if (timeMs === undefined) return formatHex(zxid);
+  return `${formatHex(zxid)} (${new Date(timeMs).toISOString()})`;
+}

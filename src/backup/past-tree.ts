@@ -19,6 +19,7 @@ import { formatStamp } from './log-point.js';
 import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
 import { readLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
+import { step } from '../runtime/step-observer.js';
 
 /** Collects the changes of a tree and of the parents of its root. */
 class SubtreeVisitor implements DataVisitor {
@@ -68,15 +69,13 @@ export async function readPastTree(
     if (isWithin(root, path)) break;
     parents.set(path, record);
   }
-  if (!rootRecord || rootRecord.kind === 'ephemeral')
-    throw new ZkdError(
-      'not-found',
-      `Znode "${root}" ${rootRecord ? 'was ephemeral' : 'did not exist'} at ${formatStamp(state)}`,
-      {
-        suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
-        details: { path: root },
-      },
-    );
+  if (!rootRecord || rootRecord.kind === 'ephemeral') {
+    const problem = rootRecord ? 'was ephemeral' : 'did not exist';
+    throw new ZkdError('not-found', `Znode "${root}" ${problem} at ${formatStamp(state)}`, {
+      suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
+      details: { path: root },
+    });
+  }
   async function* readRecords(): AsyncGenerator<TreeRecord, void, undefined> {
     for await (const { path, record } of readNodes())
       if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
@@ -96,14 +95,10 @@ async function recordLaterCounters(
   }
 }
 
-async function sortChanges(
+function sortChanges(
   changes: PathSorter<NodeChange>,
-  { observer, signal }: ReadContext,
+  context: ReadContext,
 ): Promise<() => AsyncGenerator<NodeChange, void, undefined>> {
-  if (!changes.needsMergePass) return changes.finish(signal);
-  const step = 'sort the znodes';
-  observer.start(step);
-  const readNodes = await changes.finish(signal);
-  observer.end(step, 'done');
-  return readNodes;
+  const sort = async () => changes.finish(context.signal);
+  return changes.needsMergePass ? step(context, 'sort the znodes', sort) : sort();
 }

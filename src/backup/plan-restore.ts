@@ -15,11 +15,11 @@ import {
 } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import type { StepObserver } from '../runtime/step-observer.js';
+import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapChunks } from './archive.js';
 import { VerificationServer } from './verification-server.js';
-import { archivePath, FOLDERS, snapshotsIn } from './formats/data-files.js';
+import { archivePath, FOLDERS, snapshotsIn, type Folder } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
 import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
 import { DataRequirements, findMissingSettings, valueOfSetting } from './required-settings.js';
@@ -31,6 +31,7 @@ import { chooseTemporaryImage } from './sources/temporary-containers.js';
 import { TemporaryStore } from './sources/temporary-store.js';
 import type { ActionContext } from '../action-context.js';
 import { DEFAULT_IMAGE } from '../images/index.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface RestorePlan {
   readonly data: DataSource;
@@ -100,37 +101,36 @@ async function planWithNewestSnapshot(
   if (!source.completeUntil && source.files.datalog.size === 0)
     context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
-  const explicitSettings = withRequiredSettings(
-    chosen,
-    state,
-    { settings, explicit: request.settings({}) },
-    context.observer,
-  );
+  const explicit = request.settings({});
+  const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit }, context.observer);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
     ? { data: state.source, files: backup.files }
     : await copyToTemporaryFile(state.source, context);
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
-  const manifest: BackupManifest = isAsBackedUp
-    ? backup
-    : {
-        version: 1,
-        createdAt: new Date().toISOString(),
-        ...ensemble,
-        zxid: formatHex(state.zxid),
-        lastChangeAt: state.timeMs === undefined ? null : new Date(state.timeMs).toISOString(),
-        znodes: null,
-        digest: null,
-        files,
-      };
-  // The members of a new ensemble are as good a test of a backup, and a failure costs nothing there.
+  const manifest = isAsBackedUp ? backup : describeState(ensemble, state, files);
+  // The members of a new ensemble verify a backup as well as a temporary server does, and no data is at risk.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
   const { hasDisputedDigests } = manifest;
   const loaded = isTrusted
     ? {}
     : await verifyInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
   return { data, backup: { ...manifest, ...loaded }, state, explicitSettings, members };
+}
+
+/** Returns a manifest for data that does not come from a backup, or differs from the state in the backup. */
+function describeState(ensemble: EnsembleFacts, state: LoadedState, files: readonly BackupFile[]): BackupManifest {
+  return {
+    version: 1,
+    createdAt: new Date().toISOString(),
+    ...ensemble,
+    zxid: formatHex(state.zxid),
+    lastChangeAt: state.timeMs === undefined ? null : new Date(state.timeMs).toISOString(),
+    znodes: null,
+    digest: null,
+    files,
+  };
 }
 
 /** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
@@ -149,35 +149,35 @@ function withRequiredSettings(
     observer.warn(`the data has ${reason}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });
-  return additions.length === 0
-    ? explicitSettings
-    : { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(additions) } };
+  if (additions.length === 0) return explicitSettings;
+  return { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(additions) } };
 }
 
-/** Copies the files of a server, so that all members get the same, also if the server goes on or is removed. */
-async function copyToTemporaryFile(
+/** Copies the files of a server, so that all members get the same data even if the server writes or is removed. */
+function copyToTemporaryFile(
   source: DataSource,
-  { defer, observer }: SourceContext,
+  context: SourceContext,
 ): Promise<{ data: DataSource; files: BackupFile[] }> {
-  const step = 'copy the data';
-  observer.start(step);
-  const location = await TemporaryStore.open(defer);
-  const files: BackupFile[] = [];
-  for (const folder of FOLDERS)
-    for (const [name, size] of source.files[folder]) {
-      const hash = createHash('sha256');
-      await location.add(
-        `${folder}/${name}`,
-        tapChunks(source.read(folder, name), (chunk) => hash.update(chunk)),
-      );
-      if (location.folders.get(folder)?.get(name) !== size)
-        throw new ZkdError('failure', `${name} has changed since it was checked`, {
-          suggestions: ['Run the same command again'],
-        });
-      files.push({ path: archivePath(folder, name), sizeBytes: size, usedBytes: size, sha256: hash.digest('hex') });
+  return step(context, 'copy the data', async () => {
+    const location = await TemporaryStore.open(context.defer);
+    const files: BackupFile[] = [];
+    for (const folder of FOLDERS) {
+      for (const name of source.files[folder].keys()) files.push(await copyFile(source, folder, name, location));
     }
-  observer.end(step, 'done');
-  return { data: sourceOf({ data: { location, path: 'data' }, datalog: { location, path: 'datalog' } }), files };
+    return { data: sourceOf({ data: { location, path: 'data' }, datalog: { location, path: 'datalog' } }), files };
+  });
+}
+
+async function copyFile(source: DataSource, folder: Folder, name: string, store: TemporaryStore): Promise<BackupFile> {
+  const size = source.files[folder].get(name) ?? 0;
+  const hash = createHash('sha256');
+  const content = tapChunks(source.read(folder, name), (chunk) => hash.update(chunk));
+  await store.add(`${folder}/${name}`, content);
+  if (store.folders.get(folder)?.get(name) !== size)
+    throw new ZkdError('failure', `${name} has changed since it was checked`, {
+      suggestions: ['Run the same command again'],
+    });
+  return { path: archivePath(folder, name), sizeBytes: size, usedBytes: size, sha256: hash.digest('hex') };
 }
 
 interface VerificationRequest extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
@@ -195,9 +195,9 @@ async function verifyInServer(
   const { engine, observer, signal } = context;
   const { hasDisputedDigests } = request;
   const pull = request.dryRun ? 'never' : request.pull;
-  const image = await chooseTemporaryImage(engine, { ...request, pull }, context).catch((error: unknown) => {
-    if (!isPullSkipped(error, request)) throw error;
-  });
+  const image = await chooseTemporaryImage(engine, { ...request, pull }, context).catch(
+    ignoreError('A dry run does not pull the image', { only: (error) => isPullSkipped(error, request) }),
+  );
   if (image === undefined) {
     observer.warn('the data is not loaded in a temporary server, because a dry run does not pull the image');
     return {};
@@ -241,12 +241,8 @@ export async function rejectOlderImage(
 ): Promise<void> {
   const version = image === undefined ? null : imageVersion(await engine.findImage(image));
   const minorVersionOf = (full: string): string => full.split('.').slice(0, 2).join('.');
-  if (
-    version === null ||
-    zookeeper === null ||
-    compareVersions(minorVersionOf(version), minorVersionOf(zookeeper)) >= 0
-  )
-    return;
+  if (version === null || zookeeper === null) return;
+  if (compareVersions(minorVersionOf(version), minorVersionOf(zookeeper)) >= 0) return;
   throw new ZkdError(
     'refused',
     `The backup is from ZooKeeper ${zookeeper}, and ${version} is older: it may not be able to read it`,

@@ -40,7 +40,8 @@ export function findMissingSettings(
   const missing: RequiredSetting[] = [];
   if (hasTtl && valueOfSetting(settings, TTL_KEY) !== 'true')
     missing.push({ key: TTL_KEY, value: 'true', reason: 'znodes with a time to live' });
-  if (largestBytes > Number(valueOfSetting(settings, BUFFER_LIMIT_KEY) ?? DEFAULT_BUFFER_LIMIT) + BUFFER_MARGIN_BYTES)
+  const bufferLimit = Number(valueOfSetting(settings, BUFFER_LIMIT_KEY) ?? DEFAULT_BUFFER_LIMIT);
+  if (largestBytes > bufferLimit + BUFFER_MARGIN_BYTES)
     missing.push({
       key: BUFFER_LIMIT_KEY,
       value: String(2 ** Math.ceil(Math.log2(largestBytes))),

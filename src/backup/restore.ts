@@ -15,7 +15,7 @@ import {
   type UpContext,
 } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
-import { withCleanUp } from '../runtime/async/clean-up.js';
+import { withCleanUp, type Defer } from '../runtime/async/clean-up.js';
 import { epochOf } from '../zookeeper/index.js';
 import { archiveFolder } from './archive.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
@@ -29,59 +29,79 @@ import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { warnOnce } from '../runtime/step-observer.js';
+import { step, warnOnce } from '../runtime/step-observer.js';
 import type { ActionContext } from '../action-context.js';
+import { formatCount } from '../runtime/text/plural.js';
 
 /**
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with
  * `refused` if data is missing, would be lost, or is too new. After a SIGKILL, the same call finishes the work.
  */
-export const restore = (request: RestoreRequest, given: UpContext): Promise<RestoreResult> =>
-  withCleanUp(async (defer) => {
-    // The members are planned twice: as a check, and when they are created.
-    const context = { ...given, observer: warnOnce(given.observer) };
-    const { from } = request;
-    const pull = request.dryRun ? 'never' : request.pull;
-    const { engine } = context;
-    const defaultName = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
-    const reader = { name: defaultName, pull, image: request.settings({}).image };
-    const sourceContext = { ...context, defer, reader, openEngine: async () => engine };
-    const file = 'file' in from ? await openData(from, FOLDERS, sourceContext) : undefined;
-    const name = request.name ?? file?.backup?.cluster ?? defaultName;
-    const target = await findRestoreTarget(engine, name);
-    const id = restoreIdOf(file?.backup ?? from, request.before);
-    const earlier = target.earlier?.backup === id ? target.earlier : undefined;
-    if (target.exists && !request.replace && !earlier?.isFilled) throw alreadyExistsError(name);
-    const isOwn = isOwnData(from, name);
-    const namedRequest = { ...request, name, ...(earlier && originOfFirstRun(earlier, isOwn)) };
-    const opened =
-      file ??
-      (await openData(namedRequest.from, FOLDERS, sourceContext).catch((error: unknown) => rejectPull(error, request)));
-    const plan = await planRestore(namedRequest, opened, target, sourceContext);
-    const { dryRun, yes } = request;
-    const { backup } = plan;
-    const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
-    if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
-    if (earlier?.isFilled) {
-      const result = await bringUp(
-        { ...UP_WITH_STORED_SETTINGS, ...toUpRequest(namedRequest, plan), explicitSettings: {}, dryRun },
-        context,
-      );
-      return { ...result, backup, saved: earlier.saved ?? null };
-    }
-    const steps = describeSteps(namedRequest, plan, target);
-    const change: ChangePlan<RestoreResult> = {
-      questions: plan.members.questions,
-      async preview() {
-        // Stopped members say nothing about a backup, and only a real run starts them again.
-        if (target.exists && !target.earlier?.stopped)
-          await checkCurrentDataBackup(name, saveOptions(namedRequest, target), context);
-        return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
-      },
-      apply: () => applyRestore(namedRequest, { ...plan, id, sourceFile, source: opened.source }, target, context),
-    };
-    return executeChange(change, { dryRun, yes, confirm: context.confirm });
-  });
+export function restore(request: RestoreRequest, baseContext: UpContext): Promise<RestoreResult> {
+  // The members are planned twice, as a check and when they are created, which would repeat the warnings.
+  const context = { ...baseContext, observer: warnOnce(baseContext.observer) };
+  return withCleanUp(async (defer) => executeRestore(await prepareRestore(request, context, defer), context));
+}
+
+interface PreparedRestore {
+  readonly request: NamedRequest;
+  readonly plan: WritePlan;
+  readonly target: RestoreTarget;
+  /** The mark of an unfinished run of the same restore. */
+  readonly earlier: RestoreTarget['earlier'];
+}
+
+/** Opens and checks the data, and finds the ensemble. Changes nothing. */
+async function prepareRestore(request: RestoreRequest, context: UpContext, defer: Defer): Promise<PreparedRestore> {
+  const { from, dryRun } = request;
+  const { engine } = context;
+  const pull = dryRun ? 'never' : request.pull;
+  const defaultName = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
+  const reader = { name: defaultName, pull, image: request.settings({}).image };
+  const sourceContext = { ...context, defer, reader, openEngine: async () => engine };
+  const file = 'file' in from ? await openData(from, FOLDERS, sourceContext) : undefined;
+
+  const name = request.name ?? file?.backup?.cluster ?? defaultName;
+  const target = await findRestoreTarget(engine, name);
+  const id = restoreIdOf(file?.backup ?? from, request.before);
+  const earlier = target.earlier?.backup === id ? target.earlier : undefined;
+  if (target.exists && !request.replace && !earlier?.isFilled) throw alreadyExistsError(name);
+
+  const isOwn = isOwnData(from, name);
+  const namedRequest = { ...request, name, ...(earlier && originOfFirstRun(earlier, isOwn)) };
+  const opened =
+    file ??
+    (await openData(namedRequest.from, FOLDERS, sourceContext).catch((error: unknown) => rejectPull(error, request)));
+  const plan = await planRestore(namedRequest, opened, target, sourceContext);
+  const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
+  if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
+  return { request: namedRequest, plan: { ...plan, id, sourceFile, source: opened.source }, target, earlier };
+}
+
+async function executeRestore(
+  { request, plan, target, earlier }: PreparedRestore,
+  context: UpContext,
+): Promise<RestoreResult> {
+  const { name, dryRun, yes } = request;
+  const { backup } = plan;
+  if (earlier?.isFilled) {
+    const upRequest = { ...UP_WITH_STORED_SETTINGS, ...toUpRequest(request, plan), explicitSettings: {}, dryRun };
+    const result = await bringUp(upRequest, context);
+    return { ...result, backup, saved: earlier.saved ?? null };
+  }
+  const steps = describeSteps(request, plan, target);
+  const change: ChangePlan<RestoreResult> = {
+    questions: plan.members.questions,
+    async preview() {
+      // Members that an interrupted restore has stopped cannot be checked, and only a real run restarts them.
+      if (target.exists && !target.earlier?.stopped)
+        await checkCurrentDataBackup(name, saveOptions(request, target), context);
+      return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
+    },
+    apply: () => applyRestore(request, plan, target, context),
+  };
+  return executeChange(change, { dryRun, yes, confirm: context.confirm });
+}
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */
 function rejectPull(error: unknown, request: RestoreRequest): never {
@@ -132,15 +152,15 @@ const saveOptions = ({ folder, acceptDataLoss }: NamedRequest, { earlier }: Rest
 });
 
 function describeSteps({ name, folder }: NamedRequest, plan: RestorePlan, { exists }: RestoreTarget): string[] {
+  const replacementSteps = [
+    `back up the present data of ensemble "${name}" into ${folder}`,
+    'stop all members, add their last writes to that backup, and remove their data',
+  ];
+  const fileNames = FOLDERS.flatMap((dataFolder) => [...plan.data.files[dataFolder].keys()]);
   return [
-    ...(exists
-      ? [
-          `back up the present data of ensemble "${name}" into ${folder}`,
-          'stop all members, add their last writes to that backup, and remove their data',
-        ]
-      : []),
+    ...(exists ? replacementSteps : []),
     ...plan.members.lines,
-    `give all members ${FOLDERS.flatMap((containerId) => [...plan.data.files[containerId].keys()]).join(', ')}`,
+    `give all members ${fileNames.join(', ')}`,
     `end the sessions of that time: ${plan.state.sessions.size}`,
   ];
 }
@@ -153,48 +173,57 @@ async function applyRestore(
 ): Promise<RestoreResult> {
   const { exists, earlier, kept } = target;
   const { name } = request;
-  const { engine, observer } = context;
-  const { backup, data, state, id, source, sourceFile } = plan;
+  const { engine } = context;
+  const { backup, data, state, id, sourceFile } = plan;
   const up = toUpRequest(request, plan);
   await rejectOlderImage(engine, await prepareRestoreTarget(up, target, context), backup);
   await restartAfterKill(request, context);
-  // With the logs since then, the user can still choose a later point in time.
+
+  // If the safety backup has the logs since the restored snapshot, the user can still choose a later point in time.
   const since = sourceFile === undefined ? undefined : zxidIn([...data.files.data.keys()].join());
   const options = { ...saveOptions(request, target), since };
   const hasSource =
     sourceFile !== undefined &&
     (sourceFile === earlier?.source || (await saveSource({ name, file: sourceFile }, plan, options, context)));
-  const present = exists ? await backUpCurrentData(name, options, context) : null;
-  const saved = present?.file ?? earlier?.saved ?? null;
-  const known = [state.zxid, source.completeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
-  // A rescue or another restore may have raised it since the backup.
-  const presentEpoch = present ? epochOf(BigInt(present.zxid)) : await readLastEpoch(engine, name);
-  const epoch = Math.max(
-    epochAfter(Math.max(...known.map(epochOf)), Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt)),
-    epochAfter(presentEpoch, 0),
-    earlier?.epoch ?? 0,
-  );
-  const last = createRestoreLog(epoch, state.sessions, Date.now());
-  const fill = async (containerIds: readonly string[]): Promise<void> => {
-    const [container] = await Promise.all(
-      containerIds.slice(0, 1).map((containerId) => engine.findContainer(containerId)),
-    );
-    await rejectOlderImage(engine, container?.imageId, backup);
-    const step = `write the backup into ${containerIds.length} member${containerIds.length > 1 ? 's' : ''}`;
-    observer.start(step);
-    await Promise.all(
-      containerIds.map(async (containerId) => {
-        await engine.writeArchive(containerId, '/data', archiveFolder(data, 'data'));
-        await engine.writeArchive(containerId, '/datalog', archiveFolder(data, 'datalog', last));
-      }),
-    );
-    observer.end(step, 'done');
-  };
+  const safetyBackup = exists ? await backUpCurrentData(name, options, context) : null;
+  const saved = safetyBackup?.file ?? earlier?.saved ?? null;
+
+  // A rescue or another restore may have raised the epoch since the backup.
+  const currentEpoch = safetyBackup ? epochOf(BigInt(safetyBackup.zxid)) : await readLastEpoch(engine, name);
+  const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch, 0), earlier?.epoch ?? 0);
+  const restoreLog = createRestoreLog(epoch, state.sessions, Date.now());
+  const write = (containerIds: readonly string[]) => writeIntoMembers(containerIds, plan, restoreLog, context);
   const before = request.before && formatPoint(request.before);
   const mark = { backup: id, epoch, saved, kept, before, source: hasSource ? sourceFile : undefined };
-  const replacement = { ...mark, write: fill, finalCopy: present?.finalCopy };
+  const replacement = { ...mark, write, finalCopy: safetyBackup?.finalCopy };
   const result = await restoreEnsemble(up, target, replacement, context);
   return { ...result, backup, saved };
+}
+
+/** Returns an epoch that the ensemble from which the data comes cannot have reached. */
+function epochAfterData({ state, source, backup }: WritePlan): number {
+  const logZxids = [...source.files.datalog.keys()].map(zxidIn);
+  const knownZxids = [state.zxid, source.completeUntil?.zxid ?? 0n, ...logZxids];
+  const ageMs = Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt);
+  return epochAfter(Math.max(...knownZxids.map(epochOf)), ageMs);
+}
+
+async function writeIntoMembers(
+  containerIds: readonly string[],
+  { data, backup }: RestorePlan,
+  restoreLog: ReturnType<typeof createRestoreLog>,
+  context: ActionContext,
+): Promise<void> {
+  const { engine } = context;
+  const [firstId] = containerIds;
+  const container = firstId === undefined ? undefined : await engine.findContainer(firstId);
+  await rejectOlderImage(engine, container?.imageId, backup);
+  const writeMember = async (containerId: string): Promise<void> => {
+    await engine.writeArchive(containerId, '/data', archiveFolder(data, 'data'));
+    await engine.writeArchive(containerId, '/datalog', archiveFolder(data, 'datalog', restoreLog));
+  };
+  const stepName = `write the backup into ${formatCount(containerIds.length, 'member')}`;
+  await step(context, stepName, () => Promise.all(containerIds.map(writeMember)));
 }
 
 function alreadyExistsError(name: string): ZkdError {

@@ -10,6 +10,7 @@ import { DataCopy, endArchive } from './archive.js';
 import { writeBackupFile } from './backup-file.js';
 import { formatManifest, MANIFEST_NAME } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** Writes the planned data as a backup. */
 export async function writeSource(file: string, { data, backup }: RestorePlan): Promise<void> {
@@ -24,6 +25,8 @@ export async function writeSource(file: string, { data, backup }: RestorePlan): 
 
 /** Removes the file, unless an unfinished restore needs it or the engine does not tell. */
 export async function removeUnusedSource(engine: Engine, name: string, file: string): Promise<void> {
-  const target = await findRestoreTarget(engine, name).catch(() => undefined);
+  const target = await findRestoreTarget(engine, name).catch(
+    ignoreError('The saved data is kept in case it is needed'),
+  );
   if (target && target.earlier?.source !== file) await rm(file, { force: true });
 }

@@ -9,11 +9,13 @@ import { NON_HEAP_MEMORY_BYTES, ZOOKEEPER_UID, type Settings } from '../cluster/
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
-import type { StepObserver } from '../runtime/step-observer.js';
+import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
 import { MAX_RECORD_BYTES } from './formats/transaction-log.js';
 import { MAX_LIFETIME_MS, removeAbandonedContainers, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../runtime/bytes.js';
+import { ignoreError } from '../runtime/ignore-error.js';
+import { formatCount } from '../runtime/text/plural.js';
 
 /** The folder for the data is none of the image's volumes, because podman cannot unpack one archive into several. */
 const DATA_ROOT = '/conf';
@@ -105,45 +107,47 @@ export class VerificationServer {
     if (!this.#archive.write(bytes)) await once(this.#archive, 'drain');
   }
 
-  /** Starts the server after the end of the data. Rejects with `failure` if it cannot load all of it. */
-  async load({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
-    const step = 'load the data in a temporary server';
-    observer.start(step);
+  /** Ends the archive and starts the server. Rejects with `failure` if the server cannot load all of the data. */
+  load(expected: ExpectedData, observer: StepObserver): Promise<LoadedData> {
+    const loadData = async (): Promise<LoadedData> => {
+      await this.#start();
+      return this.#inspectData(expected, observer);
+    };
+    return step({ observer, signal: this.#signal }, 'load the data in a temporary server', loadData, {
+      isSuccess: ({ inconsistency }) => inconsistency === undefined,
+      note: ({ znodes }) => formatCount(znodes, 'znode'),
+    });
+  }
+
+  async #start(): Promise<void> {
     this.#archive.end();
     await this.#upload;
-    const engine = this.#engine;
     const owner = { mode: 0o644, uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
-    await engine.writeFiles(this.#id, [{ path: `${DATA_ROOT}/zoo.cfg`, content: ZOO_CFG, ...owner }]);
-    await engine.startContainer(this.#id);
-    const response = await retryUntil(() => this.#probe('srvr'), {
-      timeoutMs: MAX_LIFETIME_MS,
-      intervalMs: 200,
-      signal: this.#signal,
-    });
-    const mismatches = parseMonitor((await this.#probe('mntr')) ?? '').get('zk_digest_mismatches_count');
+    await this.#engine.writeFiles(this.#id, [{ path: `${DATA_ROOT}/zoo.cfg`, content: ZOO_CFG, ...owner }]);
+    await this.#engine.startContainer(this.#id);
+  }
+
+  /** Waits until the server serves, and compares what it has loaded with the expected data. */
+  async #inspectData({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
+    const options = { timeoutMs: MAX_LIFETIME_MS, intervalMs: 200, signal: this.#signal };
+    const status = (await retryUntil(() => this.#probe('srvr'), options)) ?? '';
+    const metrics = parseMonitor((await this.#probe('mntr')) ?? '');
     const log = await this.#readLog();
-    const loadedZxid = parseServerStatus(response ?? '').zxid ?? 0n;
+    const loadedZxid = parseServerStatus(status).zxid ?? 0n;
     if (loadedZxid < zxid) throw unloadableError(`it stops at ${formatHex(loadedZxid)} of ${formatHex(zxid)}`);
-    const hasMismatch = Number(mismatches) > 0;
+    const hasMismatch = Number(metrics.get('zk_digest_mismatches_count')) > 0;
     if (hasMismatch && hasDisputedDigests)
       observer.warn('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
-    const inconsistency = log.some((line) => line.includes('is not covering the snapshot digest'))
-      ? 'transactions are missing at its end'
-      : hasMismatch && !hasDisputedDigests
-        ? 'the tree has another digest than the logs say'
-        : undefined;
-    const znodes = Number(/^Node count: (\d+)/m.exec(response ?? '')?.[1] ?? 0);
-    observer.end(step, inconsistency ? 'failed' : 'done', `${znodes} znodes`);
     return {
-      znodes,
-      inconsistency,
+      znodes: Number(/^Node count: (\d+)/m.exec(status)?.[1] ?? 0),
+      inconsistency: findInconsistency(log, hasMismatch && !hasDisputedDigests),
       digest: log.map((line) => /Snapshot loaded in .* digest is (-?\d+)/.exec(line)?.[1]).find(Boolean) ?? null,
     };
   }
 
   async remove(): Promise<void> {
     this.#archive.destroy();
-    await this.#upload.catch(() => undefined);
+    await this.#upload.catch(ignoreError('The upload is no longer needed'));
     await this.#engine.removeContainer(this.#id, { force: true, anonymousVolumes: true });
   }
 
@@ -156,10 +160,8 @@ export class VerificationServer {
     } catch (error) {
       if (!hasReason(error, 'not-running')) throw error;
       const log = await this.#readLog();
-      throw unloadableError(
-        log.findLast((line) => /exception|error/i.test(line)) ?? log.at(-1) ?? 'the server ends',
-        error,
-      );
+      const lastError = log.findLast((line) => /exception|error/i.test(line));
+      throw unloadableError(lastError ?? log.at(-1) ?? 'the server ends', error);
     }
   }
 
@@ -168,6 +170,12 @@ export class VerificationServer {
     for await (const { line } of this.#engine.logs(this.#id)) lines.push(line);
     return lines;
   }
+}
+
+function findInconsistency(log: readonly string[], hasWrongDigest: boolean): string | undefined {
+  if (log.some((line) => line.includes('is not covering the snapshot digest')))
+    return 'transactions are missing at its end';
+  return hasWrongDigest ? 'the tree has another digest than the logs say' : undefined;
 }
 
 export const unloadableError = (reason: string, cause?: unknown): ZkdError =>

@@ -33,8 +33,8 @@ export function changesOf({ type, body, session, zxid, file, end }: Transaction)
   try {
     return decode(type, body, session);
   } catch (cause) {
-    const where = `Transaction ${formatHex(zxid)} in ${file}, before byte ${end}`;
-    throw new ZkdError('failure', `${where}, cannot be read: ${messageOf(cause)}`, { cause });
+    const transaction = `Transaction ${formatHex(zxid)} in ${file}, before byte ${end}`;
+    throw new ZkdError('failure', `${transaction}, cannot be read: ${messageOf(cause)}`, { cause });
   }
 }
 

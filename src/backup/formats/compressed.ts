@@ -23,15 +23,17 @@ export async function* decompress(bytes: Bytes): AsyncGenerator<Uint8Array, void
     const next = await chunks.next();
     if (next.done) return;
     const first = next.value;
-    async function* from(start: number): AsyncGenerator<Uint8Array, void, undefined> {
+    async function* readFrom(start: number): AsyncGenerator<Uint8Array, void, undefined> {
       yield first.subarray(start);
       yield* chunks;
     }
     const magic = Buffer.from(first.subarray(0, 7)).toString('latin1');
-    if (magic === '\x82SNAPPY') yield* decompressSnappy(from(SNAPPY_HEADER_BYTES));
-    else yield* magic.startsWith('\x1f\x8b') ? gunzip(from(0)) : from(0);
+    if (magic === '\x82SNAPPY') yield* decompressSnappy(readFrom(SNAPPY_HEADER_BYTES));
+    else if (magic.startsWith('\x1f\x8b')) yield* gunzip(readFrom(0));
+    else yield* readFrom(0);
   } catch (error) {
-    throw /^Z_/.test(String((error as NodeJS.ErrnoException).code)) ? new DamageError(messageOf(error)) : error;
+    const isZlibError = String((error as NodeJS.ErrnoException).code).startsWith('Z_');
+    throw isZlibError ? new DamageError(messageOf(error)) : error;
   } finally {
     await chunks.return();
   }
@@ -39,10 +41,10 @@ export async function* decompress(bytes: Bytes): AsyncGenerator<Uint8Array, void
 
 async function* decompressSnappy(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const { default: snappy } = await import('snappyjs');
-  const cutter = new PacketSplitter();
+  const splitter = new PacketSplitter();
   for await (const chunk of bytes) {
     try {
-      for (const block of cutter.split(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
+      for (const block of splitter.split(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
     } catch (error) {
       throw new DamageError(messageOf(error));
     }

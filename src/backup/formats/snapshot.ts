@@ -40,8 +40,9 @@ export async function readSnapshot(
   try {
     const [magic] = await input.readOne((record) => [record.int(), record.int(), record.long()]);
     if (magic !== MAGIC) throw new DamageError('it does not begin as a snapshot does');
-    const sessions = new Set((await input.map((record) => record.int())).keys());
-    const acls = await input.map((record) => record.aclEntries());
+    const sessionTimeouts = await input.readMap((record) => record.int());
+    const sessions = new Set(sessionTimeouts.keys());
+    const acls = await input.readMap((record) => record.aclEntries());
     let maxZxid = 0n;
     await input.readEach((record, buffered) => {
       const path = record.string();
@@ -131,14 +132,15 @@ class RecordInput {
     return value as T;
   }
 
-  /** A count, and so many ids with their values. */
-  async map<T>(read: (record: PacketReader) => T): Promise<Map<bigint, T>> {
+  /** Reads a count, followed by that many ids with their values. */
+  async readMap<T>(read: (record: PacketReader) => T): Promise<Map<bigint, T>> {
     const entries = new Map<bigint, T>();
     let remaining = await this.readOne((record) => record.int());
     if (remaining > 0)
       await this.readEach((record) => {
         entries.set(BigInt.asUintN(64, record.long()), read(record));
-        return (remaining -= 1) > 0;
+        remaining -= 1;
+        return remaining > 0;
       });
     return entries;
   }
@@ -146,8 +148,8 @@ class RecordInput {
   async verifySeal(): Promise<void> {
     const expected = this.#checksum;
     const at = this.offset;
-    if (!(await this.readOne((record) => record.number() === expected && record.string() === '/')))
-      throw new DamageError(`the checksum at byte ${at} is wrong`);
+    const isValid = await this.readOne((record) => record.number() === expected && record.string() === '/');
+    if (!isValid) throw new DamageError(`the checksum at byte ${at} is wrong`);
   }
 
   /** Returns how many bytes are at hand: fewer than `minBytes` only at the end. */
@@ -173,6 +175,7 @@ class RecordInput {
         usedBytes = record.offset;
       }
     } catch (error) {
+      // A RangeError means that the record continues beyond the buffer.
       if (!(error instanceof RangeError)) throw error;
     }
     this.#checksum = adler32(this.#buffered, 0, usedBytes, this.#checksum);

@@ -75,10 +75,9 @@ export class LogReader {
       remaining = remaining.subarray(part.length);
       this.#buffered.push(part);
       this.#bufferedBytes += part.length;
-      if (this.#bufferedBytes >= this.#neededBytes)
-        transactions = transactions.concat(
-          this.#readRecords(this.#bufferedBytes === part.length ? part : Buffer.concat(this.#buffered)),
-        );
+      if (this.#bufferedBytes < this.#neededBytes) continue;
+      const data = this.#bufferedBytes === part.length ? part : Buffer.concat(this.#buffered);
+      transactions = transactions.concat(this.#readRecords(data));
     }
     this.#expectZeros(remaining);
     return transactions;
@@ -98,7 +97,8 @@ export class LogReader {
         this.end = isAllZeros(data) ? { kind: 'torn' } : damaged('it does not begin as a transaction log does');
         return transactions;
       }
-      at = this.usedBytes = LOG_HEADER.length;
+      this.usedBytes = LOG_HEADER.length;
+      at = LOG_HEADER.length;
     }
     for (let bytes = completeRecordLength(data, at); bytes > 0; bytes = completeRecordLength(data, at)) {
       const content = data.subarray(at + RECORD_HEADER_BYTES, at + bytes - 1);
@@ -106,16 +106,16 @@ export class LogReader {
       const session = BigInt.asUintN(64, body.long());
       body.int();
       at += bytes;
-      const end = (this.usedBytes += bytes);
-      const largestBytes = (this.#largestBytes = Math.max(this.#largestBytes, body.length));
+      this.usedBytes += bytes;
+      this.#largestBytes = Math.max(this.#largestBytes, body.length);
       transactions.push({
         session,
         zxid: body.long(),
         timeMs: body.number(),
         type: body.int(),
         file: this.file,
-        end,
-        largestBytes,
+        end: this.usedBytes,
+        largestBytes: this.#largestBytes,
         bytes: content,
         body,
       });
@@ -153,16 +153,16 @@ function completeRecordLength(data: Buffer, at: number): number {
   if (start > data.length) return 0;
   const end = start + data.readUInt32BE(at + 8);
   if (end < start + TRANSACTION_HEADER_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
-  return data.readUInt32BE(at) === 0 && data.readUInt32BE(at + 4) === adler32(data, start, end) ? end + 1 - at : 0;
+  const hasValidChecksum = data.readUInt32BE(at) === 0 && data.readUInt32BE(at + 4) === adler32(data, start, end);
+  return hasValidChecksum ? end + 1 - at : 0;
 }
 
 function* possibleEnds(record: Buffer): Generator<number> {
-  for (
-    let at = record.indexOf(END_OF_RECORD, RECORD_HEADER_BYTES + TRANSACTION_HEADER_BYTES);
-    at !== -1;
-    at = record.indexOf(END_OF_RECORD, at + 1)
-  )
+  let at = record.indexOf(END_OF_RECORD, RECORD_HEADER_BYTES + TRANSACTION_HEADER_BYTES);
+  while (at !== -1) {
     yield at;
+    at = record.indexOf(END_OF_RECORD, at + 1);
+  }
 }
 
 /** Whether the checksum fits a shorter record than the length says. */

@@ -1,10 +1,10 @@
 /** The snapshots and logs of a server or an ensemble, wherever they are. */
 import { posix } from 'node:path';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { CommittedRange } from '../formats/committed-range.js';
 import { isDataFile, type Folder } from '../formats/data-files.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** The sizes of files by their names. */
 export type Listing = ReadonlyMap<string, number>;
@@ -42,12 +42,11 @@ export interface LocatedFolder {
 }
 
 export function sourceOf(folders: Readonly<Record<Folder, LocatedFolder | undefined>>): DataSource {
-  const list = (folder: Folder): Listing =>
-    new Map(
-      [...(folders[folder]?.location.folders.get(folders[folder].path) ?? [])].filter(([name]) =>
-        isDataFile(folder, name),
-      ),
-    );
+  const list = (folder: Folder): Listing => {
+    const located = folders[folder];
+    const entries = [...(located?.location.folders.get(located.path) ?? [])];
+    return new Map(entries.filter(([name]) => isDataFile(folder, name)));
+  };
   const files = { data: list('data'), datalog: list('datalog') };
   return {
     files,
@@ -68,10 +67,7 @@ export async function* takeBytes(content: Bytes, length: number): AsyncGenerator
   }
 }
 
-export interface ReadContext {
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
-}
+export type ReadContext = Pick<ActionContext, 'observer' | 'signal'>;
 
 /** Reading ends at an interruption, and reports how far it has come. */
 export function withProgress(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {

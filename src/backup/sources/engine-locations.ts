@@ -13,6 +13,7 @@ import { openThroughShell } from './shell-files.js';
 import { MAX_LIFETIME_MS, chooseTemporaryImage, temporaryLabels } from './temporary-containers.js';
 import { TemporaryStore } from './temporary-store.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { step } from '../../runtime/step-observer.js';
 
 export interface SourceContext extends ReadContext {
   /** Not called for files of this machine. */
@@ -29,7 +30,8 @@ export const VOLUME_ROOT = '/source';
 export async function openVolume(volume: string, root: string, context: SourceContext): Promise<DataLocation> {
   const { signal, defer, reader } = context;
   const engine = await context.openEngine();
-  if (!(await engine.listVolumes({ names: [volume] })).some(({ name }) => name === volume))
+  const volumes = await engine.listVolumes({ names: [volume] });
+  if (!volumes.some(({ name }) => name === volume))
     throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: [cmd`docker volume ls`] });
   const container = await engine.createContainer({
     name: `${readerPrefix(reader?.name)}${randomBytes(4).toString('hex')}`,
@@ -47,7 +49,8 @@ export async function openVolume(volume: string, root: string, context: SourceCo
   return openThroughShell(shell, [root]);
 }
 
-export const readerPrefix = (cluster?: string): string => `zkd-${cluster === undefined ? '' : `${cluster}-`}source-`;
+export const readerPrefix = (cluster?: string): string =>
+  cluster === undefined ? 'zkd-source-' : `zkd-${cluster}-source-`;
 
 /** Copies the files out, because the container may be stopped, or have no shell. */
 export async function openContainer(name: string, root: string, context: SourceContext): Promise<DataLocation> {
@@ -57,14 +60,14 @@ export async function openContainer(name: string, root: string, context: SourceC
   if (!container)
     throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: [cmd`docker ps --all`] });
   const location = await TemporaryStore.open(defer);
-  const step = `search container "${name}" for data`;
-  observer.start(step);
-  for await (const { path, content } of engine.streamFiles(container.id, root)) {
-    signal.throwIfAborted();
-    if (!isAnyDataFile(posix.basename(path))) continue;
-    observer.update(step, path);
-    await location.add(path, content);
-  }
-  observer.end(step, 'done');
+  const stepName = `search container "${name}" for data`;
+  await step(context, stepName, async () => {
+    for await (const { path, content } of engine.streamFiles(container.id, root)) {
+      signal.throwIfAborted();
+      if (!isAnyDataFile(posix.basename(path))) continue;
+      observer.update(stepName, path);
+      await location.add(path, content);
+    }
+  });
   return location;
 }

@@ -34,17 +34,17 @@ export async function findData(
   requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<DataSource> {
-  const distinct = [...new Map(named.map((one) => [formatFlag(one), one])).values()];
-  // One that is left would keep the volumes from being removed. Two restores cannot make the same ensemble.
+  const distinct = [...new Map(named.map((location) => [formatFlag(location), location])).values()];
+  // A leftover reader would block the removal of the volumes. No other restore of this ensemble can be using it.
   if (named.some(({ kind }) => kind === 'volume'))
     await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
   const locations: OpenLocation[] = [];
-  for (const one of distinct) locations.push(await openLocation(one, context));
-  const snapshotLocation = locations.find((one) => findCandidates(one, 'data').length > 0);
-  const others = locations.filter((one) => locations.length === 1 || one !== snapshotLocation);
-  const logLocation = others.findLast((one) => findCandidates(one, 'datalog').length > 0);
+  for (const location of distinct) locations.push(await openLocation(location, context));
+  const snapshotLocation = locations.find((location) => findCandidates(location, 'data').length > 0);
+  const others = locations.filter((location) => locations.length === 1 || location !== snapshotLocation);
+  const logLocation = others.findLast((location) => findCandidates(location, 'datalog').length > 0);
   if (!snapshotLocation && requiredFolders.includes('data')) throw missingFilesError('data', locations);
-  // The same place given twice means that no place for the logs was forgotten.
+  // By passing the same location twice, the user confirms that there is no separate location for the logs.
   const areLogsOptional = distinct.length < named.length && requiredFolders.includes('data');
   if (!logLocation && !areLogsOptional) throw missingFilesError('datalog', others);
   return sourceOf({
@@ -59,10 +59,12 @@ async function openLocation(named: NamedLocation, context: SourceContext): Promi
     return { ...named, root, location: await openFolder(root), nameOf: (path) => path };
   }
   const [name = '', ...rest] = named.name.split(':');
-  const top = named.kind === 'volume' ? VOLUME_ROOT : '';
-  const root = posix.resolve(`${top}${posix.resolve('/', rest.join(':'))}`);
-  const location = await (named.kind === 'volume' ? openVolume : openContainer)(name, root, context);
-  return { ...named, root, location, nameOf: (path) => `${name}:${path.slice(top.length)}` };
+  const mountPoint = named.kind === 'volume' ? VOLUME_ROOT : '';
+  const innerPath = posix.resolve('/', rest.join(':'));
+  const root = posix.resolve(`${mountPoint}${innerPath}`);
+  const open = named.kind === 'volume' ? openVolume : openContainer;
+  const location = await open(name, root, context);
+  return { ...named, root, location, nameOf: (path) => `${name}:${path.slice(mountPoint.length)}` };
 }
 
 /** The folder that is named counts before those below it, and ZooKeeper's own folders before others. */
@@ -71,28 +73,26 @@ function findCandidates({ location, root }: OpenLocation, folder: Folder): strin
     .filter(([, files]) => [...files.keys()].some((name) => isDataFile(folder, name)))
     .map(([path]) => path);
   const direct = [posix.join(root, VERSION_FOLDER), root].find((path) => all.includes(path));
+  if (direct !== undefined) return [direct];
   const versionFolders = all.filter((path) => posix.basename(path) === VERSION_FOLDER);
-  return direct === undefined ? (versionFolders.length > 0 ? versionFolders : all).sort() : [direct];
+  return versionFolders.length > 0 ? versionFolders.sort() : all.sort();
 }
 
 function chooseFolder(opened: OpenLocation, folder: Folder): LocatedFolder {
   const { kind, location, nameOf } = opened;
   const [path, ...others] = findCandidates(opened, folder);
   if (path !== undefined && others.length === 0) return { location, path };
-  const paths = [...new Set(FOLDERS.flatMap((one) => findCandidates(opened, one)))].sort();
-  const lines = paths.map((one) => {
-    const names = [...(location.folders.get(one)?.keys() ?? [])];
+  const paths = [...new Set(FOLDERS.flatMap((dataFolder) => findCandidates(opened, dataFolder)))].sort();
+  const lines = paths.map((candidate) => {
+    const names = [...(location.folders.get(candidate)?.keys() ?? [])];
     const newest = [snapshotsIn(names)[0], logsSince(names, 0n).at(-1)].filter(Boolean).join(' and ');
-    return `  ${formatFlag({ kind, name: nameOf(one) })}: up to ${newest}`;
+    return `  ${formatFlag({ kind, name: nameOf(candidate) })}: up to ${newest}`;
   });
-  throw new ZkdError(
-    'usage',
-    [`There are ${FILE_KINDS[folder]}s in several places of ${describeLocation(opened)}:`, ...lines].join('\n'),
-    {
-      suggestions: ['Name the snapshots and the logs of one server'],
-      details: { candidates: paths.map(nameOf) },
-    },
-  );
+  const heading = `There are ${FILE_KINDS[folder]}s in several places of ${describeLocation(opened)}:`;
+  throw new ZkdError('usage', [heading, ...lines].join('\n'), {
+    suggestions: ['Name the snapshots and the logs of one server'],
+    details: { candidates: paths.map(nameOf) },
+  });
 }
 
 function missingFilesError(folder: Folder, locations: readonly NamedLocation[]): ZkdError {

@@ -10,6 +10,7 @@ import { isAnyDataFile, isDataFile, VERSION_FOLDER } from '../formats/data-files
 import { readSnapshot } from '../formats/snapshot.js';
 import { TreeDigest } from '../formats/tree-digest.js';
 import { takeBytes, type DataLocation, type DataSource } from './data-source.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const unreadableError = (path: string, cause: unknown): ZkdError =>
   new ZkdError('usage', `The data of ZooKeeper in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
@@ -32,8 +33,11 @@ export async function openFolder(root: string): Promise<DataLocation> {
     const name = basename(path);
     try {
       const stats = await stat(path);
-      if (stats.isFile() && isAnyDataFile(name))
-        folders.set(folder, (folders.get(folder) ?? new Map<string, number>()).set(name, stats.size));
+      if (stats.isFile() && isAnyDataFile(name)) {
+        const listing = folders.get(folder) ?? new Map<string, number>();
+        listing.set(name, stats.size);
+        folders.set(folder, listing);
+      }
       const realFolder = stats.isDirectory() ? await realpath(path) : undefined;
       if (realFolder === undefined || visited.has(realFolder)) return;
       visited.add(realFolder);
@@ -42,7 +46,7 @@ export async function openFolder(root: string): Promise<DataLocation> {
     } catch (error) {
       if (error instanceof ZkdError) throw error;
       if (name === VERSION_FOLDER) throw unreadableError(path, error);
-      // Such as lost+found.
+      logIgnoredError('Other folders, such as lost+found, do not have to be readable', error);
       firstError ??= unreadableError(path, error);
     }
   };
@@ -53,7 +57,8 @@ export async function openFolder(root: string): Promise<DataLocation> {
 
 /** A snapshot under any name; undefined if the file is something else. */
 export async function openSnapshotFile(path: string): Promise<DataSource | undefined> {
-  const magic = await buffer(takeBytes(decompress(read(path)), 4)).catch(() => undefined);
+  const firstBytes = takeBytes(decompress(read(path)), 4);
+  const magic = await buffer(firstBytes).catch(ignoreError('The path may be a folder or a backup instead'));
   if (magic?.toString() !== 'ZKSN') return undefined;
   // ZooKeeper's own name has the zxid at which the snapshot was started, so loading it shows whether it is exact.
   const { name, warning } = isDataFile('data', basename(path))
@@ -66,8 +71,9 @@ export async function openSnapshotFile(path: string): Promise<DataSource | undef
 /** Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is exact. */
 async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
   const computed = new TreeDigest();
-  // Damage is reported when the data is loaded.
-  const snapshot = await readSnapshot(read(path), undefined, computed).catch(() => undefined);
+  const snapshot = await readSnapshot(read(path), undefined, computed).catch(
+    ignoreError('Damage is reported when the data is loaded'),
+  );
   const name = `snapshot.${(snapshot?.maxZxid ?? 0n).toString(16)}`;
   if (snapshot?.digest === computed.value) return { name };
   const risk = 'mixes older and newer znodes, even of one transaction';

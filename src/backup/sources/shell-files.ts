@@ -46,7 +46,10 @@ function parseListing(text: string): ReadonlyMap<string, Listing> {
     const folder = /^(\/.*):$/.exec(line)?.[1];
     // Mode, links, owner, group, size, time in several words, name.
     const [, size, name] = /^-\S+ +\d+ +\d+ +\d+ +(\d+) .* (\S+)$/.exec(line) ?? [];
-    if (folder !== undefined) folders.set(folder, (files = new Map<string, number>()));
+    if (folder !== undefined) {
+      files = new Map<string, number>();
+      folders.set(folder, files);
+    }
     if (name !== undefined) files.set(name, Number(size));
   }
   return folders;

@@ -39,11 +39,14 @@ export class TemporaryStore implements DataLocation {
     const start = this.#size;
     for await (const chunk of joinChunks(content, CHUNK_BYTES)) {
       this.#size += chunk.length;
-      // The zeros at the end of a log take no space.
-      await (isAllZeros(chunk) ? this.file.truncate(this.#size) : this.file.appendFile(chunk)).catch(failToWrite);
+      // Extending the file instead of writing zeros keeps it sparse.
+      const writing = isAllZeros(chunk) ? this.file.truncate(this.#size) : this.file.appendFile(chunk);
+      await writing.catch(failToWrite);
     }
     const { dir, base } = posix.parse(path);
-    this.folders.set(dir, (this.folders.get(dir) ?? new Map<string, number>()).set(base, this.#size - start));
+    const listing = this.folders.get(dir) ?? new Map<string, number>();
+    listing.set(base, this.#size - start);
+    this.folders.set(dir, listing);
     this.#starts.set(path, start);
   }
 
