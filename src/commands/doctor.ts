@@ -85,8 +85,8 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
     const render = isFolded ? renderSummary : renderChecks;
     if (flags.output === 'prometheus') this.print(renderMetrics(checks, diagnosis.servers, diagnosis.ensemble));
     else this.printReport(render(checks, this.style.stdout));
-    if (checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn')))
-      this.setExitCode('negative');
+    const hasFailed = checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
+    if (hasFailed) this.setExitCode('negative');
     return { checks };
   }
 

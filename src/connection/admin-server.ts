@@ -99,7 +99,8 @@ export class AdminServer {
       ...(url.hostname === server.name && { hostname: server.host, headers: { host: url.host } }),
     };
     return new Promise((resolve, reject) => {
-      const request = (url.protocol === 'https:' ? https : http).get(address, options, resolve);
+      const transport = url.protocol === 'https:' ? https : http;
+      const request = transport.get(address, options, resolve);
       request.on('error', reject);
       request.on('socket', (socket) => {
         if (socket.connecting) this.#connectionCount += 1;

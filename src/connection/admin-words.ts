@@ -12,14 +12,15 @@ function parse(text: string): Fields {
     token.startsWith('"') ? token : `"${token}"`,
   );
   const { error, command, ...fields } = JSON.parse(withQuotedIds) as Fields;
-  if (typeof error === 'string' || command === undefined)
-    throw new Error(typeof error === 'string' ? error : 'it is no AdminServer');
+  if (typeof error === 'string') throw new Error(error);
+  if (command === undefined) throw new Error('it is no AdminServer');
   return fields;
 }
 
 const toSessionId = (decimal: unknown): string => formatHex(BigInt.asUintN(64, BigInt(String(decimal))));
 const entriesOf = (value: unknown): [string, unknown][] => Object.entries(value ?? {});
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
+const toCamelCase = (key: string): string => key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
 const formatPathsBySession = (value: unknown, suffix: string): string[] =>
   entriesOf(value).flatMap(([id, paths]) => [
     `${toSessionId(id)}${suffix}`,
@@ -57,9 +58,7 @@ const TRANSLATORS: Readonly<Record<string, (read: (command: string) => Promise<F
   async conf(read) {
     const [settings, { current_config: voters }] = await Promise.all([read('configuration'), read('voting_view')]);
     return [
-      ...entriesOf(settings).map(
-        ([key, value]) => `${key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())}=${String(value)}`,
-      ),
+      ...entriesOf(settings).map(([key, value]) => `${toCamelCase(key)}=${String(value)}`),
       ...entriesOf(voters).map(([id]) => `server.${id}=participant`),
     ];
   },
@@ -73,6 +72,9 @@ export async function readAdminStatus(admin: AdminCommand): Promise<{ mode: stri
 
 export const hasAdminCommand = (word: string): boolean => Object.hasOwn(TRANSLATORS, word);
 
-/** Undefined if the AdminServer has nothing like this word. */
-export const queryAdmin = async (admin: AdminCommand, word: string): Promise<string | undefined> =>
-  (await TRANSLATORS[word]?.(async (command) => parse(await admin(command))))?.join('\n');
+/** Returns the AdminServer's equivalent of a four-letter word's response, or undefined if it has none. */
+export async function queryAdmin(admin: AdminCommand, word: string): Promise<string | undefined> {
+  const read = async (command: string): Promise<Fields> => parse(await admin(command));
+  const lines = await TRANSLATORS[word]?.(read);
+  return lines?.join('\n');
+}

@@ -3,6 +3,7 @@ import { hasReason } from '../errors.js';
 import { digestId, isUnmaskedAcl, parentPath } from '../zookeeper/index.js';
 import type { AclEntry, Permission, ZooKeeperSession } from '../zookeeper/index.js';
 import type { Credentials } from './credentials.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 /** The znode whose ACL has denied a request, and the permission that was missing, if it is known. */
 export interface Denial {
@@ -49,6 +50,7 @@ async function readAcl(session: ZooKeeperSession, path: string): Promise<readonl
   try {
     return (await session.getAcl(path)).acl;
   } catch (error) {
+    logIgnoredError('The check of the password only adds a hint to another error', error);
     return hasReason(error, 'no-auth', 'no-node') ? [] : undefined;
   }
 }

@@ -21,6 +21,7 @@ import {
 import type { Address } from '../zookeeper/index.js';
 import type { DistinctServer } from './find-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
+import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
 export type Access = Omit<SessionOptions, 'signal' | 'onOutage'>;
 
@@ -78,9 +79,11 @@ export class Connection {
     return (await Promise.all(this.addresses.map(resolve))).flat();
   }
 
-  /** Returns nothing for a name that does not resolve in time. */
-  readonly #resolveHost = async (host: string): Promise<string[]> =>
-    (await waitAtMost(RESOLVE_TIMEOUT_MS, (this.#network.resolveHost ?? resolveHost)(host))) ?? [];
+  /** Returns the IP addresses of a name, or none if it does not resolve in time. */
+  readonly #resolveHost = async (host: string): Promise<string[]> => {
+    const resolve = this.#network.resolveHost ?? resolveHost;
+    return (await waitAtMost(RESOLVE_TIMEOUT_MS, resolve(host))) ?? [];
+  };
 
   /** Resolves every address of each name, and returns the distinct servers behind them. Opens no session. */
   async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
@@ -116,6 +119,7 @@ export class Connection {
       return await work(session);
     } catch (error) {
       if (!(error instanceof ZkdError) || options.signal?.aborted) throw error;
+      logIgnoredError('A probe session may fail', error);
       return undefined;
     } finally {
       await session?.close();
@@ -137,9 +141,12 @@ export class Connection {
   readonly probe: FourLetterProbe = (address, word, options) =>
     this.#probe({ ...address, tls: this.#access.tls }, word, options);
 
-  /** The newest transaction id that any server reports within a second; null if none does. */
+  /** Returns the highest zxid that any server reports within a second, or null if none does. */
   async readZxid(signal: AbortSignal): Promise<string | null> {
-    const responses = await Promise.all(this.#probeAll('srvr', signal).map((response) => response.catch(() => '')));
+    const ignoreFailure = ignoreError('The zxid of any other server is enough', { fallback: '' });
+    const responses = await Promise.all(
+      this.#probeAll('srvr', signal).map((response) => response.catch(ignoreFailure)),
+    );
     const newest = responses
       .map((response) => parseServerStatus(response).zxid ?? 0n)
       .reduce((max, zxid) => (zxid > max ? zxid : max), 0n);
@@ -153,14 +160,16 @@ export class Connection {
       if (tickMs === null) throw new ZkdError('failure', 'No server reports its tick time');
       return { tickMs, hasObservers };
     });
-    return Promise.any(responses).catch(() => ({ tickMs: null, hasObservers: false }));
+    const fallback = { tickMs: null, hasObservers: false };
+    return Promise.any(responses).catch(ignoreError('The tick time is optional', { fallback }));
   }
 
   /** Returns a better error if a node is missing because the chroot of the session does not exist. */
   async explain(error: unknown, session: ZooKeeperSession): Promise<unknown> {
     const { chroot } = session;
     if (chroot === null || !hasReason(error, 'no-node')) return error;
-    if ((await session.exists('/').catch(() => undefined)) !== null) return error;
+    const root = await session.exists('/').catch(ignoreError('The original error is reported'));
+    if (root !== null) return error;
     const servers = this.servers.map(formatServer).join();
     return new ZkdError('not-found', `The chroot "${chroot}" of the connection string does not exist`, {
       cause: error,

@@ -99,8 +99,9 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
     endpoints.push({ configured, address, socket, samples: await takeSeries(address, first, search) });
   }
   const kept = preferOneAddressFamily(endpoints);
-  // Without any answer, it is unknown which address the server uses.
-  return kept.length === 1 && !kept.some(hasResponded) ? kept.map((one) => ({ ...one, address: configured })) : kept;
+  // Without any response, it is unknown which address the server uses.
+  const isUnresolved = kept.length === 1 && !kept.some(hasResponded);
+  return isUnresolved ? kept.map((endpoint) => ({ ...endpoint, address: configured })) : kept;
 }
 
 /**
@@ -111,8 +112,9 @@ function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
   const ipv6 = endpoints.filter(({ address }) => isIPv6(address.host));
   const ipv4 = endpoints.filter((endpoint) => !ipv6.includes(endpoint));
   const prefersIpv6 = ipv4.length === 0 || ipv6.filter(hasResponded).length > ipv4.filter(hasResponded).length;
-  const [first, second] = prefersIpv6 ? [ipv6, ipv4] : [ipv4, ipv6];
-  return [...first, ...second.filter((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint))];
+  const preferred = prefersIpv6 ? ipv6 : ipv4;
+  const others = prefersIpv6 ? ipv4 : ipv6;
+  return [...preferred, ...others.filter((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint))];
 }
 
 /** Uses one connection at a time, and stops if nothing answers. */
@@ -164,14 +166,14 @@ async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: S
   return false;
 }
 
-/** Two addresses are one server if each request to one of them increments the counter that the other one reports. */
-async function isSameServer(one: Endpoint, other: Endpoint, search: ServerSearch): Promise<boolean> {
-  const areComparable = [one, other].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
+/** Returns whether two addresses are one server: each request to one must increment the counter of the other. */
+async function isSameServer(a: Endpoint, b: Endpoint, search: ServerSearch): Promise<boolean> {
+  const areComparable = [a, b].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
   const responsesOf = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);
-  if (!areComparable || !couldBeOneServer(responsesOf(one), responsesOf(other))) return false;
-  let previous = await takeSample(one.address, PROBE_TIMEOUT_MS, search);
+  if (!areComparable || !couldBeOneServer(responsesOf(a), responsesOf(b))) return false;
+  let previous = await takeSample(a.address, PROBE_TIMEOUT_MS, search);
   for (let round = 0; round < COMPARISON_ROUNDS; round += 1) {
-    for (const { address } of [other, one]) {
+    for (const { address } of [b, a]) {
       const sample = await takeSample(address, PROBE_TIMEOUT_MS, search);
       if (counterOf(sample) === undefined || !canFollow(previous, sample)) return false;
       previous = sample;

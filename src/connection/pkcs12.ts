@@ -1,6 +1,7 @@
 /** Converts a PKCS12 store to PEM. Node reads neither stores without a key nor those of Java 8. Loads at first use. */
 import forge from 'node-forge';
 import { messageOf } from '../errors.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const { asn1, pem, pkcs12, pki } = forge;
 
@@ -18,7 +19,8 @@ export function pkcs12ToPem(bytes: Buffer, passphrase: string): string | undefin
         return key ? pki.privateKeyToPem(key) : block('PRIVATE KEY', raw);
       });
     return blocks.join('');
-  } catch {
+  } catch (error) {
+    logIgnoredError('Another passphrase may open the store', error);
     return undefined;
   }
 }

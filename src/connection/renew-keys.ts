@@ -1,6 +1,7 @@
 /** Lets sessions survive a rotation of the keys with which they were opened. */
 import { sharesServer, type TlsOptions } from '../zookeeper/index.js';
 import type { Access } from './connection.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** The shortest time between two reads during an outage. */
 const MIN_READ_INTERVAL_MS = 1000;
@@ -14,7 +15,7 @@ export function withRenewedKeys(access: Access, read: () => Promise<Access>): Ac
   let nextReadAt = 0;
   const renew = async (): Promise<void> => {
     nextReadAt = Infinity;
-    const current = await read().catch(() => undefined);
+    const current = await read().catch(ignoreError('The current keys stay in use until the next read'));
     // The ensemble's keys are only for its own addresses.
     if (current?.tls && sharesServer(current.servers, access.servers)) tls = current.tls;
     nextReadAt = performance.now() + MIN_READ_INTERVAL_MS;

@@ -19,24 +19,24 @@ export async function findServerContainer(
   const isThisMachine =
     configuredName === hostname() ||
     isLoopback(ip) ||
-    Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === ip));
+    Object.values(networkInterfaces()).some((interfaces) => interfaces?.some(({ address }) => address === ip));
   const isEngineHost = remoteHost === null ? isThisMachine && !ownContainer : configuredName === remoteHost;
   const publishesAddress = ({ hostAddress, hostPort }: PortBinding): boolean =>
     isEngineHost && hostPort === port && [ip, ...WILDCARDS].includes(hostAddress);
+  const isOwnNetwork = (networkId: string): boolean =>
+    ownContainer?.networks.some(({ id }) => id === networkId) === true;
   const hasAddressOnNetwork = ({ name, networks }: ContainerSummary): boolean =>
     remoteHost === null &&
-    networks.some(
-      (one) =>
-        one.address === ip || (name === configuredName && ownContainer?.networks.some(({ id }) => id === one.id)),
-    );
-  const running = containers.find((one) => isUp(one) && (one.ports.some(publishesAddress) || hasAddressOnNetwork(one)));
+    networks.some(({ id, address }) => address === ip || (name === configuredName && isOwnNetwork(id)));
+  const running = containers.find(
+    (container) => isUp(container) && (container.ports.some(publishesAddress) || hasAddressOnNetwork(container)),
+  );
   if (running) return engine.findContainer(running.id);
   const pool = new WorkPool(MAX_CONCURRENT_INSPECTIONS);
   const stopped = containers.filter(
     ({ state, image }) => isEngineHost && state !== 'running' && /zookeeper/i.test(image),
   );
-  const [only, ...others] = (
-    await Promise.all(stopped.map(({ id }) => pool.run(() => engine.findContainer(id))))
-  ).filter((one) => one?.configuredPorts.some(publishesAddress));
-  return others.length === 0 ? only : undefined;
+  const details = await Promise.all(stopped.map(({ id }) => pool.run(() => engine.findContainer(id))));
+  const matches = details.filter((container) => container?.configuredPorts.some(publishesAddress));
+  return matches.length === 1 ? matches[0] : undefined;
 }

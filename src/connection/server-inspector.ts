@@ -16,6 +16,7 @@ import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js
 import type { Connection } from './connection.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
 import { findServerContainer } from './server-container.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface InspectorOptions {
   /** One for each server, in their order, or for the servers on the same hosts. */
@@ -91,12 +92,12 @@ export class ServerInspector {
     const container = await this.container(server);
     if (container?.state !== 'running') return undefined;
     const command = ['timeout', String(EXEC_TIMEOUT_MS / 1000), 'bash', '-c', ...script];
-    const result = await this.options.queryEngine((engine) =>
-      waitAtMost(
-        EXEC_TIMEOUT_MS,
-        engine.exec(container.id, { command }).catch(() => undefined),
-      ),
-    );
+    const result = await this.options.queryEngine((engine) => {
+      const running = engine
+        .exec(container.id, { command })
+        .catch(ignoreError('The container may have stopped, or have no bash'));
+      return waitAtMost(EXEC_TIMEOUT_MS, running);
+    });
     return result?.exitCode === 0 ? result.stdout.toString() : undefined;
   }
 
@@ -118,25 +119,29 @@ export class ServerInspector {
   ): Promise<string | undefined> {
     const configuredAddress = formatServer({ host: server.name ?? server.host, port: server.port });
     const url = this.#urls.get(configuredAddress);
-    if (url) {
-      const admin = this.#adminAt(url, server);
-      try {
-        return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
-      } catch (error) {
-        const reason = messageOf((error as Error).cause ?? error);
-        const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
-        if (!this.#warnings.has(warning)) this.options.warn(warning);
-        this.#warnings.add(warning);
-        return undefined;
-      }
+    if (!url) return this.#queryAdminInContainer(server, word);
+    const admin = this.#adminAt(url, server);
+    try {
+      return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
+    } catch (error) {
+      const reason = messageOf((error as Error).cause ?? error);
+      const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
+      if (!this.#warnings.has(warning)) this.options.warn(warning);
+      this.#warnings.add(warning);
+      return undefined;
     }
+  }
+
+  async #queryAdminInContainer(server: Address, word: string): Promise<string | undefined> {
     const containerFacts = await this.readContainerFacts(server);
     if (!containerFacts || containerFacts.get('admin.enableServer') === 'false') return undefined;
-    const read: AdminCommand = async (command) =>
-      (
-        await this.#runScript(server, [HTTP_GET_SCRIPT, containerFacts.get('admin.serverPort') ?? '8080', command])
-      )?.split('\r\n\r\n')[1] ?? '';
-    return queryAdmin(read, word).catch(() => undefined);
+    const port = containerFacts.get('admin.serverPort') ?? '8080';
+    const read: AdminCommand = async (command) => {
+      const response = await this.#runScript(server, [HTTP_GET_SCRIPT, port, command]);
+      const [, body = ''] = response?.split('\r\n\r\n') ?? [];
+      return body;
+    };
+    return queryAdmin(read, word).catch(ignoreError('The AdminServer is only a fallback for the client port'));
   }
 }
 
@@ -150,7 +155,8 @@ function urlsByServer(servers: readonly ServerAddress[], urls: readonly URL[]): 
   return new Map(
     urls.map((url, index) => {
       const onHost = servers.filter(({ host }) => host === url.hostname);
-      const server = onHost.length === 1 ? onHost[0] : urls.length === servers.length ? servers[index] : undefined;
+      const byOrder = urls.length === servers.length ? servers[index] : undefined;
+      const server = onHost.length === 1 ? onHost[0] : byOrder;
       if (!server)
         throw new ZkdError(
           'usage',

@@ -27,12 +27,15 @@ interface Content {
   readonly keys: () => KeyObject[];
 }
 
+/** The first four bytes of a JKS and of a JCEKS key store. */
+const JKS_MAGIC_NUMBERS = ['feedfeed', 'cececece'];
+
 /** Whether the bytes begin as a PKCS12 store does: a sequence whose first value is the version 3. */
 const isPkcs12 = (bytes: Buffer): boolean =>
   /^30(80|81..|82....|83......|[0-7].)02010330/.test(bytes.toString('hex', 0, 9));
 
-const fileError = (file: string, what: string, ...suggestions: string[]): ZkdError =>
-  new ZkdError('usage', `File ${JSON.stringify(file)} ${what}`, { suggestions, details: { file } });
+const fileError = (file: string, problem: string, ...suggestions: string[]): ZkdError =>
+  new ZkdError('usage', `File ${JSON.stringify(file)} ${problem}`, { suggestions, details: { file } });
 
 /** The result as a list, which is empty if it cannot be made. */
 function tryParse<T>(parse: () => T): T[] {
@@ -45,12 +48,13 @@ function tryParse<T>(parse: () => T): T[] {
 
 export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
   const { ca, cert, prefix } = files;
-  // Each file is read once: it may be a pipe.
+  // Each file is read only once, because it may be a pipe.
   const contents = new Map<string, Content>();
-  const read = async (file: string, what: string): Promise<Content> => {
-    const content =
-      contents.get(file) ??
-      (await decode(await readFileAtMost(file, { label: what, maxKilobytes: 1024 }), file, files));
+  const read = async (file: string, label: string): Promise<Content> => {
+    const cached = contents.get(file);
+    if (cached) return cached;
+    const bytes = await readFileAtMost(file, { label, maxKilobytes: 1024 });
+    const content = await decode(bytes, file, files);
     contents.set(file, content);
     return content;
   };
@@ -61,11 +65,10 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
   const { key: keyFile = cert } = files;
   const certContent = await read(cert, 'The client certificate');
   const keyContent = await read(keyFile, 'The private key');
-  if (certContent.certificates.length === 0)
-    throw fileError(
-      cert,
-      `has no certificate${keyContent.certificates.length > 0 ? `: --${prefix}-cert and --${prefix}-key are swapped` : ''}`,
-    );
+  if (certContent.certificates.length === 0) {
+    const hint = keyContent.certificates.length > 0 ? `: --${prefix}-cert and --${prefix}-key are swapped` : '';
+    throw fileError(cert, `has no certificate${hint}`);
+  }
   const keys = keyContent.keys();
   if (keys.length === 0) throw fileError(keyFile, `has no private key: give its file with --${prefix}-key`);
   for (const key of keys) {
@@ -91,14 +94,7 @@ const asPem = (certificates: readonly X509Certificate[]): Buffer =>
 
 async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Content> {
   const passphrases = [...files.passphrases, ''];
-  if (['feedfeed', 'cececece'].includes(bytes.toString('hex', 0, 4))) {
-    const stores = `-srckeystore ${asShellWord(file)} -destkeystore ${asShellWord(`${file.replace(/\.jks$/i, '')}.p12`)}`;
-    throw fileError(
-      file,
-      'is a Java key store (JKS): convert it to PKCS12',
-      `keytool -importkeystore ${stores} -deststoretype PKCS12`,
-    );
-  }
+  if (JKS_MAGIC_NUMBERS.includes(bytes.toString('hex', 0, 4))) throw javaKeyStoreError(file);
   if (isPkcs12(bytes)) {
     const { pkcs12ToPem } = await import('./pkcs12.js');
     for (const passphrase of passphrases) {
@@ -108,15 +104,7 @@ async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Con
     throw lockedFileError(file, 'a PKCS12 store', files);
   }
   const text = asUtf8(bytes).toString();
-  if (!text.includes('-----BEGIN ')) {
-    const keys = () =>
-      (['pkcs8', 'pkcs1', 'sec1'] as const).flatMap((type) =>
-        passphrases.flatMap((passphrase) =>
-          tryParse(() => createPrivateKey({ key: bytes, format: 'der', type, passphrase })),
-        ),
-      );
-    return { certificates: tryParse(() => new X509Certificate(bytes)), keys };
-  }
+  if (!text.includes('-----BEGIN ')) return decodeDer(bytes, passphrases);
   const decryptKey = (key: string): KeyObject => {
     const [decrypted] = passphrases.flatMap((passphrase) => tryParse(() => createPrivateKey({ key, passphrase })));
     if (decrypted) return decrypted;
@@ -132,9 +120,28 @@ async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Con
   return { certificates, keys: () => findPemBlocks(text, 'PRIVATE KEY').map(decryptKey) };
 }
 
-const lockedFileError = (file: string, what: string, { passphrases, prefix }: TlsFiles): ZkdError =>
-  fileError(
+function decodeDer(bytes: Buffer, passphrases: readonly string[]): Content {
+  const keys = () =>
+    (['pkcs8', 'pkcs1', 'sec1'] as const).flatMap((type) =>
+      passphrases.flatMap((passphrase) =>
+        tryParse(() => createPrivateKey({ key: bytes, format: 'der', type, passphrase })),
+      ),
+    );
+  return { certificates: tryParse(() => new X509Certificate(bytes)), keys };
+}
+
+function javaKeyStoreError(file: string): ZkdError {
+  const converted = `${file.replace(/\.jks$/i, '')}.p12`;
+  const stores = `-srckeystore ${asShellWord(file)} -destkeystore ${asShellWord(converted)}`;
+  return fileError(
     file,
-    `is ${what}, ${passphrases.length > 0 ? 'and the passphrase does not open it' : 'which needs a passphrase'}`,
-    `--${prefix}-passphrase-file FILE, or the variable ZKD_${prefix.toUpperCase().replace('-', '_')}_PASSPHRASE`,
+    'is a Java key store (JKS): convert it to PKCS12',
+    `keytool -importkeystore ${stores} -deststoretype PKCS12`,
   );
+}
+
+function lockedFileError(file: string, kind: string, { passphrases, prefix }: TlsFiles): ZkdError {
+  const problem = passphrases.length > 0 ? 'and the passphrase does not open it' : 'which needs a passphrase';
+  const variable = `ZKD_${prefix.toUpperCase().replace('-', '_')}_PASSPHRASE`;
+  return fileError(file, `is ${kind}, ${problem}`, `--${prefix}-passphrase-file FILE, or the variable ${variable}`);
+}

@@ -66,9 +66,9 @@ async function speaksOtherProtocol(address: Address, probe: FourLetterProbe, sig
 }
 
 function mismatchError(address: Address): ZkdError {
-  const where = formatServer(address);
+  const server = formatServer(address);
   const tlsProblem = address.tls ? NO_TLS : TLS_ONLY;
-  return new ZkdError('zookeeper-unavailable', `${where} ${tlsProblem}`, {
-    details: { reason: 'tls-failed', address: where, tlsProblem },
+  return new ZkdError('zookeeper-unavailable', `${server} ${tlsProblem}`, {
+    details: { reason: 'tls-failed', address: server, tlsProblem },
   });
 }

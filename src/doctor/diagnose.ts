@@ -5,9 +5,9 @@ import * as identity from './checks/identity.js';
 import { checkLog } from './checks/log.js';
 import * as machine from './checks/machine.js';
 import { checkSavedLogs } from './checks/saved-logs.js';
-import * as speed from './checks/performance.js';
+import * as performance from './checks/performance.js';
 import * as tree from './checks/tree.js';
-import * as upkeep from './checks/operations.js';
+import * as operations from './checks/operations.js';
 import type { SavedLog } from './examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { combineFindings, type Check, type Finding, type OptionalCheck } from './finding.js';
@@ -27,8 +27,8 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   persistence: machine.checkPersistence,
   memory: machine.checkMemory,
   'file-descriptors': machine.checkFileDescriptors,
-  'slow-disk': speed.checkSlowDisk,
-  load: speed.checkLoad,
+  'slow-disk': performance.checkSlowDisk,
+  load: performance.checkLoad,
   connections: clients.checkConnections,
   watches: clients.checkWatches,
   'session-timeouts': clients.checkSessionTimeouts,
@@ -36,11 +36,11 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   'tree-size': tree.checkTreeSize,
   'large-znodes': tree.checkLargeZnodes,
   counters: tree.checkCounters,
-  'open-access': upkeep.checkOpenAccess,
-  certificates: upkeep.checkCertificates,
-  security: upkeep.checkSecurity,
-  release: upkeep.checkRelease,
-  monitoring: upkeep.checkMonitoring,
+  'open-access': operations.checkOpenAccess,
+  certificates: operations.checkCertificates,
+  security: operations.checkSecurity,
+  release: operations.checkRelease,
+  monitoring: operations.checkMonitoring,
 };
 
 export interface CheckResult<Text = Suggestion> extends Finding<Text> {
@@ -62,7 +62,7 @@ export function withSavedLogs(checks: readonly CheckResult[], logs: readonly Sav
   if (!live) return [...checks, result];
   return checks.map((check) => {
     if (check === live) return result;
-    const cures = check.cures.map((fix) => (fix === ensemble.SAVE_LOGS ? 'See the check "log"' : fix));
-    return { ...check, cures };
+    const fixes = check.cures.map((fix) => (fix === ensemble.SAVE_LOGS ? 'See the check "log"' : fix));
+    return { ...check, cures: fixes };
   });
 }

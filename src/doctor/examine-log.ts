@@ -2,6 +2,7 @@
 import { analyzeLog, type LogAnalysis, type MemberView } from '../cluster/index.js';
 import type { InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails, LogLine } from '../engine/index.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export type ServerLog = LogAnalysis;
 
@@ -23,5 +24,5 @@ export function examineLog(
     const lines: LogLine[] = [];
     for await (const line of engine.logs(container.id, { tail: MAX_LOG_LINES, signal })) lines.push(line);
     return analyzeLog(lines, { nowMs: await engine.readClock(), state });
-  }).catch(() => undefined);
+  }).catch(ignoreError('The check of the log is reported as unknown'));
 }

@@ -3,12 +3,19 @@ import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails } from '../engine/index.js';
 import { hasCode, hasReason } from '../errors.js';
-import { KEEPER_VERSION, parsePairs, type Address, type ServerProbe } from '../zookeeper/index.js';
+import {
+  KEEPER_VERSION,
+  parsePairs,
+  type Address,
+  type ServerProbe,
+  type ZooKeeperSession,
+} from '../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
 import { examineLog } from './examine-log.js';
 import type { ProbeSessions } from './probe-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
+import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
 export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine'> {
   readonly connection: Connection;
@@ -25,7 +32,9 @@ export const tryProbe = (
   word: string,
   { inspector, signal }: ExaminationContext,
 ): Promise<string | undefined> =>
-  inspector.probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => undefined);
+  inspector
+    .probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal })
+    .catch(ignoreError('The checks that need this response are reported as unknown'));
 
 export async function examineServer(
   address: Address,
@@ -107,6 +116,7 @@ async function findRejectedWords(address: Address, { connection, signal }: Exami
       await connection.probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
     } catch (error) {
       if (hasReason(error, 'not-whitelisted')) rejected.push(word);
+      else logIgnoredError('Only a rejection by the whitelist matters here', error);
     }
   }
   return rejected;
@@ -149,28 +159,31 @@ function isPortExposed(address: Address, container: ContainerDetails | undefined
   );
 }
 
-/** Reads the root's ACL instead of writing. */
+/** Returns whether a client without credentials could write. It reads the root's ACL instead of writing. */
 async function checkAnonymousWrites(
   address: Address,
   { connection, probe, signal }: ExaminationContext,
 ): Promise<boolean | undefined> {
-  const context = { timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const options = { timeoutMs: PROBE_TIMEOUT_MS, signal };
   if (address.tls?.cert) {
     const { ca, serverName } = address.tls;
-    const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, context);
-    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, context);
+    const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, options);
+    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, options);
     const attempts = [withoutTls, withoutCertificate];
     if (attempts.every(({ outcome }) => outcome === 'closed')) return false;
     if (attempts.every(({ outcome }) => outcome !== 'done')) return undefined;
   }
-  return connection.withProbeSession(address, { ...context, auth: [] }, (session) =>
-    session.getAcl('/').then(
-      ({ acl }) =>
-        acl.some(
-          ({ scheme, permissions }) =>
-            scheme === 'world' && (permissions.includes('create') || permissions.includes('admin')),
-        ),
-      (error: unknown) => (hasCode(error, 'denied') ? false : undefined),
-    ),
-  );
+  return connection.withProbeSession(address, { ...options, auth: [] }, isRootWritableByAnyone);
+}
+
+async function isRootWritableByAnyone(session: ZooKeeperSession): Promise<boolean | undefined> {
+  try {
+    const { acl } = await session.getAcl('/');
+    const granted = acl.filter(({ scheme }) => scheme === 'world').flatMap(({ permissions }) => permissions);
+    return granted.includes('create') || granted.includes('admin');
+  } catch (error) {
+    if (hasCode(error, 'denied')) return false;
+    logIgnoredError('The check of open access is reported as unknown', error);
+    return undefined;
+  }
 }

@@ -56,7 +56,8 @@ export async function confirmOrphans(
   const orphans: string[] = [];
   for (const id of suspects.filter((suspect) => !dump.timeouts.has(suspect))) {
     for (const path of dump.ephemerals.get(id) ?? []) {
-      if ((await session.exists(path))?.ephemeralOwner === id) orphans.push(path);
+      const stat = await session.exists(path);
+      if (stat?.ephemeralOwner === id) orphans.push(path);
     }
   }
   return orphans;

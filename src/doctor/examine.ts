@@ -14,11 +14,12 @@ import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { parseConnectString, type Address, type ServerAddress, type ServerProbe } from '../zookeeper/index.js';
 import { examineNonMembers } from './examine-non-members.js';
-import { examineServer } from './examine-server.js';
+import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
-import type { Certificate, Facts, IdentityFacts } from './facts.js';
+import type { Certificate, Facts, IdentityFacts, TreeFacts } from './facts.js';
 import { isLeader } from './finding.js';
 import { ProbeSessions } from './probe-sessions.js';
+import type { ServerFacts } from './server-facts.js';
 import { surveyTree } from './survey-tree.js';
 
 export interface DoctorRequest extends InspectorOptions {
@@ -34,7 +35,7 @@ export interface DoctorRequest extends InspectorOptions {
 type ServerCheck = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkExternalServers>>['view']> };
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
-  const { connection, own, probe, signal, onTreeProgress } = request;
+  const { connection, own, probe, signal } = request;
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, request);
   const context = { ...request, inspector, probeSessions: new ProbeSessions(connection, signal) };
@@ -42,58 +43,72 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
     ? checkStatus(own.engine, own.name, probe)
     : checkExternalServers(connection, { probe, signal }));
   const { cluster, suggestions } = check.status;
-  const found = check.view.survey?.servers ?? [];
-  const addressOf = (name: string): Address =>
-    found.find((server) => server.name === name)?.address ?? {
-      ...connection.addresses[0],
-      ...(parseConnectString(name).servers[0] as ServerAddress),
-    };
-  const isBalanced = ({ address }: Member): boolean => found.some((one) => one.name === address && one.isBalanced);
-  // The servers behind a balancer would be counted twice.
-  const members = cluster.members.every(isBalanced)
-    ? cluster.members
-    : cluster.members.filter((one) => !isBalanced(one));
-  for (const member of members.filter(isBalanced)) context.inspector.ignoreContainer(addressOf(member.address));
-  const servers = await Promise.all(
-    members.flatMap((member) =>
-      check.view.members
-        .filter(({ id }) => id === member.id)
-        .map(async (view) => ({
-          ...(await examineServer(addressOf(member.address), member, view, context)),
-          causeKind: check.causeKinds.get(member.id),
-        })),
-    ),
-  );
-  // The leader knows all sessions, and a follower has more time.
-  const healthyAddresses = servers
+  const addressOf = (name: string): Address => findAddress(name, check, connection);
+
+  const balancers = cluster.members.filter((member) => isBalancer(member, check));
+  const direct = cluster.members.filter((member) => !balancers.includes(member));
+  // Balancers are examined only if there is nothing else, because the servers behind them would be counted twice.
+  const hasOnlyBalancers = direct.length === 0 && balancers.length > 0;
+  if (hasOnlyBalancers) for (const { address } of balancers) inspector.ignoreContainer(addressOf(address));
+  const servers = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
+
+  // The leader comes last. It knows all sessions, while a follower has more time for reading the tree.
+  const healthy = servers
     .filter(({ hasCommitted }) => hasCommitted)
-    .sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)))
-    .map(({ name }) => addressOf(name));
-  const tree =
-    healthyAddresses[0] &&
-    onTreeProgress &&
-    (await connection.withProbeSession(healthyAddresses[0], { signal }, (session) =>
-      surveyTree(session, signal, onTreeProgress),
-    ));
-  if (onTreeProgress && !tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
-  const sessions = await readEphemerals(
-    members.some(isBalanced) ? undefined : healthyAddresses.at(-1),
-    servers.some((one) => one.hasCommitted && isLeader(one)),
-    context,
-  );
+    .sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
+  const healthyAddresses = healthy.map(({ name }) => addressOf(name));
+  const tree = await examineTree(healthyAddresses[0], request);
+  const dumpAddress = hasOnlyBalancers ? undefined : healthyAddresses.at(-1);
+  const sessions = await readEphemerals(dumpAddress, healthy.some(isLeader), context);
   return {
     nowMs: Date.now(),
     servers,
-    identity: identityOf(check, cluster.members.filter(isBalanced)),
+    identity: identityOf(check, balancers),
     chroot: connection.chroot,
     voters: cluster.size,
-    cures: own ? suggestions : [],
+    statusFixes: own ? suggestions : [],
     tree,
     ...sessions,
     nonMembers: await examineNonMembers(check, servers, addressOf, context),
     security: check.security,
     certificates: await readCertificates(check, request),
   };
+}
+
+function findAddress(name: string, { view }: ServerCheck, connection: Connection): Address {
+  const surveyed = view.survey?.servers.find((server) => server.name === name);
+  if (surveyed) return surveyed.address;
+  return { ...connection.addresses[0], ...(parseConnectString(name).servers[0] as ServerAddress) };
+}
+
+function isBalancer({ address }: Member, { view }: ServerCheck): boolean {
+  return view.survey?.servers.some(({ name, isBalanced }) => name === address && isBalanced) === true;
+}
+
+function examineMembers(
+  members: readonly Member[],
+  check: ServerCheck,
+  context: ExaminationContext,
+): Promise<ServerFacts[]> {
+  const examinations = members.flatMap((member) => {
+    const views = check.view.members.filter(({ id }) => id === member.id);
+    return views.map(async (view) => {
+      const facts = await examineServer(findAddress(member.address, check, context.connection), member, view, context);
+      return { ...facts, causeKind: check.causeKinds.get(member.id) };
+    });
+  });
+  return Promise.all(examinations);
+}
+
+/** Reads the whole tree through one server, if that was requested. Warns if it cannot be read. */
+async function examineTree(address: Address | undefined, request: DoctorRequest): Promise<TreeFacts | undefined> {
+  const { connection, signal, onTreeProgress } = request;
+  if (!onTreeProgress) return undefined;
+  const tree =
+    address &&
+    (await connection.withProbeSession(address, { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
+  if (!tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
+  return tree;
 }
 
 function identityOf({ view }: ServerCheck, balancers: readonly Member[]): IdentityFacts | undefined {
@@ -131,17 +146,18 @@ async function readCertificates(
       })),
     ];
   }
-  const expiryOf = (pem: string): string => new Date(new X509Certificate(pem).validTo).toISOString();
-  const [authorities = [], chain = []] = [tls.ca, tls.cert].map((file) =>
-    findPemBlocks(file?.toString() ?? '', 'CERTIFICATE').map(expiryOf),
-  );
+  const chainExpiries = readExpiries(tls.cert);
+  // It is unknown which of several CAs the servers use, so only the one that expires last is checked.
+  const caExpiries = readExpiries(tls.ca).sort().slice(-1);
   return [
     ...memberCertificates,
-    ...chain.map((expiresAt) => ({ subject: '--tls-cert', expiresAt, fix })),
-    // Of several, it is unknown which one the servers need.
-    ...authorities
-      .sort()
-      .slice(-1)
-      .map((expiresAt) => ({ subject: '--tls-ca', expiresAt, fix })),
+    ...chainExpiries.map((expiresAt) => ({ subject: '--tls-cert', expiresAt, fix })),
+    ...caExpiries.map((expiresAt) => ({ subject: '--tls-ca', expiresAt, fix })),
   ];
+}
+
+/** Returns the time at which each certificate in a PEM file expires, in ISO 8601. */
+function readExpiries(file: Buffer | string | undefined): string[] {
+  const blocks = findPemBlocks(file?.toString() ?? '', 'CERTIFICATE');
+  return blocks.map((pem) => new Date(new X509Certificate(pem).validTo).toISOString());
 }

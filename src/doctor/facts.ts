@@ -60,8 +60,8 @@ export interface Facts {
   readonly chroot?: string | undefined;
   /** Of the whole ensemble, named or not. */
   readonly voters: number;
-  /** Those of `cluster status`, for an ensemble of zkd. */
-  readonly cures: readonly Suggestion[];
+  /** The fixes that `cluster status` suggests. Empty unless zkd manages the ensemble. */
+  readonly statusFixes: readonly Suggestion[];
   readonly ephemeralBytes: ReadonlyMap<string, number> | undefined;
   /** Ephemeral znodes whose session does not exist. */
   readonly orphans: readonly string[] | undefined;

@@ -21,16 +21,23 @@ export type OptionalCheck = (facts: Facts) => Finding | undefined;
 
 const findingFactory =
   (status: Finding['status']) =>
-  (message: string, ...cures: readonly Suggestion[]): Finding => ({ status, message, cures });
+  (message: string, ...fixes: readonly Suggestion[]): Finding => ({ status, message, cures: fixes });
 export const fail = findingFactory('fail');
 export const warn = findingFactory('warn');
 export const unknown = findingFactory('unknown');
 export const pass = findingFactory('pass');
 
-/** All failures and warnings, or else all that is unknown, or else all that has passed. */
+/** The finding of a check that cannot be made, because the server does not respond. */
+export const NO_RESPONSE = unknown('no answer');
+
+/** Returns whether a finding says nothing except that the servers do not respond. */
+export const isNoResponse = (finding: Finding): boolean => finding === NO_RESPONSE;
+
+/** Merges findings into one with the worst status. It keeps the messages of that status, and of all warnings. */
 export function combineFindings(findings: readonly Finding[]): Finding {
-  const status = STATUSES.find((one) => findings.some((other) => other.status === one)) ?? 'unknown';
-  const relevant = findings.filter((one) => one.status === status || one.status === 'warn');
+  if (findings.length > 0 && findings.every(isNoResponse)) return NO_RESPONSE;
+  const status = STATUSES.find((candidate) => findings.some((finding) => finding.status === candidate)) ?? 'unknown';
+  const relevant = findings.filter((finding) => finding.status === status || finding.status === 'warn');
   return {
     status,
     message: [...new Set(relevant.map(({ message }) => message))].join('; '),
@@ -38,18 +45,22 @@ export function combineFindings(findings: readonly Finding[]): Finding {
   };
 }
 
-/** Starts each message with the names of the servers that have it, unless all do. */
-export function prefixServerNames(found: readonly (Finding & { readonly name: string })[]): Finding[] {
-  return found.map((one) => {
-    const names = found.filter(({ message }) => message === one.message).map(({ name }) => name);
-    return names.length === found.length ? one : { ...one, message: `${names.join(', ')}: ${one.message}` };
+/** Prefixes each message with the names of the servers that have it, unless all servers do. */
+export function prefixServerNames(results: readonly { readonly name: string; readonly finding: Finding }[]): Finding[] {
+  return results.map(({ finding }) => {
+    const names = results.filter((other) => other.finding.message === finding.message).map(({ name }) => name);
+    if (names.length === results.length) return finding;
+    return { ...finding, message: `${names.join(', ')}: ${finding.message}` };
   });
 }
 
-export const checkEachServer =
-  (check: (server: ServerFacts, facts: Facts) => Finding): Check =>
-  (facts) =>
-    combineFindings(prefixServerNames(facts.servers.map((server) => ({ ...check(server, facts), name: server.name }))));
+/** Turns the check of one server into a check of all servers. */
+export function checkEachServer(check: (server: ServerFacts, facts: Facts) => Finding): Check {
+  return (facts) => {
+    const results = facts.servers.map((server) => ({ name: server.name, finding: check(server, facts) }));
+    return combineFindings(prefixServerNames(results));
+  };
+}
 
 const parseNumber = (text: string | undefined): number | undefined =>
   text && Number.isFinite(Number(text)) ? Number(text) : undefined;
@@ -78,13 +89,13 @@ export function appliesVariables({ container, settings }: ServerFacts, text: str
 /** A cure in the user's terms: flags of `cluster up`, a variable of the official image, or else `other`. */
 export function suggestChange(
   server: ServerFacts,
-  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly other: string },
+  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
 ): Suggestion {
   const { container } = server;
   const cluster = container?.labels['zkd.cluster'];
   if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
   if (variants.variable === undefined || !container || !appliesVariables(server, variants.variable))
-    return variants.other;
+    return variants.general;
   const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
   // The present value is not repeated, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && container.env[name])
@@ -102,7 +113,7 @@ export const suggestSetting = (
   suggestChange(server, {
     flags: ['--set', `${key}=${value}`],
     variable: `${variable}=${value}`,
-    other: `In zoo.cfg: ${key}=${value}`,
+    general: `In zoo.cfg: ${key}=${value}`,
   });
 
 /** The doctor's own, and `ruok` for health checks and Solr. */
@@ -121,8 +132,6 @@ export function suggestWhitelist(server: ServerFacts): Suggestion {
     'ZOO_4LW_COMMANDS_WHITELIST',
   );
 }
-
-export const NO_RESPONSE = unknown('no answer');
 
 /** Whether the server is known to allow the word. */
 function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): boolean {

@@ -7,6 +7,7 @@ import { hasCode, hasReason, ZkdError } from '../errors.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Address, ZooKeeperSession } from '../zookeeper/index.js';
 import { SLOW_WRITE_MS, type Activity } from './server-facts.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_WRITES = 3;
@@ -48,6 +49,7 @@ export class ProbeSessions {
       } catch (error) {
         if (!(error instanceof ZkdError) || signal.aborted) throw error;
         const isRejected = hasCode(error, 'denied') && connection.credentials.length > 0;
+        if (!isRejected) logIgnoredError('The checks work without a timed write', error);
         return { ownSession: undefined, loginError: isRejected ? error.message : undefined };
       } finally {
         await session?.close();

@@ -28,13 +28,19 @@ export async function surveyTree(
   const ancestors: { readonly path: string; listBytes: number; nodes: number }[] = [];
   let nodes = 0;
   for await (const { path, depth, stat, isDenied } of walk(session, '/', { signal })) {
-    if ((nodes += 1) % 1000 === 0) onProgress(nodes);
+    nodes += 1;
+    if (nodes % 1000 === 0) onProgress(nodes);
     ancestors[depth] = { path, listBytes: 0, nodes: 0 };
     const parent = ancestors[depth - 1];
-    const top = ancestors[1];
-    if (parent)
-      facts.largestList = maxPeak(facts.largestList, parent.path, (parent.listBytes += wireBytes(nodeName(path))));
-    if (top) facts.largestSubtree = maxPeak(facts.largestSubtree, top.path, (top.nodes += 1));
+    const topLevel = ancestors[1];
+    if (parent) {
+      parent.listBytes += wireBytes(nodeName(path));
+      facts.largestList = maxPeak(facts.largestList, parent.path, parent.listBytes);
+    }
+    if (topLevel) {
+      topLevel.nodes += 1;
+      facts.largestSubtree = maxPeak(facts.largestSubtree, topLevel.path, topLevel.nodes);
+    }
     facts.isComplete &&= !isDenied;
     if (!stat || isReserved(path, null)) continue;
     const { dataLength, version, ephemeralOwner: owner } = stat;

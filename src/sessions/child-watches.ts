@@ -12,6 +12,8 @@ import {
   type SessionReport,
   type SessionlessLookupContext,
 } from './lookup.js';
+import { ignoreError } from '../runtime/ignore-error.js';
+import { formatCount } from '../runtime/text/plural.js';
 
 type SendWord = (server: DistinctServer, word: string) => Promise<string>;
 
@@ -40,9 +42,15 @@ export async function readServerSessionData(
 ): Promise<ServerSessionData> {
   if (!withWatches) return { owners: await readOwners(lookup, []), servers: undefined };
   const { connection, signal } = lookup;
-  const { probe } = new (await loadServerInspector()).ServerInspector(connection, lookup);
-  const send: SendWord = async ({ address, isBalanced }, word) =>
-    isBalanced ? '' : probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => '');
+  const { ServerInspector } = await loadServerInspector();
+  const { probe } = new ServerInspector(connection, lookup);
+  const send: SendWord = async ({ address, isBalanced }, word) => {
+    if (isBalanced) return '';
+    const options = { timeoutMs: PROBE_TIMEOUT_MS, signal };
+    return probe(address, word, options).catch(
+      ignoreError('The child watches are reported as unknown', { fallback: '' }),
+    );
+  };
   const servers = await connection.findServers(signal);
   const totalsBefore = await Promise.all(servers.map((server) => readTotal(server, send)));
   const owners = await readOwners(lookup, [], true);
@@ -102,6 +110,6 @@ function explainUnknown({ name, childWatches, isExact }: ServerWatches): string 
     return `the child watches on ${name} are unknown, because there is no count from "mntr". ${adviseWhitelist(['mntr'])} if it is missing there`;
   if (!isExact)
     return `the watches on ${name} are changing, so its child watches are unknown: about ${childWatches} in total`;
-  const amount = childWatches === 1 ? '1 child watch' : `${childWatches} child watches`;
+  const amount = formatCount(childWatches, 'child watch', 'child watches');
   return `${name} has ${amount}, but ZooKeeper does not report which of its sessions they belong to`;
 }

@@ -4,6 +4,7 @@ import { hasReason } from '../errors.js';
 import { parsePairs, parseConnections, type Address } from '../zookeeper/index.js';
 import { hostOf } from './identify-owner.js';
 import type { SessionlessLookupContext } from './lookup.js';
+import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
 const PROBE_TIMEOUT_MS = 1000;
 const REQUIRED_CONNECTIONS = 2;
@@ -14,22 +15,28 @@ const REQUIRED_CONNECTIONS = 2;
  */
 export async function mayExceedConnectionLimit(lookup: SessionlessLookupContext): Promise<boolean> {
   const { connection, signal } = lookup;
-  const inspector = new (await loadServerInspector()).ServerInspector(connection, { ...lookup, warn: () => undefined });
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, { ...lookup, warn: () => undefined });
   const isNearLimit = async (address: Address): Promise<boolean> => {
     const query = (word: string): Promise<string> =>
       inspector.probeAnyServer(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
-    const connections = await query('cons').catch((error: unknown) =>
-      hasReason(error, 'not-whitelisted') ? null : undefined,
-    );
-    // Without this list the command's own session is not shown anyway, so nothing is lost by being careful.
-    if (typeof connections !== 'string') return connections === null;
-    const limit = Number(parsePairs(await query('conf').catch(() => '')).get('maxClientCnxns'));
+    let connections: string;
+    try {
+      connections = await query('cons');
+    } catch (error) {
+      logIgnoredError('The lookup of the sessions reports this server', error);
+      // Without `cons`, the command's own session is not listed anyway, so assuming the worst costs nothing.
+      return hasReason(error, 'not-whitelisted');
+    }
+    const settings = await query('conf').catch(ignoreError('An unknown limit counts as none', { fallback: '' }));
+    const limit = Number(parsePairs(settings).get('maxClientCnxns'));
     const counts = new Map<string, number>();
     for (const host of parseConnections(connections).map((client) => hostOf(client.address)))
       counts.set(host, (counts.get(host) ?? 0) + 1);
     const maxCount = Math.max(0, ...counts.values());
     return limit > 0 && maxCount + REQUIRED_CONNECTIONS > limit;
   };
-  const results = await Promise.all((await connection.resolveAddresses()).map(isNearLimit));
+  const addresses = await connection.resolveAddresses();
+  const results = await Promise.all(addresses.map(isNearLimit));
   return results.includes(true);
 }

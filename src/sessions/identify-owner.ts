@@ -18,12 +18,10 @@ export function identifyOwner(
   const connection = session === null ? undefined : view.connections.get(session);
   const known = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
   if (connection) return { ...known, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
-  const cause = explainMissingConnection(session, view);
-  // Without a connection, the client's own information proves nothing.
-  return {
-    ...known,
-    ...(view.isComplete ? unknownOwner(cause) : withDeclared(unknownOwner(cause), declared, clients)),
-  };
+  const unidentified = unknownOwner(explainMissingConnection(session, view));
+  // If the session certainly has no connection, the client's own information may be out of date.
+  if (view.isComplete) return { ...known, ...unidentified };
+  return { ...known, ...withDeclared(unidentified, declared, clients) };
 }
 
 type Identification = Pick<Owner, 'container' | 'certainty' | 'cause'>;
@@ -80,7 +78,8 @@ function explainMissingConnection(session: string | null, view: SessionsView): s
   const remainingMs = expiry === undefined ? view.timeouts.get(session) : Math.max(0, expiry - view.nowMs);
   if (remainingMs === undefined && !view.timeouts.has(session))
     return view.hasAllSessions ? 'the session is over' : 'it has no connection';
-  return `disconnected, expires within ${remainingMs === undefined || remainingMs === null ? 'the session timeout' : formatDurationMs(remainingMs)}`;
+  const remaining = typeof remainingMs === 'number' ? formatDurationMs(remainingMs) : 'the session timeout';
+  return `disconnected, expires within ${remaining}`;
 }
 
 /**

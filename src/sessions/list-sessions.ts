@@ -43,12 +43,17 @@ export function listSessions(
       ephemerals: view.ephemerals === null ? null : (view.ephemerals.get(id)?.length ?? 0),
       watches: watchedPathsOf(id, view)?.length ?? null,
       childWatches: null,
-      connected: connection ? true : view.isComplete ? false : null,
+      connected: isConnected(id, view),
       lastOperation: connection?.lastOperation ?? null,
       containerGone: isContainerGone(declared.get(id), clients),
       owner,
     };
   });
+}
+
+function isConnected(id: string, { connections, isComplete }: SessionsView): boolean | null {
+  if (connections.has(id)) return true;
+  return isComplete ? false : null;
 }
 
 /** Returns null if they are unknown. Only the member that a session is connected to knows its watches. */

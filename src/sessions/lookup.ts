@@ -7,12 +7,13 @@ import {
   type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../errors.js';
-import { readClients, type Clients } from './clients.js';
+import { readClients, type Clients, type ClientContainer } from './clients.js';
 import { hostOf, identifyOwner } from './identify-owner.js';
 import { listSessions, type SessionEntry } from './list-sessions.js';
 import type { DeclaredOwner, Owner } from './owner.js';
 import { readDeclarations } from './read-declarations.js';
 import { readSessions, type SessionsView } from './read-sessions.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 /** How long to wait for a member that does not answer. */
 const PROBE_TIMEOUT_MS = 2000;
@@ -41,7 +42,8 @@ export async function readOwners(
   withWatches = false,
 ): Promise<Owners> {
   const { connection, signal, queryEngine, warn } = lookup;
-  const inspector = new (await loadServerInspector()).ServerInspector(connection, lookup);
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, lookup);
   const servers = await connection.findServers(signal);
   const view = await readSessions(servers, inspector, {
     timeoutMs: PROBE_TIMEOUT_MS,
@@ -58,10 +60,10 @@ export async function readOwners(
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
   const ids = new Set(declared.map((owner) => owner?.container));
-  const clients = await queryEngine((engine) =>
-    readClients(engine, ({ id, addresses: own }) => ids.has(id) || own.some((address) => addresses.has(address))),
-  );
-  return { view, clients, of: (id, own) => identifyOwner(id, own, view, clients) };
+  const isClient = (container: ClientContainer): boolean =>
+    ids.has(container.id) || container.addresses.some((address) => addresses.has(address));
+  const clients = await queryEngine((engine) => readClients(engine, isClient));
+  return { view, clients, of: (session, declaration) => identifyOwner(session, declaration, view, clients) };
 }
 
 function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {
@@ -113,10 +115,14 @@ async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: L
     for await (const { path, stat, isDenied } of walk(session, '/', { signal })) {
       isTreeComplete &&= !isDenied;
       const owner = stat?.ephemeralOwner;
-      if (owner && !ephemerals.get(owner)?.push(path)) ephemerals.set(owner, [path]);
+      if (!owner) continue;
+      const paths = ephemerals.get(owner) ?? [];
+      paths.push(path);
+      ephemerals.set(owner, paths);
     }
   } catch (error) {
     if (!hasReason(error, 'no-auth', 'no-node')) throw error;
+    logIgnoredError('The sessions are listed without their ephemeral znodes', error);
     return view;
   }
   const found = [...ephemerals.keys()].map((id) => [id, null] as const);

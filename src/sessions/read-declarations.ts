@@ -4,6 +4,7 @@ import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { readDeclaration } from './declared-owner.js';
 import type { DeclaredOwner } from './owner.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const MAX_CONCURRENT_READS = 64;
 /** Clients write it into all of their nodes, so a few are enough. */
@@ -24,6 +25,7 @@ export async function readDeclarations(
       if (declaration) declared.set(owner, declaration);
     } catch (error) {
       if (!(error instanceof ZkdError) || error.code === 'zookeeper-unavailable') throw error;
+      logIgnoredError('The node may be gone or unreadable', error);
     }
   });
   return declared;

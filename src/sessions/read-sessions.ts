@@ -84,7 +84,8 @@ async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Pro
     while (responses.length < MAX_BALANCER_QUERIES) {
       const response = await query(word);
       responses.push(response);
-      if (response instanceof Error ? !hasReason(response, 'not-serving') : isEnough(response)) break;
+      const isDone = response instanceof Error ? !hasReason(response, 'not-serving') : isEnough(response);
+      if (isDone) break;
     }
     return responses;
   };
@@ -104,27 +105,12 @@ export async function readSessions(
   options: ReadSessionsOptions,
 ): Promise<SessionsView> {
   const { signal, withWatches = false, now } = options;
-  const responses = withoutUnusedAddresses(await Promise.all(servers.map((one) => queryServer(one, probes, options))));
+  const allResponses = await Promise.all(servers.map((server) => queryServer(server, probes, options)));
+  const responses = withoutUnusedAddresses(allResponses);
   signal.throwIfAborted();
-  const connections = new Map<string, MemberConnection>();
-  for (const { cons, conf } of responses) {
-    const configuration = conf instanceof Error ? undefined : parseServerConfiguration(conf);
-    // A standalone server calls itself 0, and is member 1 in the status.
-    const member =
-      configuration?.serverId === 0 && configuration.servers.size === 0 ? 1 : (configuration?.serverId ?? null);
-    for (const connection of cons instanceof Error ? [] : parseConnections(cons))
-      connections.set(connection.session, newestConnection({ ...connection, member }, connections));
-  }
+  const connections = mergeConnections(responses);
   const dumps = responses.flatMap(({ dump }) => (dump instanceof Error ? [] : parseDump(dump, now())));
-  const failures = responses.flatMap(({ server, cons }) =>
-    cons instanceof Error
-      ? {
-          server: server.name,
-          cause: cons.message,
-          ...(hasReason(cons, 'not-whitelisted') && { isRejected: true as const }),
-        }
-      : [],
-  );
+  const failures = listFailures(responses);
   const balancers = servers.filter(({ isBalanced }) => isBalanced).map(({ name }) => name);
   const isComplete = failures.length === 0 && coversAllMembers(responses.map(({ conf }) => conf));
   // Only its own server knows a local session.
@@ -145,6 +131,32 @@ export async function readSessions(
     isComplete,
     nowMs: now(),
   };
+}
+
+function mergeConnections(responses: readonly ServerResponses[]): Map<string, MemberConnection> {
+  const connections = new Map<string, MemberConnection>();
+  for (const { cons, conf } of responses) {
+    if (cons instanceof Error) continue;
+    const member = memberIdOf(conf);
+    for (const connection of parseConnections(cons))
+      connections.set(connection.session, newestConnection({ ...connection, member }, connections));
+  }
+  return connections;
+}
+
+function memberIdOf(conf: ProbeResult): number | null {
+  if (conf instanceof Error) return null;
+  const { serverId, servers } = parseServerConfiguration(conf);
+  // A standalone server reports the id 0, but `cluster status` shows it as member 1.
+  return serverId === 0 && servers.size === 0 ? 1 : serverId;
+}
+
+function listFailures(responses: readonly ServerResponses[]): SessionsView['failures'] {
+  return responses.flatMap(({ server, cons }) => {
+    if (!(cons instanceof Error)) return [];
+    const failure = { server: server.name, cause: cons.message };
+    return hasReason(cons, 'not-whitelisted') ? { ...failure, isRejected: true as const } : failure;
+  });
 }
 
 /** Leaves out the addresses of a name that do not answer, if all members have answered at the others. */

@@ -1,5 +1,6 @@
 /** Says whether the ensemble has members that were not given to `--connect`. Pure. */
 import type { Measurement } from './measure.js';
+import { pluralize } from '../runtime/text/plural.js';
 
 const PASS_ALL_SERVERS = 'Pass all servers to --connect.';
 const MEMBER_MODES = ['leader', 'follower', 'observer', 'read-only'];
@@ -13,7 +14,7 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
   const ids = measurements.map(({ target }) => target.id);
   const others = [...listed].filter((id) => !ids.includes(id)).sort((a, b) => a - b);
   if (others.length > 0 && !ids.includes(null)) {
-    const names = `member${others.length > 1 ? 's' : ''} ${others.join(', ')}`;
+    const names = `${pluralize(others.length, 'member')} ${others.join(', ')}`;
     return [`The sessions and reads of ${names} are missing. ${PASS_ALL_SERVERS}`];
   }
   const size = Math.max(listed.size, ...measurements.map(countMembers));

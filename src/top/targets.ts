@@ -8,6 +8,7 @@ import {
   type Address,
   type FourLetterProbe,
 } from '../zookeeper/index.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface Ensemble {
   readonly connection: Connection;
@@ -47,11 +48,14 @@ export async function findTargets(ensemble: Ensemble, probe: FourLetterProbe, si
   const options = { timeoutMs: gracePeriodOf(ensemble), signal };
   const identify = async (server: DistinctServer): Promise<FoundServer> => {
     const isServing = server.states.some((state) => state !== 'not-serving');
-    const response =
-      isServing && !server.isBalanced ? await probe(server.address, 'conf', options).catch(() => '') : '';
-    return { ...server, isServing, ...parseIds(response) };
+    const canIdentify = isServing && !server.isBalanced;
+    const response = canIdentify
+      ? await probe(server.address, 'conf', options).catch(ignoreError('The server is listed without its id'))
+      : undefined;
+    return { ...server, isServing, ...parseIds(response ?? '') };
   };
-  const servers = await Promise.all((await connection.findServers(signal)).map(identify));
+  const distinctServers = await connection.findServers(signal);
+  const servers = await Promise.all(distinctServers.map(identify));
   return withoutSharedIds(withoutUnusedAddresses(servers).map(toTarget));
 }
 

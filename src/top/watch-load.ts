@@ -15,6 +15,7 @@ import { findNotes } from './notes.js';
 import { SampleSeries, type SeriesOptions } from './sample-series.js';
 import { SessionOwners, type SessionLoad } from './session-owners.js';
 import { describeFailure, type Ensemble } from './targets.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 /** One interval. */
 export interface LoadReport {
@@ -85,6 +86,7 @@ async function* measureIntervals(
         signal.throwIfAborted();
         failedSearches = hasCode(error, 'not-found') ? failedSearches + 1 : 0;
         if (!(error instanceof ZkdError) || failedSearches >= MAX_FAILED_SEARCHES) throw error;
+        logIgnoredError('The servers of the previous search are still measured', error);
       }
       searchedAtMs = performance.now();
     }

@@ -5,6 +5,7 @@ import { formatDurationMs } from '../runtime/text/quantities.js';
 import { measureFailure, measureServer, type Measurement } from './measure.js';
 import type { Sampler } from './sample.js';
 import { explainError, type Target } from './targets.js';
+import { markHandled } from '../runtime/ignore-error.js';
 
 const BALANCER_MESSAGE = "it leads to several servers in turn. Pass each server's own address to --connect";
 
@@ -33,9 +34,9 @@ export class WatchedServer {
   request(pool: WorkPool): void {
     if (this.pending) return;
     this.requestedAtMs = performance.now();
-    this.pending = pool.run(() => this.#measure()).then((measurement) => this.#record(measurement));
-    // Whoever waits for the sample gets its unexpected error. Nobody may be waiting now.
-    this.pending.catch(() => undefined);
+    const measuring = pool.run(() => this.#measure());
+    // An unexpected error is reported to whoever waits for the sample, but nobody may be waiting yet.
+    this.pending = markHandled(measuring.then((measurement) => this.#record(measurement)));
   }
 
   /** Returns each measurement once. A failure stays until the server answers again. */

@@ -149,7 +149,7 @@ export const factsWith = (first: Partial<ServerFacts>, more: Partial<Facts> = {}
     { ...HEALTHY, name: 'c:2181', ...status({ mode: 'leader' }) },
   ],
   voters: 3,
-  cures: [],
+  statusFixes: [],
   ephemeralBytes: new Map(),
   orphans: [],
   tree: TREE,

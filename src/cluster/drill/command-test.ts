@@ -7,6 +7,7 @@ import type { FaultContext } from '../faults/targets.js';
 import type { ApplicationMonitor } from './application-monitor.js';
 import type { Scenario } from './scenarios.js';
 import type { RunningCommand } from './tested-command.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 interface TestOptions {
   readonly scenario: Scenario;
@@ -83,9 +84,9 @@ export class CommandTest {
         await pause(POLL_INTERVAL_MS, signal);
       }
     };
-    const watching = watch().catch((error: unknown) => {
-      if (!signal.aborted) throw error;
-    });
+    const watching = watch().catch(
+      ignoreError('The end of the fault aborts the last poll', { only: () => signal.aborted }),
+    );
     await Promise.all([hold.finally(() => holdEnded.abort()), watching]);
   }
 
@@ -107,7 +108,8 @@ export class CommandTest {
     // This is read first, so that a command that becomes ready and then exits counts as ready.
     const hasEnded = this.#command.getEnd() !== undefined;
     const hasSession = await this.application.pollBeforeFault();
-    if (this.#options.waitsForReady ? this.#command.isReady() : hasSession) return true;
+    const isReady = this.#options.waitsForReady ? this.#command.isReady() : hasSession;
+    if (isReady) return true;
     return hasEnded ? false : undefined;
   }
 

@@ -19,6 +19,7 @@ import type { ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { checkStart } from '../actions/start.js';
 import type { UpContext } from '../gather/up-context.js';
+import { step } from '../../runtime/step-observer.js';
 
 interface DrillRequest extends Pick<DrillSetup, 'timeoutMs' | 'maxOutageMs' | 'testedCommand' | 'waitsForReady'> {
   readonly name: string;
@@ -97,12 +98,16 @@ async function runScenarios(request: DrillRequest, context: DrillContext, defer:
   const results: ScenarioResult[] = [];
   try {
     for (const scenario of request.scenarios) {
-      observer.start(scenario.name, { title: `run scenario ${scenario.name}` });
-      const isBroken = results.some((result) => hasHadFault(result) && result.wholeAfterMs === null);
-      const result = isBroken
-        ? notRunResult(scenario, 'the ensemble is not whole')
-        : await runWithWarnings(scenario, setup, faultContext);
-      observer.end(scenario.name, result.status === 'failed' ? 'failed' : 'done', result.status.replace('-', ' '));
+      const hasNotRecovered = results.some((result) => hasHadFault(result) && result.wholeAfterMs === null);
+      const run = async () =>
+        hasNotRecovered
+          ? notRunResult(scenario, 'the ensemble is not whole')
+          : runWithWarnings(scenario, setup, faultContext);
+      const result = await step(context, scenario.name, run, {
+        title: `run scenario ${scenario.name}`,
+        isSuccess: ({ status }) => status !== 'failed',
+        note: ({ status }) => status.replace('-', ' '),
+      });
       results.push(result);
       await request.onProgress?.(results);
     }
@@ -193,8 +198,10 @@ async function rejectOtherDrill(engine: Engine, name: string): Promise<boolean> 
   throw otherDrillError(name);
 }
 
-const readLockOwner = async (engine: Engine, name: string): Promise<string | undefined> =>
-  (await engine.listVolumes({ names: [drillVolumeName(name)] }))[0]?.labels[DRILL_LABEL];
+async function readLockOwner(engine: Engine, name: string): Promise<string | undefined> {
+  const [volume] = await engine.listVolumes({ names: [drillVolumeName(name)] });
+  return volume?.labels[DRILL_LABEL];
+}
 
 const otherDrillError = (name: string): ZkdError =>
   new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {

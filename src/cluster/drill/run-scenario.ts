@@ -1,7 +1,7 @@
 /** One scenario of a drill: fault, hold, heal, and check. */
 import { hasCode, hasReason, messageOf } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
-import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
+import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { heal } from '../actions/heal.js';
 import { queryMembers } from '../faults/clients.js';
@@ -15,7 +15,7 @@ import { ApplicationMonitor, type MemberQuery } from './application-monitor.js';
 import { CommandTest } from './command-test.js';
 import { longestGap, notRunResult, type Scenario, type ScenarioResult } from './scenarios.js';
 import { startTestedCommand, type TestedCommand } from './tested-command.js';
-import type { WriteLog, Writers } from './writers.js';
+import type { WriteLog, Writers, MissingWrites } from './writers.js';
 
 export interface DrillSetup {
   readonly observed: LocalEnsemble;
@@ -56,15 +56,8 @@ export const runScenario = (
     const command = await test?.finish();
     const [readResults, leaderAfter] = await Promise.all([writers.findMissingWrites(), readLeader()]);
     const lost = new Set(readResults.flatMap(({ missing }) => missing ?? [])).size;
-    const causes = [
-      ...readResults.flatMap(({ member, missing }) => {
-        if (!missing) return [`member ${member} cannot be read, so its writes are not checked`];
-        return missing.length > 0 ? [`member ${member} lacks ${missing.length} of the acknowledged writes`] : [];
-      }),
-      ...(writeLog.acknowledgedAt.length === 0 ? ['no write was acknowledged'] : []),
-      ...outcome.causes,
-      ...(command?.causes ?? []),
-    ];
+    const isFullyChecked = readResults.every(({ missing }) => missing !== null);
+    const causes = [...describeWriteFailures(readResults, writeLog), ...outcome.causes, ...(command?.causes ?? [])];
     return {
       name: scenario.name,
       status: causes.length > 0 ? 'failed' : 'passed',
@@ -74,11 +67,21 @@ export const runScenario = (
       leaderAfter,
       acknowledged: writeLog.acknowledgedAt.length,
       unknown: writeLog.unknown,
-      lost: lost === 0 && readResults.some(({ missing }) => !missing) ? null : lost,
+      lost: lost === 0 && !isFullyChecked ? null : lost,
       commandExitCode: command?.exitCode ?? null,
       tookMs: Math.round(performance.now() - startedAt),
     };
   });
+
+function describeWriteFailures(readResults: readonly MissingWrites[], writeLog: WriteLog): string[] {
+  const causes: string[] = [];
+  for (const { member, missing } of readResults) {
+    if (!missing) causes.push(`member ${member} cannot be read, so its writes are not checked`);
+    else if (missing.length > 0) causes.push(`member ${member} lacks ${missing.length} of the acknowledged writes`);
+  }
+  if (writeLog.acknowledgedAt.length === 0) causes.push('no write was acknowledged');
+  return causes;
+}
 
 async function startTest(
   testedCommand: TestedCommand,
@@ -103,11 +106,7 @@ async function waitForWrites(
   { signal }: FaultContext,
 ): Promise<void> {
   const expectedCount = acknowledgedAt.length + 2 * observed.members.size;
-  await retryUntil(async () => acknowledgedAt.length >= expectedCount || undefined, {
-    timeoutMs: 10_000,
-    intervalMs: 20,
-    signal,
-  });
+  await waitUntil(() => acknowledgedAt.length >= expectedCount, { timeoutMs: 10_000, intervalMs: 20, signal });
 }
 
 async function injectAndHeal(
@@ -123,7 +122,8 @@ async function injectAndHeal(
   const fault = { ...scenario, name: observed.name, forMs: holdMs + ISOLATION_MARGIN_MS };
   const { members } = await injectFault(fault, { ...context, beforeFault: test && (() => test.recordStartOfFault()) });
   const hold = systemClock.sleep(holdMs, context.signal);
-  await (test?.watchDuring(hold, scenario.kind === 'isolate' ? [] : members) ?? hold);
+  const unresponsive = scenario.kind === 'isolate' ? [] : members;
+  await (test ? test.watchDuring(hold, unresponsive) : hold);
   const healedAt = performance.now();
   const { wholeAfterMs, causes } = await healEnsemble(setup, context);
   await waitForWrites(writeLog, setup, context);
@@ -132,8 +132,10 @@ async function injectAndHeal(
   // Without a quorum the outage lasts as long as the fault, whatever the ensemble does.
   const hadQuorum = size - members.length >= quorumOf(size);
   const evaluatedMs = hadQuorum ? outageMs : longestGap(writeLog.acknowledgedAt, healedAt, performance.now());
-  const tooLong = `no write for ${formatDurationMs(evaluatedMs)}${hadQuorum ? '' : ' after the fault'}, which is more than --max-outage`;
-  return { members, outageMs, wholeAfterMs, causes: evaluatedMs > maxOutageMs ? [...causes, tooLong] : causes };
+  if (evaluatedMs <= maxOutageMs) return { members, outageMs, wholeAfterMs, causes };
+  const period = hadQuorum ? '' : ' after the fault';
+  const tooLong = `no write for ${formatDurationMs(evaluatedMs)}${period}, which is more than --max-outage`;
+  return { members, outageMs, wholeAfterMs, causes: [...causes, tooLong] };
 }
 
 /** The writers may have the address of the clients, so they rest meanwhile. */

@@ -24,16 +24,17 @@ const DEFAULT_SCENARIOS = [
 ];
 
 export function chooseScenarios(names: readonly string[], hasCommand: boolean): Scenario[] {
-  return (names.length > 0 ? names : DEFAULT_SCENARIOS.filter((name) => hasCommand || name !== 'expire')).map(
-    (name) => {
-      const scenario = SCENARIOS.find((candidate) => candidate.name === name);
-      if (scenario) return scenario;
-      const known = SCENARIOS.map((candidate) => candidate.name);
-      throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} is not known: choose from ${known.join(', ')}`, {
-        details: { known },
-      });
-    },
-  );
+  const defaults = DEFAULT_SCENARIOS.filter((name) => hasCommand || name !== 'expire');
+  return (names.length > 0 ? names : defaults).map(findScenario);
+}
+
+function findScenario(name: string): Scenario {
+  const scenario = SCENARIOS.find((candidate) => candidate.name === name);
+  if (scenario) return scenario;
+  const known = SCENARIOS.map((candidate) => candidate.name);
+  throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} is not known: choose from ${known.join(', ')}`, {
+    details: { known },
+  });
 }
 
 /** Returns whether the scenario cannot run on an ensemble with one voting member. */
@@ -88,5 +89,6 @@ export const hasHadFault = ({ members }: ScenarioResult): boolean => members.len
 /** The longest part of the time between `from` and `to` that has none of these ascending moments. */
 export function longestGap(timestamps: readonly number[], from: number, to: number): number {
   const ends = [...timestamps.filter((timestamp) => timestamp > from && timestamp < to), to];
-  return Math.round(ends.reduce((longest, end, index) => Math.max(longest, end - (ends[index - 1] ?? from)), 0));
+  const gaps = ends.map((end, index) => end - (ends[index - 1] ?? from));
+  return Math.round(gaps.reduce((longest, gap) => Math.max(longest, gap), 0));
 }

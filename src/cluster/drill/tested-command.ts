@@ -43,7 +43,9 @@ export async function startTestedCommand(
   });
   const { process: child, end } = startChild({ command, env: variables, isOutputOnStderr: true, hasOwnGroup: true });
   const state: { end?: ChildExit } = {};
-  void end.then((ended) => (state.end = ended));
+  void end.then((exit) => {
+    state.end = exit;
+  });
   defer(async () => {
     const { pid } = child;
     if (state.end || pid === undefined) return;
@@ -59,7 +61,8 @@ export async function startTestedCommand(
     isReady: () => existsSync(readyFile),
     finish: async (timeoutMs) => {
       await writeFile(healedFile, '');
-      return (await waitAtMost(timeoutMs, unlessAborted(end, signal)))?.exitCode ?? null;
+      const exit = await waitAtMost(timeoutMs, unlessAborted(end, signal));
+      return exit?.exitCode ?? null;
     },
   };
 }

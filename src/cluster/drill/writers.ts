@@ -12,6 +12,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { isServing } from '../observe/servers/probe-member.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const DRILL_ROOT = '/zkd-drill';
 const WRITE_INTERVAL_MS = 100;
@@ -30,6 +31,12 @@ export interface WriteLog {
   unknown: number;
 }
 
+export interface MissingWrites {
+  readonly member: number;
+  /** The paths of the acknowledged writes that the member does not have, or null if it cannot be read. */
+  readonly missing: readonly string[] | null;
+}
+
 export class Writers {
   readonly sessions = new Set<string>();
   readonly #members: ReadonlyMap<number, Address>;
@@ -46,7 +53,7 @@ export class Writers {
 
   /** Writes while `work` runs. Each time has a parent of its own, so that no list of children grows too long. */
   async writeDuring<T>(writeLog: WriteLog, work: () => Promise<T>): Promise<T> {
-    const parent = `${DRILL_ROOT}/${(this.#lastId += 1)}`;
+    const parent = this.#nextPath(DRILL_ROOT);
     await this.#withSession([...this.#members.values()], async (session) => {
       await session.sync('/');
       if (!(await session.exists(DRILL_ROOT))) await session.create(DRILL_ROOT, NO_DATA);
@@ -72,20 +79,26 @@ export class Writers {
     return writer?.session.state === 'connected' && writer.sinceMs < timeMs;
   }
 
-  /** The acknowledged writes that each member lacks; null if it cannot be read. Each is reported once. */
-  async findMissingWrites(): Promise<{ readonly member: number; readonly missing: readonly string[] | null }[]> {
+  /** Returns the acknowledged writes that are missing on each member. Only one call reports each lost write. */
+  async findMissingWrites(): Promise<MissingWrites[]> {
     const paths = [...this.#acknowledged];
     const read = async (session: ZooKeeperSession): Promise<string[]> => {
       await session.sync('/');
       const names = new Set<string>();
-      for (const parent of new Set(paths.flatMap((path) => parentPath(path) ?? [])))
-        if (await session.exists(parent)) for (const name of (await session.children(parent)).children) names.add(name);
+      const parents = new Set(paths.flatMap((path) => parentPath(path) ?? []));
+      for (const parent of parents) {
+        if (!(await session.exists(parent))) continue;
+        const { children } = await session.children(parent);
+        for (const name of children) names.add(name);
+      }
       return paths.filter((path) => !names.has(nodeName(path)));
     };
     const results = await Promise.all(
       Array.from(this.#members, async ([member, address]) => ({
         member,
-        missing: await this.#withSession([address], read).catch(() => null),
+        missing: await this.#withSession([address], read).catch(
+          ignoreError('The scenario reports that the member cannot be read', { fallback: null }),
+        ),
       })),
     );
     for (const path of results.flatMap(({ missing }) => missing ?? [])) this.#acknowledged.delete(path);
@@ -103,6 +116,7 @@ export class Writers {
         });
         return;
       } catch (error) {
+        logIgnoredError('Another member may be able to remove the znodes', error);
         failure = error;
       }
     throw new ZkdError('failure', `Cannot remove ${DRILL_ROOT}: ${messageOf(failure)}`, { cause: failure });
@@ -118,7 +132,7 @@ export class Writers {
     const closing: Promise<void>[] = [];
     while (!signal.aborted) {
       this.#active.set(member, undefined);
-      const session = await this.#connect(address, signal).catch(() => undefined);
+      const session = await this.#connect(address, signal).catch(ignoreError('The writer tries again after a pause'));
       if (!session) {
         await pause(WRITE_INTERVAL_MS, signal);
         continue;
@@ -140,12 +154,16 @@ export class Writers {
     return serves ? this.#open([address], RESPONSE_TIMEOUT_MS) : undefined;
   }
 
+  #nextPath(parent: string): string {
+    this.#lastId += 1;
+    return `${parent}/${this.#lastId}`;
+  }
+
   async #write(session: ZooKeeperSession, parent: string, writeLog: WriteLog): Promise<void> {
-    const path = `${parent}/${(this.#lastId += 1)}`;
-    const response = session.create(path, NO_DATA).then(
-      () => true,
-      () => false,
-    );
+    const path = this.#nextPath(parent);
+    const response = session
+      .create(path, NO_DATA)
+      .then(() => true, ignoreError('The write is counted as unknown', { fallback: false }));
     let isAcknowledged: boolean | undefined;
     do isAcknowledged = await waitAtMost(WRITE_INTERVAL_MS / 2, response);
     while (isAcknowledged === undefined && session.state === 'connected');

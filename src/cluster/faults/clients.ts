@@ -4,6 +4,7 @@ import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface Client extends ClientConnection {
   readonly member: number;
@@ -22,7 +23,10 @@ export async function queryMembers(
   const responses = await Promise.all(
     running.map(async (member) => {
       const address = await addressOf(engine, observed, member);
-      const text = address && (await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => ''));
+      if (!address) return [];
+      const text = await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(
+        ignoreError('Members may be unavailable during a fault'),
+      );
       return text ? [{ member: member.id, text }] : [];
     }),
   );
@@ -30,7 +34,9 @@ export async function queryMembers(
   return responses.flat();
 }
 
-export const readClients = async (observed: ObservedEnsemble, context: ActionContext): Promise<Client[]> =>
-  (await queryMembers(observed, 'cons', context)).flatMap(({ member, text }) =>
+export async function readClients(observed: ObservedEnsemble, context: ActionContext): Promise<Client[]> {
+  const responses = await queryMembers(observed, 'cons', context);
+  return responses.flatMap(({ member, text }) =>
     parseConnections(text).map((connection) => ({ ...connection, member })),
   );
+}

@@ -1,7 +1,6 @@
 /** `fault expire`: the members stop answering clients until their sessions have expired, as in a real outage. */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf } from '../../sessions/index.js';
 import { endPartitions } from '../apply/partition.js';
@@ -21,6 +20,8 @@ import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { parseDump } from '../../zookeeper/index.js';
+import { step } from '../../runtime/step-observer.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 interface ExpireRequest {
   readonly name: string;
@@ -29,7 +30,7 @@ interface ExpireRequest {
 }
 
 export async function expireSessions({ name, container }: ExpireRequest, context: FaultContext): Promise<FaultResult> {
-  const { engine, observer, signal } = context;
+  const { engine, signal } = context;
   const before = await observeForFault(engine, name);
   const earlier = activePartition(before);
   if (earlier?.kind === 'isolate') throw activeFaultError(before, earlier);
@@ -40,24 +41,23 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const [clients, nowMs] = await Promise.all([chooseClients(observed, container, context), engine.readClock()]);
   const sessions = clients.map(({ session }) => session);
   const { tickTimeMs } = observed.record.settings;
-  // Packets of a client still arrive until it gives up its connection, which may take one timeout.
-  const timeoutMs = 2 * Math.max(...clients.map((client) => client.timeoutMs ?? 20 * tickTimeMs)) + 4 * tickTimeMs;
+  // A client's packets still arrive until it gives up its connection, which may take one more session timeout.
+  const longestSessionMs = Math.max(...clients.map((client) => client.timeoutMs ?? 20 * tickTimeMs));
+  const timeoutMs = 2 * longestSessionMs + 4 * tickTimeMs;
   const members = activeMembers(observed).map(({ id }) => id);
-  const step = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
-  observer.start(step);
-  await endPartitions(engine, before.partitionContainers);
-  const cut = { kind: 'expire', target: container ?? '', members, until: timestampAfter(timeoutMs) } as const;
-  const started = await partitionMembers(engine, observed, cut, () => [
-    ...new Set(clients.map((client) => hostOf(client.address))),
-  ]);
-  const areOver = async () =>
-    (await areExpiriesLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
-  await runThenCleanUp(
-    () => retryUntil(areOver, { timeoutMs, intervalMs: 250, signal }),
-    partitionRollback(engine, name, started),
-  );
-  await verifySessionsEnded(observed, sessions, context);
-  observer.end(step, 'done');
+  const clientHosts = [...new Set(clients.map((client) => hostOf(client.address)))];
+  const stepName = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
+  await step(context, stepName, async () => {
+    await endPartitions(engine, before.partitionContainers);
+    const partition = { kind: 'expire', target: container ?? '', members, until: timestampAfter(timeoutMs) } as const;
+    const started = await partitionMembers(engine, observed, partition, () => clientHosts);
+    const haveExpired = () => areExpiriesLogged(observed, sessions, Math.floor(nowMs / 1000), context);
+    await runThenCleanUp(
+      () => waitUntil(haveExpired, { timeoutMs, intervalMs: 250, signal }),
+      partitionRollback(engine, name, started),
+    );
+    await verifySessionsEnded(observed, sessions, context);
+  });
   return { cluster: name, fault: 'expire', members, sessions, until: null };
 }
 
@@ -78,10 +78,10 @@ async function chooseClients(
     ({ address, session }) => isSelected(hostOf(address)) && !context.ownSessions?.has(session),
   );
   if (clients.length > 0) return clients;
-  const why = container
+  const problem = container
     ? `no session from an address of container "${name}". Clients of published ports share one address, and expire together without --container`
     : 'no session that could expire';
-  throw new ZkdError('not-found', `The members of ensemble "${observed.name}" list ${why}`, {
+  throw new ZkdError('not-found', `The members of ensemble "${observed.name}" list ${problem}`, {
     suggestions: [cmd`zkd session ls --cluster ${observed.name}`],
     details: { cluster: observed.name, reason: 'no-session' },
   });
@@ -109,18 +109,20 @@ async function verifySessionsEnded(
   sessions: readonly string[],
   context: FaultContext,
 ): Promise<void> {
-  let doubt = '';
-  const look = async (): Promise<true | undefined> => {
-    const dumps = (await queryMembers(observed, 'dump', context)).map(({ text }) => parseDump(text));
+  let problem = '';
+  const haveEnded = async (): Promise<boolean> => {
+    const responses = await queryMembers(observed, 'dump', context);
+    const dumps = responses.map(({ text }) => parseDump(text));
+    if (dumps.length === 0) {
+      problem = 'No member says whether the sessions have ended';
+      return false;
+    }
     const alive = sessions.filter((session) => dumps.some(({ timeouts }) => timeouts.has(session)));
-    doubt =
-      dumps.length === 0
-        ? 'No member says whether the sessions have ended'
-        : `Still alive: session ${alive.join(', ')}`;
-    return (dumps.length > 0 && alive.length === 0) || undefined;
+    problem = `Still alive: session ${alive.join(', ')}`;
+    return alive.length === 0;
   };
-  if (!(await retryUntil(look, { timeoutMs: 3000, intervalMs: 100, signal: context.signal })))
-    throw new ZkdError('timeout', `${doubt}. The clients are no longer cut off`, {
-      details: { cluster: observed.name },
-    });
+  if (await waitUntil(haveEnded, { timeoutMs: 3000, intervalMs: 100, signal: context.signal })) return;
+  throw new ZkdError('timeout', `${problem}. The clients are no longer cut off`, {
+    details: { cluster: observed.name },
+  });
 }

@@ -38,9 +38,9 @@ export async function injectFault(request: FaultRequest, context: FaultContext):
   const observed = await observeForFault(engine, name);
   const base = { cluster: name, fault: kind, sessions: [] };
   if (kind === 'isolate') return { ...base, ...(await isolate(observed, request, context)) };
-  const cut = activePartition(observed);
-  // A member that starts again has lost its routes, and may have the address of another one.
-  if (cut && kind === 'kill') throw activeFaultError(observed, cut);
+  const partition = activePartition(observed);
+  // A member that restarts loses the routes of the partition, and may get the address of another member.
+  if (partition && kind === 'kill') throw activeFaultError(observed, partition);
   const members = await chooseTargets(observed, target, context);
   await context.beforeFault?.();
   signal.throwIfAborted();
@@ -77,12 +77,12 @@ async function isolate(
   ]);
   await context.beforeFault?.();
   signal.throwIfAborted();
-  const cut = existing ?? { kind: 'isolate', target: String(target), members, until: timestampAfter(forMs) };
-  // Both sides: with routes on one side only, packets of the other still arrive.
-  await partitionMembers(engine, observed, cut, ({ id }) =>
+  const partition = existing ?? { kind: 'isolate', target: String(target), members, until: timestampAfter(forMs) };
+  // Both sides get routes, because routes on one side would still let the other side's packets through.
+  await partitionMembers(engine, observed, partition, ({ id }) =>
     active
       .filter((other) => other.id !== id && (members.includes(id) || members.includes(other.id)))
       .flatMap(addressesOf),
   );
-  return { members, until: cut.until };
+  return { members, until: partition.until };
 }

@@ -18,28 +18,23 @@ export const addressesOf = ({ container }: Pick<ObservedMember, 'container'>): s
 
 export async function requirePerl(engine: Engine, observed: LocalEnsemble): Promise<void> {
   const containerByImage = new Map(activeMembers(observed).map(({ container }) => [container.imageId, container.id]));
-  for (const id of containerByImage.values())
-    if (!(await engine.findFile(id, PERL_PATH)))
-      throw new ZkdError(
-        'refused',
-        `Image "${observed.record.image.used}" has no ${PERL_PATH}, which this fault needs`,
-        {
-          details: { cluster: observed.name, reason: 'unsupported' },
-        },
-      );
+  for (const id of containerByImage.values()) {
+    if (await engine.findFile(id, PERL_PATH)) continue;
+    const message = `Image "${observed.record.image.used}" has no ${PERL_PATH}, which this fault needs`;
+    throw new ZkdError('refused', message, { details: { cluster: observed.name, reason: 'unsupported' } });
+  }
 }
 
-export const activeFaultError = ({ name }: LocalEnsemble, cut: Partition): ZkdError =>
-  new ZkdError('refused', `Ensemble "${name}" has the ${describePartition(cut)} until ${cut.until}: end that first`, {
-    suggestions: [cmd`zkd cluster heal ${name}`],
-    details: { cluster: name },
-  });
+export function activeFaultError({ name }: LocalEnsemble, partition: Partition): ZkdError {
+  const message = `Ensemble "${name}" has the ${describePartition(partition)} until ${partition.until}: end that first`;
+  return new ZkdError('refused', message, { suggestions: [cmd`zkd cluster heal ${name}`], details: { cluster: name } });
+}
 
-/** Keeps side containers that run: they are of the same cut. Returns the new ones. */
+/** Starts the missing sidecar containers, and returns them. Those that already run belong to the same partition. */
 export async function partitionMembers(
   engine: Engine,
   observed: LocalEnsemble,
-  cut: Partition,
+  partition: Partition,
   blockedAddressesOf: (member: ObservedMember) => readonly string[],
 ): Promise<{ readonly id: string }[]> {
   const { partitionContainers = [] } = observed;
@@ -49,8 +44,8 @@ export async function partitionMembers(
   );
   const running = partitionContainers.filter(({ state }) => state === 'running').map(({ name }) => name);
   const options = {
-    forMs: Math.max(Date.parse(cut.until) - Date.now(), 1000),
-    labels: partitionLabels(observed.name, cut),
+    forMs: Math.max(Date.parse(partition.until) - Date.now(), 1000),
+    labels: partitionLabels(observed.name, partition),
   };
   const outcomes = await Promise.allSettled(
     activeMembers(observed)

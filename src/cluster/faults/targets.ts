@@ -40,12 +40,12 @@ export async function chooseTargets(
   const leader = findLeader(members);
   const voters = members.filter(isVoter);
   if (target === 'majority') {
-    // Those that are away come first, so that the same command again hits the same members.
-    const rank = voters.map((voter) => ({
+    // Unavailable members come first and the leader last, so that repeating the command selects the same members.
+    const ranked = voters.map((voter) => ({
       id: voter.id,
-      is: Number(voter.observed?.container.state === 'running') + Number(voter === leader),
+      rank: Number(voter.observed?.container.state === 'running') + Number(voter === leader),
     }));
-    const chosen = rank.sort((a, b) => a.is - b.is).slice(0, quorumOf(voters.length));
+    const chosen = ranked.sort((a, b) => a.rank - b.rank).slice(0, quorumOf(voters.length));
     return chosen.map(({ id }) => id).sort((a, b) => a - b);
   }
   if (!leader) throw missingRoleError(observed, 'leader');

@@ -11,6 +11,7 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 interface BackupResult extends BackupOutcome {
   readonly dryRun: boolean;
@@ -105,8 +106,9 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
 
   #showResult({ file, sizeBytes, backup, removed, tookMs }: BackupResult): void {
     const { znodes, zxid, lastChangeAt } = backup;
-    const content = znodes === null ? 'not verified' : `verified, ${znodes} znodes`;
-    const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
+    const content = znodes === null ? 'not verified' : `verified, ${formatCount(znodes, 'znode')}`;
+    const lastChange = `last change ${lastChangeAt ?? 'unknown'} (${zxid})`;
+    const facts = [formatSize(sizeBytes), content, lastChange, formatDurationMs(tookMs)].join(', ');
     if (file === null) return this.printInfo(`Backup of ${backup.cluster}: ${facts}`);
     warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     this.summarize(`${file}: ${facts}`);

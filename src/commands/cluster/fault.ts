@@ -12,7 +12,7 @@ import {
   type FaultResult,
   type FaultTarget,
 } from '../../cluster/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { durationFlag } from '../../cli/flags/duration.js';
@@ -85,6 +85,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
 function parseTarget(input = ''): FaultTarget {
   const target = /^[1-9]\d{0,2}$/.test(input) ? Number(input) : FAULT_ROLES.find((role) => role === input);
   if (target !== undefined) return target;
-  const problem = input === '' ? 'No target is given' : `Target ${JSON.stringify(input)} is not valid`;
-  throw new ZkdError('usage', `${problem}: give leader, follower, majority, or the id of a member`);
+  const expected = 'leader, follower, majority, or the id of a member';
+  if (input === '') throw new ZkdError('usage', `No target is given: give ${expected}`);
+  throw invalidValue('Target', input, expected);
 }

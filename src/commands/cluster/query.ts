@@ -117,8 +117,8 @@ async function noResponseError(result: QueryResult, ensemble: Ensemble): Promise
 async function suggestFixes({ word, members }: QueryResult, ensemble: Ensemble): Promise<Suggestion[]> {
   const statuses = members.map(({ status }) => status);
   const { own } = ensemble;
-  return [
-    ...(statuses.includes('not-allowed') ? [await suggestAllowingWords([word], ensemble)] : []),
-    ...(statuses.includes('unavailable') ? [own ? cmd`zkd cluster status ${own.name}` : cmd`zkd doctor`] : []),
-  ];
+  const fixes: Suggestion[] = [];
+  if (statuses.includes('not-allowed')) fixes.push(await suggestAllowingWords([word], ensemble));
+  if (statuses.includes('unavailable')) fixes.push(own ? cmd`zkd cluster status ${own.name}` : cmd`zkd doctor`);
+  return fixes;
 }

@@ -14,6 +14,7 @@ import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /** The variables of these two were released for `up` only. */
 const restoreSettingFlags = settingFlags('swarm', 'spread');
@@ -112,11 +113,11 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
-    // A typed place overrides the variables of all.
+    // One explicit location flag overrides the environment variables of all of them.
     const explicit = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
+    const locations = explicit.length > 0 ? Object.fromEntries(explicit) : flags;
     const cluster = flags['from-cluster'];
-    const from =
-      cluster === undefined ? dataOriginOf(explicit.length > 0 ? Object.fromEntries(explicit) : flags) : { cluster };
+    const from = cluster === undefined ? dataOriginOf(locations) : { cluster };
     if (from && name !== undefined)
       throw new ZkdError('usage', 'Give either a FILE, or flags that say where the data is');
     if (from) return { from, argument: file };
@@ -126,7 +127,9 @@ If the command was killed, run it again: it finishes the work. Until then, the e
 
   #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
     const { lastChangeAt, zxid, znodes } = backup;
-    const data = `data: as of ${lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`}${znodes === null ? '' : `, ${znodes} znodes`}`;
+    const lastChange = lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`;
+    const size = znodes === null ? '' : `, ${formatCount(znodes, 'znode')}`;
+    const data = `data: as of ${lastChange}${size}`;
     if (!cluster) return this.print([...plan, data, `${name}: would be restored`]);
     this.print([
       ...renderUp({ cluster, changed, outages }, this.style.stdout),

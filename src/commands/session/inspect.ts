@@ -74,21 +74,9 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
     return result;
   }
 
-  #show({
-    session: {
-      id,
-      address,
-      connected,
-      member,
-      timeoutMs,
-      lastOperation,
-      owner,
-      containerGone,
-      ephemeralPaths,
-      watchedPaths,
-      childWatches,
-    },
-  }: InspectResult): void {
+  #show({ session }: InspectResult): void {
+    const { id, address, connected, member, timeoutMs, lastOperation, owner } = session;
+    const { containerGone, ephemeralPaths, watchedPaths, childWatches } = session;
     const style = this.style.stdout;
     const facts: readonly (readonly [string, string])[] = [
       ['Session', id],

@@ -33,8 +33,10 @@ export const checkConnections = checkEachServer((server) => {
     'Look for a client that does not close its sessions, or:',
     suggestSetting(server, 'maxClientCnxns', 2 * limit, 'ZOO_MAX_CLIENT_CNXNS'),
   ];
-  if (limit > 0 && maxCount >= (5 / 6) * limit)
-    return (maxCount >= limit ? fail : warn)(`${host} has ${maxCount} of ${limit} connections`, ...fixes);
+  if (limit > 0 && maxCount >= (5 / 6) * limit) {
+    const report = maxCount >= limit ? fail : warn;
+    return report(`${host} has ${maxCount} of ${limit} connections`, ...fixes);
+  }
   // If the doctor has got no session, the rejected connections may be its own.
   const rejected = server.ownSession && server.interval?.increase('connection_rejected');
   if (rejected)
@@ -62,13 +64,14 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
     return { ...unknownWithoutWord(server, 'cons'), message: `needs "cons" to see who has got ${longest}` };
   const [first, ...others] = server.connections.filter(({ timeoutMs }) => timeoutMs === longestMs);
   if (!first) return pass(`no session has ${longest}`);
-  const sessions = `session ${first.session} of ${first.address}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  const more = others.length > 0 ? ` and ${others.length} more` : '';
+  const sessions = `session ${first.session} of ${first.address}${more}`;
   const longer = 3 * longestMs;
   const fix = server.isKeeper
     ? `In Keeper's coordination_settings, set ${key} to ${longer}`
     : suggestSetting(server, key, longer);
   // Only a leader expires sessions.
-  const expired = Math.max(...servers.map((one) => metricOf(one, 'stale_sessions_expired') ?? 0));
+  const expired = Math.max(...servers.map((member) => metricOf(member, 'stale_sessions_expired') ?? 0));
   const effect = expired > 0 ? `; sessions that have expired since the start: ${expired}` : '';
   return warn(`${sessions} got ${longest}, and may have asked for more${effect}`, fix);
 });
@@ -83,9 +86,6 @@ export const checkEphemerals: Check = (facts) => {
       ? pass(`the paths of no session exceed ${formatSize(limit / 2)}`)
       : unknownWithoutTree(facts, 'no server answers "dump"');
   const message = `the paths of session ${session} have ${formatSize(bytes)}: beyond jute.maxbuffer, its end can stop all servers`;
-  return (bytes > limit ? fail : warn)(
-    message,
-    'Delete its znodes before it ends, or:',
-    ...suggestLargerBuffer(facts, bytes),
-  );
+  const report = bytes > limit ? fail : warn;
+  return report(message, 'Delete its znodes before it ends, or:', ...suggestLargerBuffer(facts, bytes));
 };

@@ -20,11 +20,15 @@ import {
   unknown,
   warn,
   type Check,
+  type Finding,
 } from '../finding.js';
 import { explainOutage, type Explanation } from './log.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 const RECENT_ELECTION_MS = 300_000;
 const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s';
+const LIST_ALL_MEMBERS = 'Name all members with --connect';
+const NEEDS_LEADER_METRICS = unknown('needs the figures of the leader', LIST_ALL_MEMBERS);
 
 /** Lists each cause once, after the servers that have it. */
 export function describeCauses(servers: readonly ServerFacts[]): string {
@@ -65,7 +69,7 @@ function explainFailure(server: ServerFacts, facts: Facts): Explanation {
 }
 
 function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
-  if (facts.cures.length > 0) return facts.cures;
+  if (facts.statusFixes.length > 0) return facts.statusFixes;
   return uniqueSuggestions(servers.flatMap((server) => explainFailure(server, facts).fixes));
 }
 
@@ -75,7 +79,7 @@ const suggestLog = ({ container }: ServerFacts): Suggestion =>
   container ? cmd`docker logs --tail 50 ${container.name}` : SAVE_LOGS;
 
 export const checkQuorum: Check = (facts) => {
-  const { servers, voters } = facts;
+  const { servers } = facts;
   const unavailable = servers
     .filter(({ hasCommitted, isAtLimit }) => !hasCommitted && !isAtLimit)
     .map((server) => ({ ...server, cause: explainFailure(server, facts).cause }));
@@ -84,23 +88,28 @@ export const checkQuorum: Check = (facts) => {
   if (unavailable.length === servers.length)
     return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${describeCauses(unavailable)}`, ...fixes);
   if (unavailable.length > 0) return warn(describeCauses(unavailable), ...fixes);
+  return checkVoterCount(facts);
+};
+
+/** Checks that all voting members serve, and that their number tolerates a failure. */
+function checkVoterCount({ servers, voters }: Facts): Finding {
   const synced = servers
     .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
     .map((followers) => followers + 1);
-  const serving = Math.max(servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted).length, ...synced);
+  const committing = servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted);
+  const serving = Math.max(committing.length, ...synced);
   const message = `${serving} of ${voters} voting members are known to serve`;
-  if (serving < voters) return (synced.length > 0 ? warn : unknown)(message, 'Name all members with --connect');
+  if (serving < voters) {
+    const report = synced.length > 0 ? warn : unknown;
+    return report(message, LIST_ALL_MEMBERS);
+  }
   const size = Math.max(voters + 1, 3);
-  const growFixes = servers
-    .slice(0, 1)
-    .map((one) =>
-      suggestChange(one, { flags: ['--size', String(size), '--yes'], other: `Run ${size} voting members` }),
-    );
-  if (voters < 3) return warn(`with ${voters} voting member${voters > 1 ? 's' : ''}, none may fail`, ...growFixes);
-  return voters % 2 === 0
-    ? warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...growFixes)
-    : pass(message);
-};
+  const growth = { flags: ['--size', String(size), '--yes'], general: `Run ${size} voting members` };
+  const fixes = servers.slice(0, 1).map((server) => suggestChange(server, growth));
+  if (voters < 3) return warn(`with ${formatCount(voters, 'voting member')}, none may fail`, ...fixes);
+  if (voters % 2 === 0) return warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...fixes);
+  return pass(message);
+}
 
 export const checkNonMembers: Check = ({ servers, nonMembers: found }) => {
   if (found && found.count > 0) return warn(describeNonMembers(found), found.fix);
@@ -108,7 +117,7 @@ export const checkNonMembers: Check = ({ servers, nonMembers: found }) => {
   if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
   if (found) return pass('the leader counts no follower or observer beyond its members');
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
-  if (!leader) return unknown('needs the figures of the leader', 'Name all members with --connect');
+  if (!leader) return NEEDS_LEADER_METRICS;
   return leader.metrics
     ? unknown('needs one leader that lists its members and followers')
     : unknownWithoutWord(leader, 'mntr');
@@ -139,25 +148,25 @@ export const checkWrites = checkEachServer((server, facts) => {
   );
 });
 
+const NO_RECENT_ELECTION = pass('none in the last five minutes, apart from the start');
+
 export const checkElections = checkEachServer((server, { servers }) => {
   if (server.status?.mode === 'standalone') return pass('a single server has none');
   const fixes = [
     'Unless members were restarted, look at "slow-disk" and "load", or allow more time:',
     suggestSetting(server, 'syncLimit', 2 * (numericSetting(server, 'syncLimit') ?? 5), 'ZOO_SYNC_LIMIT'),
   ];
-  if (new Set(server.samples.map(({ zxid }) => epochOf(zxid ?? 0n))).size > 1)
-    return warn('there was one during the check', ...fixes);
-  const [count, expired = 0] = [metricOf(server, 'looking_count'), metricOf(server, 'stale_sessions_expired')];
+  const epochs = new Set(server.samples.map(({ zxid }) => epochOf(zxid ?? 0n)));
+  if (epochs.size > 1) return warn('there was one during the check', ...fixes);
+  const count = metricOf(server, 'looking_count');
   const [agoMs] = servers.flatMap((other) => metricOf(other, 'leader_uptime') ?? []);
   if (count === undefined) return unknownWithoutWord(server, 'mntr');
-  if (count > 1 && agoMs === undefined)
-    return unknown('needs the figures of the leader', 'Name all members with --connect');
-  if (count <= 1 || (agoMs ?? 0) >= RECENT_ELECTION_MS)
-    return pass('none in the last five minutes, apart from the start');
-  return warn(
-    `${count} since its start, the last ${formatDurationMs(agoMs ?? 0)} ago${expired > 0 ? `; expired sessions: ${expired}` : ''}`,
-    ...fixes,
-  );
+  if (count <= 1) return NO_RECENT_ELECTION;
+  if (agoMs === undefined) return NEEDS_LEADER_METRICS;
+  if (agoMs >= RECENT_ELECTION_MS) return NO_RECENT_ELECTION;
+  const expired = metricOf(server, 'stale_sessions_expired') ?? 0;
+  const effect = expired > 0 ? `; expired sessions: ${expired}` : '';
+  return warn(`${count} since its start, the last ${formatDurationMs(agoMs)} ago${effect}`, ...fixes);
 });
 
 /** The Prometheus provider forgets its quantiles after ten minutes. Then the average is all that is left. */
@@ -168,12 +177,8 @@ function longestDurationOf({ metrics }: ServerFacts, name: string): number | und
 
 export const checkCatchUp = checkEachServer((server, { servers }) => {
   if (server.status?.mode === 'standalone') return pass('a single server need not');
-  const raiseLimit = suggestSetting(
-    server,
-    'initLimit',
-    3 * (numericSetting(server, 'initLimit') ?? 10),
-    'ZOO_INIT_LIMIT',
-  );
+  const initLimit = numericSetting(server, 'initLimit') ?? 10;
+  const raiseLimit = suggestSetting(server, 'initLimit', 3 * initLimit, 'ZOO_INIT_LIMIT');
   if (server.isLooking && servers.some(({ hasCommitted }) => hasCommitted))
     return warn('it does not join the leader', 'If its log shows timeouts while it gets the data:', raiseLimit);
   const syncMs = longestDurationOf(server, 'follower_sync_time');

@@ -6,13 +6,13 @@ import {
   fail,
   isLeader,
   unknownWithoutWord,
-  NO_RESPONSE,
   pass,
   combineFindings,
   unknown,
   warn,
   type Check,
   type Finding,
+  isNoResponse,
 } from '../finding.js';
 import { describeCauses } from './ensemble.js';
 
@@ -62,22 +62,22 @@ export function explainBalancers(id: string, finding: Finding, { servers, identi
   const isOnlyBalancers =
     servers.length > 0 && servers.every(({ name }) => balancers.some((balancer) => balancer.name === name));
   if (!isOnlyBalancers || finding.status !== 'unknown') return finding;
-  if (SERVER_INDEPENDENT_CHECKS.includes(id) && finding.message !== NO_RESPONSE.message) return finding;
+  if (SERVER_INDEPENDENT_CHECKS.includes(id) && !isNoResponse(finding)) return finding;
   return unknown('the address reaches another server with each connection', PASS_EACH_SERVER);
 }
 
-export const checkSameData: Check = ({ servers, orphans, cures, identity, chroot }) => {
+export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, chroot }) => {
   const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
   // A member of another ensemble has other data, too, and must keep it.
   const fix =
     identity && !identity.ensembles
       ? 'Check that the servers are members of the same ensemble'
       : 'Stop the member that is wrong, move its folders version-2 away, and start it';
-  if (differing.length > 0) return fail(describeCauses(differing), ...(cures.length > 0 ? cures : [fix]));
+  if (differing.length > 0) return fail(describeCauses(differing), ...(statusFixes.length > 0 ? statusFixes : [fix]));
   const [orphan] = orphans ?? [];
-  if (orphan !== undefined)
+  if (orphans && orphan !== undefined)
     return fail(
-      `ephemeral znodes without a session: ${orphans?.length}, such as ${orphan}`,
+      `ephemeral znodes without a session: ${orphans.length}, such as ${orphan}`,
       suggestRemoval(orphan, chroot),
     );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');

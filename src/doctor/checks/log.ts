@@ -15,8 +15,8 @@ import {
 } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
 
-const hasLogged = ({ log: checkLog }: ServerFacts, kind: LogFinding['kind']): boolean =>
-  checkLog?.findings.some((finding) => finding.kind === kind) === true;
+const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
+  log?.findings.some((finding) => finding.kind === kind) === true;
 
 export const reportsFullDisk = (server: ServerFacts): boolean => hasLogged(server, 'disk-full');
 export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(server, 'heap-full');
@@ -75,23 +75,24 @@ export function explainOutage(server: ServerFacts, facts: Facts): Explanation | 
 
 function evaluate({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {
   if (explainsOutage) return fail(cause, ...fixes);
+  if (ageMs === undefined) return warn(cause, ...fixes);
   const times = count > 1 ? `${count} times, last ` : '';
-  // Rounded up, so that it is never "0s".
-  const age = ageMs === undefined ? undefined : formatDurationMs(1000 * Math.max(Math.ceil(ageMs / 1000), 1));
-  return warn(age === undefined ? cause : `${cause} (${times}${age} ago)`, ...fixes);
+  // The age is rounded up, so that it is never "0s".
+  const age = formatDurationMs(1000 * Math.max(Math.ceil(ageMs / 1000), 1));
+  return warn(`${cause} (${times}${age} ago)`, ...fixes);
 }
 
 function suggestFixes(
   { fix, explainsOutage }: LogFinding,
   server: ServerFacts,
-  { cures, voters }: Facts,
+  { statusFixes, voters }: Facts,
 ): readonly Suggestion[] {
   const cluster = server.container?.labels['zkd.cluster'];
   if (cluster === undefined)
     return [fix.image !== undefined && appliesVariables(server, fix.image) ? fix.image : fix.general];
-  // Those of `cluster status` take the other members into account.
-  if (explainsOutage && cures.length > 0) return cures;
-  // With one or two voters, a change is a short outage.
+  // The fixes of `cluster status` take the other members into account.
+  if (explainsOutage && statusFixes.length > 0) return statusFixes;
+  // With one or two voters, a change causes a short outage, which the user must confirm.
   const consent = voters > 2 ? [] : ['--yes'];
   return [fix.flags ? cmd`zkd cluster up ${cluster} ${fix.flags} ${consent}` : fix.general];
 }

@@ -1,8 +1,8 @@
 /** Checks of disks, memory and file descriptors. Pure. */
 import { NON_HEAP_MEMORY_BYTES } from '../../cluster/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
-import type { Disk } from '../server-facts.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { Disk, ServerFacts } from '../server-facts.js';
 import {
   suggestChange,
   checkEachServer,
@@ -27,11 +27,8 @@ export const checkDisk = checkEachServer((server) => {
   const space = server.disks.map(({ folder, usedBytes, freeBytes }) => {
     const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
     const message = `${folder} is ${percent} % full, ${formatSize(freeBytes)} are free`;
-    return freeBytes < 128 * MIB
-      ? fail(message, freeSpaceFix)
-      : percent > 80
-        ? warn(message, freeSpaceFix)
-        : pass('at most 80 % full');
+    if (freeBytes < 128 * MIB) return fail(message, freeSpaceFix);
+    return percent > 80 ? warn(message, freeSpaceFix) : pass('at most 80 % full');
   });
   const purge = suggestSetting(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
   return combineFindings([
@@ -42,9 +39,9 @@ export const checkDisk = checkEachServer((server) => {
   ]);
 });
 
-export const checkPersistence = checkEachServer((server, { cures }) => {
+export const checkPersistence = checkEachServer((server, { statusFixes }) => {
   const { cause, causeKind, disks, container } = server;
-  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...cures);
+  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...statusFixes);
   if (!disks || !container) return unknownWithoutContainer(server);
   const describeVolatileStorage = ({ device, mountPoint }: Disk): string | undefined => {
     if (device === 'tmpfs') return 'in memory';
@@ -54,49 +51,61 @@ export const checkPersistence = checkEachServer((server, { cures }) => {
   const volatileDisks = disks.filter(describeVolatileStorage);
   if (volatileDisks.length === 0) return pass('the data outlives the container');
   const volumes = volatileDisks.map(({ folder }) => `--volume NAME:${folder}`).join(' ');
+  const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
   return warn(
-    `a new container loses data: ${volatileDisks.map((one) => `${one.folder} is ${describeVolatileStorage(one)}`).join(', ')}`,
+    `a new container loses data: ${locations.join(', ')}`,
     container.labels['zkd.cluster']
       ? 'Restore a backup into an ensemble without --ephemeral'
       : `Copy the files to named volumes, and create the container with ${volumes}`,
   );
 });
 
-/** As in `-Xmx256m` and `os.memory.max=256MB`. */
+/** Parses a size as it appears in `-Xmx256m` or `os.memory.max=256MB`. */
 function parseBytes(text = ''): number | undefined {
   const [, number, unit = ''] = /^(\d+)([kmg]?)b?$/i.exec(text) ?? [];
-  return number === undefined ? undefined : Number(number) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
+  if (number === undefined) return undefined;
+  const exponent = ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
+  return Number(number) * 1024 ** exponent;
+}
+
+function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {
+  const mib = Math.ceil((2 * heapBytes) / MIB);
+  return suggestChange(server, {
+    flags: ['--heap', `${mib}m`],
+    variable: `ZK_SERVER_HEAP=${mib}`,
+    general: `Start Java with -Xmx${mib}m`,
+  });
+}
+
+function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes = 0): Suggestion {
+  const mib = Math.ceil(Math.max(2 * limitBytes, 1.5 * heapBytes) / MIB);
+  return suggestChange(server, {
+    flags: ['--memory', `${mib}m`],
+    general: `Create the container with --memory ${mib}m, or with a smaller heap`,
+  });
 }
 
 export const checkMemory = checkEachServer((server) => {
   const { container, settings } = server;
-  const [given, most, total = 0, free = 0] = ['heap', 'os.memory.max', 'os.memory.total', 'os.memory.free'].map((key) =>
-    parseBytes(settings.get(key)),
-  );
-  const heap = given ?? most;
+  const maxHeap = parseBytes(settings.get('os.memory.max'));
+  const heap = parseBytes(settings.get('heap')) ?? maxHeap;
+  const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
+  const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
   const limit = container?.memoryBytes ?? 0;
-  const [moreHeap, moreMemory] = [2 * (heap ?? 512 * MIB), Math.max(2 * limit, 1.5 * (heap ?? 0))].map((bytes) =>
-    Math.ceil(bytes / MIB),
-  );
-  const largerHeap = suggestChange(server, {
-    flags: ['--heap', `${moreHeap}m`],
-    variable: `ZK_SERVER_HEAP=${moreHeap}`,
-    other: `Start Java with -Xmx${moreHeap}m`,
-  });
-  const largerLimit = suggestChange(server, {
-    flags: ['--memory', `${moreMemory}m`],
-    other: `Create the container with --memory ${moreMemory}m, or with a smaller heap`,
-  });
+  const largerHeap = suggestLargerHeap(server, heap);
+  const largerLimit = suggestLargerLimit(server, limit, heap);
   if (container?.outOfMemory) return fail(`the engine has killed it at its limit of ${formatSize(limit)}`, largerLimit);
-  if (reportsFullHeap(server))
-    return (server.hasCommitted ? warn : fail)('its log has an OutOfMemoryError', largerHeap);
-  if (most && total - free > 0.8 * most)
-    return warn(`${formatSize(total - free)} of a heap of ${formatSize(most)} are in use`, largerHeap);
+  if (reportsFullHeap(server)) {
+    const report = server.hasCommitted ? warn : fail;
+    return report('its log has an OutOfMemoryError', largerHeap);
+  }
+  if (maxHeap && usedHeap > 0.8 * maxHeap)
+    return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
   if (!container || heap === undefined) return unknownWithoutContainer(server);
-  const message = `a heap of ${formatSize(heap)}, and ${limit === 0 ? 'no limit' : `a limit of ${formatSize(limit)}`}`;
-  return limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES
-    ? warn(`${message}: the engine may kill it`, largerLimit)
-    : pass(message);
+  const limitText = limit === 0 ? 'no limit' : `a limit of ${formatSize(limit)}`;
+  const message = `a heap of ${formatSize(heap)}, and ${limitText}`;
+  const isLimitTight = limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES;
+  return isLimitTight ? warn(`${message}: the engine may kill it`, largerLimit) : pass(message);
 });
 
 export const checkFileDescriptors = checkEachServer((server) => {

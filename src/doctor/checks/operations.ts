@@ -17,6 +17,7 @@ import {
   type OptionalCheck,
 } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
+import type { Certificate } from '../facts.js';
 
 const EXPIRY_WARNING_MS = 30 * 24 * 3600_000;
 
@@ -30,10 +31,11 @@ export const checkOpenAccess = checkEachServer((server) => {
       'any client can write, and it is unknown whether other machines reach it',
       'Name the server by its address on the network',
     );
-  const other = 'Publish the port on 127.0.0.1 only, close it with a firewall, or demand TLS with client certificates';
+  const general =
+    'Publish the port on 127.0.0.1 only, close it with a firewall, or demand TLS with client certificates';
   return warn(
     'every machine that reaches its port can write, without credentials',
-    suggestChange(server, { flags: ['--secure'], other }),
+    suggestChange(server, { flags: ['--secure'], general }),
   );
 });
 
@@ -45,27 +47,24 @@ function checkOtherPort(servers: readonly ServerFacts[]): Finding {
   return unknown(`the certificate of port ${port} was not checked`, 'Pass that port to --connect, with --tls-ca');
 }
 
-export const checkCertificates: Check = ({ certificates: all, servers, nowMs }) => {
-  if (!all) return checkOtherPort(servers);
-  const serverFindings = servers.flatMap(({ name, status, causeKind }) =>
-    status
-      ? []
-      : [
-          causeKind === 'certificate-expired'
-            ? fail(`that of ${name} has expired`, 'Renew it')
-            : unknown(`${name} has shown none`),
-        ],
+export const checkCertificates: Check = ({ certificates, servers, nowMs }) => {
+  if (!certificates) return checkOtherPort(servers);
+  const unreachable = servers.filter(({ status }) => !status);
+  const serverFindings = unreachable.map(({ name, causeKind }) =>
+    causeKind === 'certificate-expired'
+      ? fail(`that of ${name} has expired`, 'Renew it')
+      : unknown(`${name} has shown none`),
   );
-  const expiryFindings = all.map(({ subject, expiresAt, fix: renewal }) => {
-    const remainingMs = Date.parse(expiresAt) - nowMs;
-    const day = expiresAt.slice(0, 10);
-    if (remainingMs < 0) return fail(`that of ${subject} has expired on ${day}`, renewal);
-    return remainingMs < EXPIRY_WARNING_MS
-      ? warn(`that of ${subject} expires on ${day}`, renewal)
-      : pass('none expires within 30 days');
-  });
-  return combineFindings([...serverFindings, ...expiryFindings]);
+  return combineFindings([...serverFindings, ...certificates.map((certificate) => checkExpiry(certificate, nowMs))]);
 };
+
+function checkExpiry({ subject, expiresAt, fix }: Certificate, nowMs: number): Finding {
+  const remainingMs = Date.parse(expiresAt) - nowMs;
+  const day = expiresAt.slice(0, 10);
+  if (remainingMs < 0) return fail(`that of ${subject} has expired on ${day}`, fix);
+  if (remainingMs < EXPIRY_WARNING_MS) return warn(`that of ${subject} expires on ${day}`, fix);
+  return pass('none expires within 30 days');
+}
 
 export const checkSecurity: OptionalCheck = ({ security: warnings }) => {
   if (!warnings) return undefined;
@@ -104,7 +103,7 @@ export const checkRelease = checkEachServer((server) => {
     `a member of ${version} can lose writes in rare cases (${issues})`,
     suggestChange(server, {
       flags: ['--image', 'zookeeper:3.9', '--pull', 'always'],
-      other: 'Upgrade to 3.9.4 or later',
+      general: 'Upgrade to 3.9.4 or later',
     }),
   );
 });

@@ -4,7 +4,8 @@ import { prefixServerNames, combineFindings, unknown, type Finding } from '../fi
 import { checkSavedLog } from './log.js';
 
 export function checkSavedLogs(logs: readonly SavedLog[]): Finding {
-  return combineFindings(prefixServerNames(logs.map((log) => ({ ...checkSource(log), name: log.name }))));
+  const results = logs.map((log) => ({ name: log.name, finding: checkSource(log) }));
+  return combineFindings(prefixServerNames(results));
 }
 
 function checkSource({ analysis, memberIds }: SavedLog): Finding {

@@ -26,7 +26,7 @@ export function suggestLargerBuffer({ servers }: Facts, bytes: number): Suggesti
     suggestChange(server, {
       flags: ['--set', option],
       variable: `JVMFLAGS=-D${option}`,
-      other: `Start all servers with -D${option}`,
+      general: `Start all servers with -D${option}`,
     }),
   );
 }
@@ -34,12 +34,12 @@ export function suggestLargerBuffer({ servers }: Facts, bytes: number): Suggesti
 export const checkTreeSize: Check = (facts) => {
   const { servers, tree } = facts;
   const [nodes] = servers.flatMap(({ status }) => status?.nodeCount ?? []);
-  const [bytes = tree?.isComplete ? tree.bytes : undefined] = servers.flatMap(
-    (server) => metricOf(server, 'approximate_data_size') ?? [],
-  );
+  const [reportedBytes] = servers.flatMap((server) => metricOf(server, 'approximate_data_size') ?? []);
+  const bytes = reportedBytes ?? (tree?.isComplete ? tree.bytes : undefined);
   if (nodes === undefined) return NO_RESPONSE;
+  const size = bytes === undefined ? '' : ` with ${formatSize(bytes)}`;
   const largestSubtree = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
-  const message = `${nodes} znodes${bytes === undefined ? '' : ` with ${formatSize(bytes)}`}${largestSubtree}`;
+  const message = `${nodes} znodes${size}${largestSubtree}`;
   if (nodes >= 1_000_000 || (bytes ?? 0) >= GIB) return warn(message, cmd`zkd znode du / --count`);
   return bytes === undefined ? unknownWithoutTree(facts, message) : pass(message);
 };
@@ -54,22 +54,22 @@ export const checkLargeZnodes: Check = (facts) => {
       ? warn(`an answer had ${describeSize(maxResponseBytes)}`, cmd`zkd doctor --deep`)
       : unknownWithoutTree(facts, 'no large answer is known');
   const nearLimit = [
-    { what: 'data', ...tree.largestData },
-    { what: 'list of children', ...tree.largestList },
+    { part: 'data', ...tree.largestData },
+    { part: 'list of children', ...tree.largestList },
   ].filter(({ value }) => value > 0.8 * limit);
   if (nearLimit.length === 0)
     return tree.isComplete
       ? pass('no data and no list of children is near jute.maxbuffer')
       : unknownWithoutTree(facts, 'none was seen');
-  return combineFindings(
-    nearLimit.map(({ what, path, value }) =>
-      (value > limit ? fail : warn)(
-        `the ${what} of ${path} has ${describeSize(value)}`,
-        'Split or clean it up, or raise the limit, also in Java clients:',
-        ...suggestLargerBuffer(facts, value),
-      ),
-    ),
-  );
+  const findings = nearLimit.map(({ part, path, value }) => {
+    const report = value > limit ? fail : warn;
+    return report(
+      `the ${part} of ${path} has ${describeSize(value)}`,
+      'Split or clean it up, or raise the limit, also in Java clients:',
+      ...suggestLargerBuffer(facts, value),
+    );
+  });
+  return combineFindings(findings);
 };
 
 const RESET_COUNTER = 'Stop its clients, delete the znode, and create it again';

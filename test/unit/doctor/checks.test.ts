@@ -78,7 +78,7 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
     'fail',
     'incomplete',
     { cause: 'its files are incomplete', causeKind: 'incomplete-files' },
-    { cures: ['zkd cluster up zk'] },
+    { statusFixes: ['zkd cluster up zk'] },
   ],
   ['same-data', 'fail', 'such as /lock', {}, { orphans: ['/lock'] }],
   ['same-data', 'unknown', 'compared', { sameData: null }],

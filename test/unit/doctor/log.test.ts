@@ -48,7 +48,7 @@ describe('the check "log"', () => {
   });
 
   it('leaves the repair of an ensemble of zkd to the fixes of its status', () => {
-    const facts = factsWith({ ...DOWN, ...OWN_ENSEMBLE, log: analyze('log-damaged') }, { cures: ['Rebuild it'] });
+    const facts = factsWith({ ...DOWN, ...OWN_ENSEMBLE, log: analyze('log-damaged') }, { statusFixes: ['Rebuild it'] });
     expect(checkLog(facts).cures).toEqual(['Rebuild it']);
   });
 });
