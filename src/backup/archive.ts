@@ -1,6 +1,6 @@
 /**
- * Writes backups: a tar archive, compressed with gzip, with the files of a server as they were in its folders `data`
- * and `datalog`, and the manifest at the end. Nothing here keeps whole files in memory.
+ * Writes backups. A backup is a gzipped tar archive with the files from a server's folders `data` and `datalog`,
+ * followed by the manifest. Files are streamed, and never held in memory completely.
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -26,18 +26,19 @@ import { MIB } from '../runtime/bytes.js';
 
 const OWNER = { uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
 const ZEROS = Buffer.alloc(MIB);
-/** Each chunk passes several streams, so few large ones are much faster than the many that an engine sends. */
+/** Each chunk passes through several streams, so a few large chunks are much faster than many small ones. */
 const CHUNK_BYTES = ZEROS.length;
 
 const folderEntry = (name: string): Bytes => encodeTarEntry({ name: `${name}/`, size: 0, mode: 0o755, ...OWNER });
 const fileEntry = (name: string, size: number, content: Bytes): Bytes =>
   encodeTarEntry({ name, size, mode: 0o644, ...OWNER }, content);
 
-/** Copies the files of a server, and knows what it has copied. */
+/** Copies the files of a server into an archive, and records what it has copied. */
 export class DataCopy {
   readonly files: BackupFile[] = [];
-  /** Of the last transaction in the logs. */
+  /** The time of the last transaction in the logs. */
   timeMs: number | undefined;
+  /** The size of the largest transaction in the logs. */
   largestBytes = 0;
   #chain = new LogChain(0n, []);
 
@@ -48,9 +49,9 @@ export class DataCopy {
   }
 
   /**
-   * Yields the files as parts of a tar archive. The server may run: the logs are those since the newest snapshot that
-   * was complete when the files were listed, so they contain what was changed while it was written. Older files are
-   * taken back to the zxid `since`.
+   * Yields the files as parts of a tar archive. The server may be running: the copy has the newest snapshot that was
+   * complete when the files were listed, and all logs since its start. With `since`, it also has the older files back
+   * to that zxid.
    */
   async *parts(since?: bigint): AsyncGenerator<Uint8Array, void, undefined> {
     for (const folder of FOLDERS) {
@@ -74,7 +75,7 @@ export class DataCopy {
     for (const name of logsSince([...datalog.keys()], oldest)) yield* this.#copyFile('datalog', name);
   }
 
-  /** Returns the last bytes of the file. */
+  /** Yields the tar entry of a file, and returns the last bytes of that file. */
   async *#copyFile(folder: Folder, name: string): AsyncGenerator<Uint8Array, Uint8Array, undefined> {
     const path = archivePath(folder, name);
     const sizeBytes = this.source.files[folder].get(name) ?? 0;
@@ -92,7 +93,7 @@ export class DataCopy {
     return end;
   }
 
-  /** Yields a log, but does not read the zeros that are reserved at its end: they are known. */
+  /** Yields a log. The preallocated zeros at its end are generated instead of being read. */
   async *#skipPreallocatedZeros(
     content: Bytes,
     size: number,
@@ -114,7 +115,7 @@ export class DataCopy {
     for (; log.end && remainingBytes > 0; remainingBytes -= ZEROS.length) yield ZEROS.subarray(0, remainingBytes);
   }
 
-  /** Throws if the last log is damaged. It also looks so where its server was writing, which is no fault. */
+  /** Throws if the last log is damaged. Note that a log also looks damaged where its server was still writing. */
   throwIfDamaged(): void {
     const fault = this.#chain.finish();
     if (fault?.kind === 'loss') throw incompleteBackupError(fault);
@@ -124,6 +125,7 @@ export class DataCopy {
 const incompleteBackupError = ({ message }: LogFault): ZkdError =>
   new ZkdError('failure', `The backup would be incomplete: ${message}`);
 
+/** Yields the chunks unchanged, and calls `onChunk` with each. */
 export async function* tapChunks(
   content: Bytes,
   onChunk: (chunk: Uint8Array) => unknown,

@@ -10,16 +10,16 @@ import { checkWritable } from '../runtime/check-writable.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 const EXTENSION = '.tar.gz';
-/** An unfinished file that has not changed for this time belongs to a process that has ended. */
+/** An unfinished file that has not been modified for this long belongs to a process that has exited. */
 const ABANDONED_AFTER_MS = 3600_000;
 /** The end of the name of an unfinished file. */
 const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;
 
-/** The name of a new backup, such as `zk-20261223T031500Z.tar.gz`. Later ones sort after earlier ones. */
+/** Returns the name of a new backup, such as `zk-20261223T031500Z.tar.gz`. The names sort by time. */
 export const backupName = (cluster: string, time: Date): string =>
   `${cluster}-${time.toISOString().replace(/[-:]|\.\d+/g, '')}${EXTENSION}`;
 
-/** Returns the size. */
+/** Writes a backup to a file, which appears only when it is complete. Returns its size in bytes. */
 export async function writeBackupFile(file: string, bytes: Bytes): Promise<number> {
   await removeAbandonedParts(await resolveLinks(file));
   const temporaryPathOf = (target: string): string => `${target}.${randomBytes(4).toString('hex')}.part`;
@@ -41,7 +41,7 @@ function resolveLinks(file: string): Promise<string> {
   return realpath(file).catch(ignoreError('The backup file may not exist yet', { fallback: file }));
 }
 
-/** Removes what killed processes have left of this file, or of other backups with names of the same kind. */
+/** Removes the unfinished files of killed processes, for this backup and those whose names differ only in digits. */
 async function removeAbandonedParts(file: string): Promise<void> {
   const folder = dirname(file);
   const nameWithoutDigits = basename(file).replace(/\d/g, '');
@@ -59,8 +59,8 @@ async function removeAbandonedParts(file: string): Promise<void> {
 }
 
 /**
- * Returns the names of all but the newest backups of an ensemble in a folder. `newest` is the one that is about to be
- * made. Names with a later time come from a wrong clock: their backups are older.
+ * Returns the names of an ensemble's backups in a folder, except the newest `keep`. `newest` is the backup that is
+ * about to be written. Names with a later time than that come from a wrong clock, so they count as the oldest.
  */
 export async function findBackupsToRemove(
   folder: string,

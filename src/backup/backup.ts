@@ -21,22 +21,22 @@ import type { ActionContext } from '../action-context.js';
 export interface BackupRequest {
   /** Name of the ensemble. */
   readonly name: string;
-  /** Load the data in a temporary server before the backup counts as complete. */
+  /** Whether a temporary server must load the data before the backup counts as complete. */
   readonly verify: boolean;
-  /** The writer can begin again, so another member is copied if the files of one are unfit. */
+  /** Whether the writer can start over. If so, the next member is copied if the files of one are unusable. */
   readonly isRepeatable?: boolean;
-  /** Also take the older snapshots and logs back to this zxid. */
+  /** If set, the backup also includes the older snapshots and logs back to this zxid. */
   readonly since?: bigint | undefined;
   /** The members that can be copied, if the caller has found them already. */
   readonly members?: readonly [BackupMember, ...BackupMember[]];
 }
 
-/** Takes the backup while it is made. If it rejects, or the bytes end with an error, the backup has failed. */
+/** Consumes the backup while it is created. The backup has failed if the writer rejects or the stream throws. */
 export type BackupWriter = (bytes: Bytes) => Promise<unknown>;
 
 /**
- * Makes a backup that has every write acknowledged before the call. The ensemble serves all the time. An incomplete
- * backup has no manifest, and cannot be restored.
+ * Creates a backup with every write that was acknowledged before the call, while the ensemble keeps serving. An
+ * incomplete backup has no manifest, and cannot be restored.
  */
 export const backUp = async (
   request: BackupRequest,
@@ -44,7 +44,7 @@ export const backUp = async (
   context: ActionContext,
 ): Promise<BackupManifest> => (await backUpMember(request, write, context)).manifest;
 
-/** Like {@link backUp}, and also returns the member that was copied. */
+/** Creates a backup like {@link backUp}, and also returns the member that was copied. */
 export async function backUpMember(
   request: BackupRequest,
   write: BackupWriter,
@@ -81,7 +81,7 @@ export function previewManifest(member: BackupMember): BackupManifest {
   return parseManifest(content, member.record.cluster);
 }
 
-/** Errors of the writer name their file. */
+/** Returns whether another member might not cause this error. Errors of the writer have a `file` in their details. */
 const isCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError &&
   !['usage', 'engine-unavailable'].includes(error.code) &&
@@ -153,7 +153,7 @@ function formatCopyManifest(
   });
 }
 
-/** A member may have answered a moment before it wrote its last transactions to its log. */
+/** Throws if the copy ends before the member's zxid. A member can report a zxid just before it writes it to its log. */
 function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (copy.zxid >= member.zxid) return;
   copy.throwIfDamaged();

@@ -1,22 +1,25 @@
 /** Decides which deletion a user probably wants to undo, or finds that this is unclear. Pure. */
 import type { Deletion } from './deletions.js';
 
-/** A deletion that ends so shortly before another may be its first attempt. */
+/** A deletion that ends at most this long before another one may be a first attempt at it. */
 const RETRY_WINDOW_MS = 600_000;
-/** A session with so many separate deletions of single znodes is an application at work. */
+/** A session with at least this many separate deletions of single znodes is considered a normal application. */
 const MIN_ROUTINE_DELETIONS = 3;
 const MAX_ALTERNATIVES = 2;
 
 export interface UndoChoice {
   /** The largest deletion of the period. */
   readonly deletion: Deletion;
-  /** Other deletions that the user may mean, or that may be a part of the same mistake. */
+  /** Other deletions that the user may want to undo instead, or that may be part of the same mistake. */
   readonly alternatives: readonly Deletion[];
-  /** The number of further ones, between the first and the last of these. */
+  /** The number of additional alternatives that are not listed. They lie between the first and the last listed one. */
   readonly omitted: number;
 }
 
-/** Takes the deletions in the order of their ends. Returns undefined if they all look like an application's work. */
+/**
+ * Chooses the deletion to undo from a list that is sorted by end. Returns undefined if all of them look like the
+ * routine work of an application.
+ */
 export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefined {
   const unusual = deletions.filter((candidate) => !isRoutine(candidate, deletions));
   const deletion = unusual
@@ -24,7 +27,7 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
     .sort((a, b) => a.best.restoredCount - b.best.restoredCount)
     .at(-1);
   if (!deletion) return undefined;
-  // A recursive delete that was interrupted within a queue looks like a consumer that works off a backlog.
+  // A recursive delete that was interrupted inside a queue looks like a consumer that processes a backlog.
   const backlogs = deletions.filter((candidate) => isBacklog(candidate) && candidate.last.zxid < deletion.first.zxid);
   const others = deletions.filter(
     (candidate) => candidate !== deletion && (unusual.includes(candidate) || backlogs.includes(candidate)),
@@ -32,7 +35,7 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
   const alternatives = others.filter((other) => isAlternative(other, deletion));
   const earlier = alternatives.filter(({ first }) => first.zxid < deletion.first.zxid);
   const later = alternatives.filter(({ first }) => first.zxid > deletion.first.zxid);
-  // Only the earliest one brings back everything that a loop of commands has deleted.
+  // Only undoing the earliest deletion restores everything that a loop of commands has deleted.
   const [earliest, ...between] = earlier.toSorted((a, b) => Number(a.first.zxid - b.first.zxid));
   const listed = earliest ? [earliest, ...between.slice(-MAX_ALTERNATIVES)] : [];
   listed.push(...later.slice(-MAX_ALTERNATIVES));
@@ -51,14 +54,14 @@ function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
 const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.restoredCount === count;
 
 function isAlternative(other: Deletion, chosen: Deletion): boolean {
-  // A session that cleans up after itself has no part in another one's mistake.
+  // A session that only deletes its own znodes is unrelated to the mistake of another session.
   if (other.isOwn && !other.isTree && other.session !== chosen.session) return false;
   if (other.first.zxid < chosen.first.zxid) {
     const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_WINDOW_MS;
-    // If all that the chosen one deleted is newer, the tree was rebuilt in between.
+    // If the chosen deletion removed only newer znodes, the tree was rebuilt between the two.
     return isRecent && chosen.oldestZxid < other.last.zxid;
   }
-  // What was deleted meanwhile comes back with the chosen one.
+  // Undoing the chosen deletion also restores what was deleted while it ran.
   if (other.last.zxid < chosen.last.zxid) return false;
   return other.isTree || other.oldestZxid < chosen.first.zxid;
 }

@@ -6,42 +6,42 @@ import { counterOf } from './formats/epoch-change.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
 import type { TransactionStamp } from './log-point.js';
 
-/** A session that deletes nothing for longer starts a new operation. A leader election is shorter. */
+/** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
 const MAX_PAUSE_MS = 60_000;
-/** At least so many recently created znodes are remembered. Older ones count as older than any deletion. */
+/** At least this many recently created znodes are remembered. Older ones count as older than any deletion. */
 const MAX_CREATIONS = 50_000;
 const MAX_DELETIONS = 1000;
 
-/** A restore to just before `zxid` brings back `restoredCount` znodes of an operation. */
+/** A point to restore to. Restoring the state just before `zxid` brings back `restoredCount` deleted znodes. */
 export interface UndoPoint extends TransactionStamp {
   restoredCount: number;
-  /** Whether a snapshot is old enough, with no gap in the logs since. */
+  /** Whether there is a snapshot from before this point, and no gap in the logs since that snapshot. */
   readonly isRestorable: boolean;
 }
 
-/** What one session deleted without a long pause, whatever it or others wrote in between. */
+/** The deletes of one session without a long pause between them. Other writes may lie in between. */
 export interface Deletion {
   readonly session: bigint;
-  /** Its first deletion. */
+  /** The point just before the first delete. */
   readonly first: UndoPoint;
-  /** The point that brings back the most. It is later than `first` if the session went on to delete newer znodes. */
+  /** The point that restores the most znodes. It is later than `first` if the session also deleted newer znodes. */
   best: UndoPoint;
   last: TransactionStamp;
   lastPath: string;
   count: number;
-  /** Whether it deleted a znode together with its children, or the root of the listed tree. */
+  /** Whether the session deleted a znode together with its children, or the root of the listed tree. */
   isTree: boolean;
-  /** Whether all its znodes have sequence numbers, as those of queues and locks do. */
+  /** Whether all deleted znodes have sequence numbers, as those of queues and locks do. */
   isSequential: boolean;
-  /** Whether the session had created all its znodes. */
+  /** Whether the session itself had created all deleted znodes. */
   isOwn: boolean;
-  /** When its oldest znode was created; 0 if that is unknown. */
+  /** The zxid at which the oldest deleted znode was created, or 0 if that is unknown. */
   oldestZxid: bigint;
-  /** Whether it reaches into the listed period. */
+  /** Whether at least one of the deletes is in the listed period. */
   isListed: boolean;
-  /** Whether anything in the tree was created or changed after its start. */
+  /** Whether anything in the tree was created or changed after the first delete. */
   isFollowedByWrites: boolean;
-  /** It starts so soon after a gap, or after the start of the logs, that its real start may be missing. */
+  /** Whether the first delete is so soon after a gap, or the start of the logs, that earlier ones may be missing. */
   readonly mayStartEarlier: boolean;
 }
 
@@ -62,9 +62,9 @@ export class DeletionTracker {
   readonly #openDeletions = new Map<bigint, OpenDeletion>();
   #creations = new Map<string, Creation>();
   #olderCreations = new Map<string, Creation>();
-  /** The first transaction of the logs, or after their last gap. */
+  /** The first transaction of the logs, or the first one after their last gap. */
   #resumedAt: TransactionStamp = { zxid: 0n, timeMs: 0 };
-  /** The open sessions that started since then. */
+  /** The open sessions that started after `#resumedAt`. */
   readonly #newSessions = new Set<bigint>();
   #lastWriteZxid = 0n;
 
@@ -73,7 +73,7 @@ export class DeletionTracker {
     private readonly snapshots: readonly bigint[],
   ) {}
 
-  /** Takes the first transaction of the logs, and the first one after each gap. */
+  /** Must be called with the first transaction of the logs, and with the first one after each gap. */
   resumeAt({ zxid, timeMs }: TransactionStamp): void {
     this.#resumedAt = { zxid, timeMs };
     this.#newSessions.clear();
@@ -86,7 +86,7 @@ export class DeletionTracker {
     this.#endDeletion(session);
   }
 
-  /** Takes each change in the tree, also those before the listed period. */
+  /** Records a change in the tree. Must also be called for changes before the listed period. */
   recordChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
     const { zxid, session, type } = transaction;
     if (change.type === 'created')
@@ -110,7 +110,7 @@ export class DeletionTracker {
     deletion.lastPath = change.path;
   }
 
-  /** Returns the operations in the order of their ends. Of very many, it keeps the latest and the largest. */
+  /** Returns the deletions, sorted by their ends. If there are very many, only the latest and the largest are kept. */
   finish(): Deletion[] {
     for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
     for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
@@ -143,7 +143,7 @@ export class DeletionTracker {
     return open;
   }
 
-  /** Credits a deleted znode to the points at which it existed. */
+  /** Counts a deleted znode for each undo point at which it existed. */
   #creditUndoPoints(open: OpenDeletion, at: TransactionStamp, createdZxid: bigint): void {
     const { deletion } = open;
     if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at);
@@ -156,7 +156,7 @@ export class DeletionTracker {
 
   #pointAt({ zxid, timeMs }: TransactionStamp): UndoPoint {
     const resumed = this.#resumedAt.zxid;
-    // The snapshot that precedes an epoch has any lower zxid.
+    // The snapshot that precedes the start of an epoch can have any lower zxid.
     const oldest = counterOf(resumed) === 1n ? 0n : resumed - 1n;
     const isRestorable = this.snapshots.some((snapshot) => snapshot >= oldest && snapshot < zxid);
     return { zxid, timeMs, restoredCount: 0, isRestorable };

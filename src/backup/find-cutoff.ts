@@ -1,4 +1,4 @@
-/** Finds a moment in the logs, or says which moments they cover. */
+/** Finds a point in time in the logs, or reports which periods they cover. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DamageError, catchDamage } from './formats/compressed.js';
@@ -9,18 +9,18 @@ import { compareToPoint, formatPoint, formatStamp, type LogPoint, type Transacti
 import { readLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
-/** Where the data is cut. */
+/** The position in the logs at which a restore stops. */
 export interface Cutoff {
   /** The first zxid that is left out. */
   readonly zxid: bigint;
-  /** The last one that a snapshot may contain. */
+  /** The highest zxid that a usable snapshot may contain. */
   readonly latest: bigint;
 }
 
-/** Nothing is known about the time in a gap, whether its changes are missing or a restore has discarded them. */
+/** Returns whether a fault leaves a period about which nothing is known: changes are missing or were discarded. */
 const isGap = (fault: LogFault | undefined): fault is LogFault => fault !== undefined && fault.kind !== 'torn';
 
-/** Undefined if the logs do not have the moment. */
+/** Returns the cutoff just before a point, or undefined if the logs do not cover that point. */
 export async function findCutoff(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
   let last: bigint | undefined;
   for await (const { fault, transactions } of readLogs(source)) {
@@ -59,7 +59,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
     let range: Range | undefined;
     for await (const { fault, transactions } of readLogs(source, zxidIn(name))) {
       if (isGap(fault)) {
-        // A snapshot that is older than the logs starts no range, and so leaves no gap between two.
+        // A snapshot that is older than the logs starts no range, so this is not a gap between two ranges.
         if (range) gaps.add(fault.message);
         if (fault.kind === 'loss') break;
         hasRestore = true;

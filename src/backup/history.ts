@@ -1,4 +1,4 @@
-/** The changes of a znode or a tree, from transaction logs. */
+/** Reads the changes of a znode or a tree from transaction logs. */
 import { readDeclaration, type DeclaredOwner } from '../sessions/index.js';
 import { COUNTER_CHILD_NAME, isWithin } from '../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../zookeeper/index.js';
@@ -22,16 +22,16 @@ export interface HistoryRequest {
 export interface HistoryEntry {
   readonly time: string;
   readonly zxid: string;
-  /** `0x0` for what the servers did themselves. */
+  /** The session that made the change, or `0x0` if the servers made it themselves. */
   readonly session: string;
   readonly type: LoggedChange['type'];
   readonly path: string;
-  /** Null for a request of its own. `expiry`: of a container or TTL znode. */
+  /** What caused the change, or null for a plain request. `expiry` is the removal of a container or TTL znode. */
   readonly cause: 'transaction' | 'session-end' | 'expiry' | null;
   readonly kind: NodeKind | null;
   readonly data: Buffer | null;
   readonly acl: readonly AclEntry[] | null;
-  /** What the session has written about itself by then. */
+  /** The information that the session had written about itself by that time. */
   readonly declared: DeclaredOwner | null;
 }
 
@@ -44,13 +44,13 @@ const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
 /** The first transaction of a standalone server, and that of an ensemble. */
 const FIRST_ZXIDS = [0x1n, 0x100000001n];
 
-/** Keeps in memory only what belongs to open sessions, and a limited number of recent changes. */
+/** Streams a history. Only the state of open sessions and a limited number of recent changes are kept in memory. */
 export class History {
-  /** How far the logs reach, once they are read. */
+  /** The first and the last transaction of the logs, once they are read. */
   first: TransactionStamp | undefined;
   last: TransactionStamp | undefined;
   readonly #declared = new Map<bigint, DeclaredOwner>();
-  /** The wanted ephemeral znodes, by session and by path: the logs of ZooKeeper 3.5 do not say when they go. */
+  /** The ephemeral znodes in the requested tree, by session. The logs of ZooKeeper 3.5 do not record their removal. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
   readonly #owners = new Map<string, bigint>();
   #tracker: DeletionTracker | undefined;
@@ -69,7 +69,7 @@ export class History {
     return compareToPoint(first, request.since) > 0;
   }
 
-  /** Yields the changes in their order, many at a time. It goes on after a fault. */
+  /** Yields the changes in order, in batches. It reports a fault in the logs to `onFault`, and continues. */
   async *read(source: DataSource, onFault: (fault: LogFault) => void): AsyncGenerator<HistoryEntry[], void, undefined> {
     const { path, recursive } = this.request;
     this.#tracker = recursive ? new DeletionTracker(path, snapshotZxids(source.files.data)) : undefined;
@@ -112,7 +112,7 @@ export class History {
       if (declared) this.#declared.set(session, declared);
       const isRequested = recursive ? isWithin(path, change.path) : change.path === path;
       if (!isRequested) continue;
-      // Thousands of these raise a sequence counter, and none outlives its transaction.
+      // zkd creates thousands of these znodes to raise a sequence counter, and deletes each in the same transaction.
       if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
       this.#trackEphemeralOwner(change);
       if (this.#isAfterPeriod(transaction)) continue;

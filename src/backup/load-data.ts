@@ -1,4 +1,4 @@
-/** Goes through a server's files as ZooKeeper does at its start, and finds out whether anything is missing. */
+/** Replays a server's files as ZooKeeper does when it starts, and checks whether anything is missing. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
 import { findCutoff, notCoveredError, type Cutoff } from './find-cutoff.js';
@@ -15,33 +15,33 @@ import { withProgress, type DataSource, type ReadContext } from './sources/data-
 import { LogExcerpts } from './sources/log-excerpts.js';
 import { step } from '../runtime/step-observer.js';
 
-/** Gets the znodes of a snapshot, and then the changes after its beginning. Some of those are in the snapshot too. */
+/** Receives the znodes of a snapshot, and then all changes since its start. The snapshot may contain some of these. */
 export interface DataVisitor {
   visit(change: LoggedChange): void;
 }
 
 export interface LoadRequest {
   readonly before?: LogPoint | undefined;
-  /** Take the data as far as it is whole. */
+  /** Whether to load damaged data up to the first loss, instead of rejecting it. */
   readonly acceptDataLoss: boolean;
 }
 
 export interface LoadedState<Visitor extends DataVisitor = DataVisitor> {
-  /** The one snapshot, without compression, and the parts of logs that make up the state. */
+  /** The uncompressed snapshot and the parts of the logs that make up the state. */
   readonly source: DataSource;
   /** The last change. Its time is unknown if no log has it. */
   readonly zxid: bigint;
   readonly timeMs: number | undefined;
 
   readonly sessions: ReadonlySet<bigint>;
-  /** Of the largest transaction. */
+  /** The size of the largest transaction. */
   readonly largestBytes: number;
   readonly visitor: Visitor;
 }
 
 interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
   readonly faults: readonly LogFault[];
-  /** The snapshot has parts of changes that no log has. */
+  /** Whether the snapshot contains parts of changes that are in no log. */
   readonly hasUnloggedChanges: boolean;
 }
 
@@ -115,7 +115,7 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
       damaged.push(`${name} is damaged or unfinished: ${snapshot.message}`);
       continue;
     }
-    // A member may have written it after the ensemble was queried, or while it had proposals that were discarded.
+    // A member may have written the snapshot after the ensemble was queried, or with proposals that were discarded.
     if (source.ensemble && !source.ensemble.committed.has(snapshot.maxZxid)) continue;
     known.push(snapshot.maxZxid);
     if (cutoff && snapshot.maxZxid > cutoff.latest) continue;

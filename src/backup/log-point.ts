@@ -1,15 +1,15 @@
-/** A place in the history of an ensemble. Pure. */
+/** Parses and compares points in the history of an ensemble. Pure. */
 import { parsePointInTime } from '../runtime/text/quantities.js';
 import { formatHex } from '../zookeeper/index.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
 import { invalidValue } from '../errors.js';
 
-/** `text` is what the user has typed. */
+/** A zxid or a time. `text` is the user's original input. */
 export type LogPoint = { readonly text: string } & ({ readonly zxid: bigint } | { readonly timeMs: number });
 
 export type TransactionStamp = Pick<TransactionHeader, 'zxid' | 'timeMs'>;
 
-/** Takes a zxid, also in decimal as fencing tokens are, a time, or a duration before now. */
+/** Parses a zxid (in hex, or in decimal like a fencing token), a time, or a duration before now. */
 export function parseLogPoint(input: string, now = Date.now()): LogPoint {
   const text = input.trim();
   if (/^(0x[0-9a-f]{1,16}|\d{1,19})$/i.test(text)) return { text, zxid: BigInt(text) };
@@ -21,7 +21,7 @@ export function parseLogPoint(input: string, now = Date.now()): LogPoint {
   }
 }
 
-/** Negative if the change is before the point, and 0 if it is at it. */
+/** Returns a negative number if the change is before the point, 0 if it is at the point, and else a positive one. */
 export const compareToPoint = (change: TransactionStamp, point: LogPoint): number =>
   'zxid' in point ? Number(change.zxid - point.zxid) : change.timeMs - point.timeMs;
 

@@ -1,4 +1,4 @@
-/** Logged changes in a form in which those of one znode can be combined, in any grouping. Pure. */
+/** Converts logged changes into a form in which the changes of one znode can be merged, in any grouping. Pure. */
 import { RECORD_CODEC, type SortRules, type TreeRecord } from '../znodes/index.js';
 import { copyData } from '../zookeeper/index.js';
 import { toAcl } from '../zookeeper/jute/index.js';
@@ -7,9 +7,9 @@ import type { LoggedChange } from './formats/changes.js';
 const TYPES = ['created', 'updated', 'deleted'] as const;
 
 /**
- * `created` replaces an earlier znode. `updated` sets the data and the ACL unless they are null, and never lowers the
- * counter, because the snapshot may have a later number already. It has no effect on a missing znode: one that was
- * deleted while the snapshot was written may be missing early.
+ * A change of one znode. `created` replaces an earlier znode. `updated` sets the data and the ACL unless they are null.
+ * It never lowers the sequence counter, because the snapshot may already have a higher one. It has no effect on a
+ * missing znode, because a znode that was deleted while the snapshot was written may not be in the snapshot.
  */
 export interface NodeChange {
   readonly type: (typeof TYPES)[number];
@@ -47,7 +47,7 @@ function partialChange(
   return { type, path, record: { path, data, acl, kind: null, ttlMs: null, stat: null, nextSequence } };
 }
 
-/** What the objects of one change take in the heap. */
+/** The heap size of the objects of one change, without its path and data. */
 const OVERHEAD_BYTES = 600;
 
 /** Sorting by these rules leaves the znodes that exist after the last change. */

@@ -1,6 +1,6 @@
 /**
- * A subtree as it was at a moment, straight from the files. A server would not show which znodes are containers or
- * have a time to live, and would remove them meanwhile.
+ * Reads a subtree as it was at a point in time, directly from the files. A temporary server would not show which znodes
+ * are containers or have a TTL, and would remove those while it runs.
  */
 import { ZkdError } from '../errors.js';
 import {
@@ -49,8 +49,8 @@ class SubtreeVisitor implements DataVisitor {
 }
 
 /**
- * Rejects with `not-found` if the znode did not exist, or was ephemeral. The records can be read while `scratch` is
- * open, and no longer need the source.
+ * Reads the tree at `root`. Rejects with `not-found` if that znode did not exist, or was ephemeral. The records can be
+ * read as long as `scratch` is open, even after the source is closed.
  */
 export async function readPastTree(
   source: DataSource,
@@ -83,7 +83,7 @@ export async function readPastTree(
   return { readRecords, parents, zxid: formatHex(state.zxid) };
 }
 
-/** Numbers that were handed out after the restored point must not be used again either. */
+/** Records the sequence counters after the restored point, so that no sequence number is used a second time. */
 async function recordLaterCounters(
   source: DataSource,
   { zxid, visitor }: LoadedState<SubtreeVisitor>,

@@ -12,7 +12,7 @@ import { backUp, previewManifest, type BackupRequest, type BackupWriter } from '
 import type { BackupManifest } from './formats/manifest.js';
 
 interface BackupOptions extends Pick<BackupRequest, 'name' | 'verify'> {
-  /** Null writes to stdout. Undefined generates a name from the ensemble and the time. */
+  /** The file to write. Null selects stdout, and undefined generates a name from the ensemble and the time. */
   readonly file: string | null | undefined;
   /** The folder for a generated name. It is created if necessary. */
   readonly folder: string | undefined;
@@ -26,16 +26,16 @@ interface BackupContext extends ActionContext {
 }
 
 export interface BackupOutcome {
-  /** Null if the backup went to stdout. */
+  /** The backup file, or null if the backup was written to stdout. */
   readonly file: string | null;
   readonly sizeBytes: number;
-  /** In a dry run it lists no files. */
+  /** The manifest. In a dry run it lists no files. */
   readonly backup: BackupManifest;
   /** Names of older backups that were removed, or would be. */
   readonly removed: readonly string[];
 }
 
-/** Rejects with `usage` if the folder cannot be created. */
+/** Plans a backup without writing anything. Rejects with `usage` if the folder cannot be created. */
 export async function planBackup(options: BackupOptions, context: BackupContext): Promise<ChangePlan<BackupOutcome>> {
   const { name, verify, folder } = options;
   if (folder !== undefined) await checkCreatable(folder).catch((error: unknown) => rejectFolder(folder, error));

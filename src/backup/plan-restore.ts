@@ -1,4 +1,4 @@
-/** All that a restore reads and checks before it changes anything. */
+/** Reads and checks everything that a restore needs, before anything is changed. */
 import { createHash } from 'node:crypto';
 import {
   compareVersions,
@@ -42,7 +42,7 @@ export interface RestorePlan {
   readonly members: MembersPlan;
 }
 
-/** Returns the request for the `up` that creates the members. Questions are asked before it. */
+/** Returns the request for the `up` that creates the members. The user has already confirmed by then. */
 export const toUpRequest = (
   { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
   { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
@@ -54,19 +54,19 @@ export const toUpRequest = (
   keepOnFailure,
   explicitSettings,
   yes: true,
-  // Clients of the ensemble look for it where it was.
+  // Clients expect the ensemble at its previous port.
   preferredPort: name === backup.cluster ? backup.firstPort : undefined,
 });
 
-/** Whether an image is missing only because a dry run pulls nothing. */
+/** Returns whether an image is missing only because a dry run pulls nothing. */
 export const isPullSkipped = (
   error: unknown,
   { dryRun, pull }: Pick<RestoreRequest, 'dryRun' | 'pull'>,
 ): error is ZkdError => dryRun && pull !== 'never' && hasReason(error, 'image-unavailable');
 
 /**
- * Checks the data and plans the members. A snapshot can have the right checksum and still crash a server, so the older
- * ones are tried, too.
+ * Checks the data and plans the members. A snapshot can have a valid checksum and still crash a server. In that case
+ * the older snapshots are tried.
  */
 export async function planRestore(
   request: RestoreRequest & { readonly name: string },
@@ -133,7 +133,7 @@ function describeState(ensemble: EnsembleFacts, state: LoadedState, files: reado
   };
 }
 
-/** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
+/** Adds the settings that the data requires. Throws `refused` if the user has explicitly set other values. */
 function withRequiredSettings(
   explicitSettings: ExplicitSettings,
   { visitor, largestBytes }: LoadedState<DataRequirements>,
@@ -220,20 +220,23 @@ async function verifyInServer(
   }
 }
 
-/** Settings that a new ensemble takes from the backup: not those that concern the other ensemble's place. */
+/** Returns the settings that a new ensemble takes from a backup, without those about where the original one ran. */
 function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
   const localKeys = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
-  // Only without a given image can another one take the place of the default.
+  // The default image is omitted, because a fallback can replace it only if no image is set explicitly.
   const omittedKeys: readonly string[] = settings.image === DEFAULT_IMAGE ? [...localKeys, 'image'] : localKeys;
   const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
-  // Applications that look for the other ensemble must not write into this one.
+  // Applications that connect to the original ensemble must not write to this one.
   if (name !== cluster) return { ...restored, clientPort: 'auto' };
   // Backups of earlier releases have no aliases.
   const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
   return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
 }
 
-/** Older releases may not be able to read the data. Does nothing if one of the versions is unknown. */
+/**
+ * Rejects if the image has an older minor release than the one that wrote the data, because it may not be able to read
+ * the data. Does nothing if either version is unknown.
+ */
 export async function rejectOlderImage(
   engine: Engine,
   image: string | undefined,

@@ -13,7 +13,7 @@ interface TreeRestoreRequest extends LoadRequest {
   /** The root of the tree, relative to the chroot of the session. */
   readonly path: string;
   readonly origin: DataOrigin;
-  /** Also removes znodes that are newer than the restored state. */
+  /** Whether to also remove the znodes that are newer than the restored state. */
   readonly prune: boolean;
 }
 

@@ -6,16 +6,16 @@ import type { Transaction } from './formats/transaction-log.js';
 import type { DataSource } from './sources/data-source.js';
 import { readLogFiles, type LogEvent } from './sources/log-files.js';
 
-/** Transactions come in batches, which is several times faster than one by one. */
+/** Consecutive transactions. Reading them in batches is several times faster than one by one. */
 export interface LogBatch {
-  /** What is wrong between the last part and this one. */
+  /** The fault between the previous batch and this one, if any. */
   readonly fault?: LogFault | undefined;
   readonly transactions: readonly Transaction[];
-  /** Whose files have the transactions. */
+  /** The server whose files contain the transactions. */
   readonly server: DataSource;
 }
 
-/** Begins after the zxid `after`, or with the oldest log. `known`: see {@link LogChain}. */
+/** Yields the transactions after the zxid `after`, or from the oldest log. For `known`, see {@link LogChain}. */
 export async function* readLogs(
   source: DataSource,
   after?: bigint,

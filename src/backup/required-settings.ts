@@ -1,4 +1,4 @@
-/** The settings without which servers would refuse data, or drop a part of it. Pure. */
+/** Finds the settings without which servers would reject the data, or drop part of it. Pure. */
 import type { ExplicitSettings } from '../cluster/index.js';
 import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';
@@ -7,7 +7,7 @@ import type { DataVisitor } from './load-data.js';
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
 const TTL_KEY = 'extendedTypesEnabled';
 const DEFAULT_BUFFER_LIMIT = 0xfffff;
-/** Every release reads so much more than its limit. */
+/** Every release of ZooKeeper accepts this many bytes beyond its limit. */
 const BUFFER_MARGIN_BYTES = 1024;
 
 export class DataRequirements implements DataVisitor {
@@ -24,7 +24,7 @@ export class DataRequirements implements DataVisitor {
 export interface RequiredSetting {
   readonly key: string;
   readonly value: string;
-  /** Completes "the data has ...". */
+  /** What requires the setting. It completes the sentence "The data contains ...". */
   readonly reason: string;
 }
 

@@ -14,6 +14,6 @@ const planEpoch: PlanEpoch = ({ epoch: last, sessions, lastChangeAt }) => {
   return { epoch, log: createRestoreLog(epoch, sessions, now) };
 };
 
-/** See {@link rescueEnsemble}. */
+/** Rescues an ensemble that has lost the data of most members. See {@link rescueEnsemble}. */
 export const rescue = (request: RescueRequest, context: UpContext): Promise<RescueResult> =>
   rescueEnsemble(request, { ...context, planEpoch });

@@ -1,4 +1,4 @@
-/** What a restore takes and returns. */
+/** The request and the result of a restore. */
 import type { ExplicitSettings, UpResult } from '../cluster/index.js';
 import type { PullPolicy } from '../images/index.js';
 import type { BackupManifest } from './formats/manifest.js';
@@ -7,20 +7,20 @@ import type { DataOrigin } from './sources/open-data.js';
 
 export interface RestoreRequest {
   readonly from: DataOrigin;
-  /** Restore the state just before this moment. */
+  /** If set, the state just before this point is restored. */
   readonly before?: LogPoint | undefined;
   readonly dryRun: boolean;
   /** Confirms that a new ensemble on a swarm opens its ports. */
   readonly yes: boolean;
-  /** Name of the ensemble; that of the backup if absent. */
+  /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
-  /** Replace the data of an ensemble that exists. */
+  /** Whether to replace the data of an existing ensemble. */
   readonly replace: boolean;
-  /** Take incomplete data, and replace the present data even if it cannot be backed up before. */
+  /** Whether to accept incomplete data, and to replace the current data even if it cannot be backed up first. */
   readonly acceptDataLoss: boolean;
-  /** The folder for that backup. */
+  /** The folder for the backup of the current data. */
   readonly folder: string;
-  /** Completes the settings that a new ensemble takes from the backup. */
+  /** Applies the user's settings on top of those that a new ensemble takes from the backup. */
   readonly settings: (fromBackup: ExplicitSettings) => ExplicitSettings;
   readonly pull: PullPolicy;
   readonly wait: boolean;

@@ -115,7 +115,7 @@ function rejectPull(error: unknown, request: RestoreRequest): never {
 
 type NamedRequest = RestoreRequest & { readonly name: string };
 
-/** Says which data it is, so that the same command can finish the work. */
+/** Returns an id for the restored data, so that running the same command again can finish the work. */
 const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
   createHash('sha256')
     .update(JSON.stringify(data))
@@ -125,7 +125,10 @@ const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
 
 const isOwnData = (from: DataOrigin, name: string): boolean => 'cluster' in from && from.cluster === name;
 
-/** Returns the data that the first run has chosen: a duration means another time now, and own files may be gone. */
+/**
+ * Returns the data that the first run chose. A duration now means another time, and the ensemble's own files may be
+ * gone.
+ */
 function originOfFirstRun(
   { before, saved, source }: RestoreMark,
   isOwn: boolean,
@@ -133,7 +136,7 @@ function originOfFirstRun(
   if (source !== undefined) return { from: { file: source }, before: undefined };
   return {
     ...(before !== undefined && { before: parseLogPoint(before) }),
-    // An earlier version of zkd has written no source.
+    // Earlier versions of zkd did not save the source.
     ...(isOwn && saved && { from: { file: saved } }),
   };
 }
@@ -141,7 +144,7 @@ function originOfFirstRun(
 interface WritePlan extends RestorePlan {
   readonly id: string;
   readonly source: DataSource;
-  /** Set if the data comes from the ensemble itself. */
+  /** The file in which the restored data is saved. Only set if the data comes from the ensemble itself. */
   readonly sourceFile: string | undefined;
 }
 

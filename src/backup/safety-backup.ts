@@ -17,7 +17,7 @@ import type { ActionContext } from '../action-context.js';
 export interface SaveOptions extends Pick<BackupRequest, 'since'> {
   readonly folder: string;
   readonly acceptDataLoss: boolean;
-  /** An earlier restore was killed: if the ensemble has no quorum, its old data has gone already. */
+  /** Whether an earlier restore was killed. If the ensemble then has no quorum, its old data is already gone. */
   readonly isUnfinished: boolean;
 }
 
@@ -32,8 +32,8 @@ export interface SafetyBackup {
 }
 
 /**
- * Backs up the data that is going to be replaced, while the ensemble serves: most failures show now, and cost no
- * outage. Returns null if that is impossible, and the data may be lost.
+ * Backs up the data that is about to be replaced. The ensemble is still serving, so most failures show before there is
+ * an outage. Returns null if the backup fails, and the restore may continue without it.
  */
 export async function backUpCurrentData(
   name: string,
@@ -66,8 +66,8 @@ export async function backUpCurrentData(
 }
 
 /**
- * Whether the member has written a snapshot since the backup. Only then does a temporary server load the data a second
- * time, during the outage: zkd checks the logs itself while it copies them.
+ * Returns whether the member has written a snapshot since the backup. Only then must a temporary server load the data
+ * again, during the outage, because zkd checks the logs itself while it copies them.
  */
 function hasNewSnapshot(
   { containerId }: BackupMember,
@@ -83,7 +83,7 @@ function hasNewSnapshot(
   });
 }
 
-/** Writes the data that is restored into a file. Returns false if that is impossible, and the loss is accepted. */
+/** Saves the restored data to a file. Returns false if that fails, and the restore may continue without it. */
 export async function saveSource(
   target: { readonly name: string; readonly file: string },
   plan: RestorePlan,
@@ -99,7 +99,7 @@ export async function saveSource(
   }
 }
 
-/** Rejects like {@link backUpCurrentData} if no member can be copied or the folder is not writable, but writes nothing. */
+/** Rejects like {@link backUpCurrentData} if no member can be copied or the folder is not writable. Writes nothing. */
 export async function checkCurrentDataBackup(
   name: string,
   options: SaveOptions,

@@ -1,6 +1,6 @@
 /**
- * Keeps the data with which an ensemble goes back to its own past, until the restore is finished. It may come from
- * several members, so a repeated command could not find it in the backup of one.
+ * Saves the restored data to a file while an ensemble is restored to one of its own earlier states. The data may come
+ * from several members, so a repeated command could not find it in the backup of a single member.
  */
 import { rm } from 'node:fs/promises';
 import { findRestoreTarget } from '../cluster/index.js';
@@ -23,7 +23,7 @@ export async function writeSource(file: string, { data, backup }: RestorePlan): 
   await writeBackupFile(file, gzip(archive()));
 }
 
-/** Removes the file, unless an unfinished restore needs it or the engine does not tell. */
+/** Removes the file, unless an unfinished restore needs it or the engine cannot be queried. */
 export async function removeUnusedSource(engine: Engine, name: string, file: string): Promise<void> {
   const target = await findRestoreTarget(engine, name).catch(
     ignoreError('The saved data is kept in case it is needed'),

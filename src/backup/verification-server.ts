@@ -1,6 +1,6 @@
 /**
- * Verifies data: a temporary ZooKeeper server loads it. The server has no network and is removed afterwards. If zkd
- * is killed, the server ends by itself, and the next backup removes its container.
+ * Verifies data by loading it in a temporary ZooKeeper server. The server has no network and is removed afterwards. If
+ * zkd is killed, the server exits by itself, and the next backup removes its container.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -17,7 +17,10 @@ import { MIB } from '../runtime/bytes.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { formatCount } from '../runtime/text/plural.js';
 
-/** The folder for the data is none of the image's volumes, because podman cannot unpack one archive into several. */
+/**
+ * The parent of both data folders. They are not the image's volumes, because podman cannot unpack one archive into
+ * several volumes.
+ */
 const DATA_ROOT = '/conf';
 const PORT = 2181;
 const ZOO_CFG = `dataDir=${DATA_ROOT}/data
@@ -28,7 +31,7 @@ extendedTypesEnabled=true
 admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 `;
-/** A server that is starting may accept a connection and never answer on it. */
+/** Returns a command that sends a four-letter word. It has a timeout, because a starting server may never respond. */
 const probeCommand = (word: string): string[] => [
   'timeout',
   '5',
@@ -37,7 +40,7 @@ const probeCommand = (word: string): string[] => [
   `exec 3<>/dev/tcp/127.0.0.1/${PORT} && printf ${word} >&3 && cat <&3`,
 ];
 
-/** The server is created before the largest transaction is known. */
+/** The options set the highest buffer limit, because the server is created before the largest transaction is known. */
 const JAVA_OPTIONS = `-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Djute.maxbuffer=${MAX_RECORD_BYTES}`;
 
 export interface VerificationServerSpec {
@@ -50,13 +53,13 @@ export interface VerificationServerSpec {
 
 export interface ExpectedData {
   readonly zxid: bigint;
-  /** A digest that differs from those in the logs is then no sign of damage. */
+  /** Whether the logs may contain wrong digests. If so, a digest mismatch is not a sign of damage. */
   readonly hasDisputedDigests: boolean | undefined;
 }
 
 export interface LoadedData {
   readonly znodes: number;
-  /** Set if the tree is not the one that the files describe. */
+  /** How the loaded tree differs from the one that the files describe, if it does. */
   readonly inconsistency: string | undefined;
   /** A checksum of the whole tree; null for servers before 3.6. */
   readonly digest: string | null;
@@ -69,7 +72,7 @@ export class VerificationServer {
   readonly #archive = new PassThrough();
   readonly #upload: Promise<void>;
 
-  /** Creates the container, which takes data from now on. The caller has to remove it. */
+  /** Creates the container, which accepts data immediately. The caller must remove it. */
   static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
     await removeAbandonedContainers(engine);
     const { cluster, image, settings, signal } = spec;
@@ -95,15 +98,15 @@ export class VerificationServer {
     this.#id = id;
     this.#signal = signal;
     this.#upload = engine.writeArchive(id, DATA_ROOT, this.#archive);
-    // Whoever writes gets the error.
+    // The error is reported by `write` or `load`.
     this.#archive.on('error', () => undefined);
     this.#upload.catch((error: unknown) => this.#archive.destroy(error as Error));
   }
 
-  /** Takes the next part of the archive, as fast as the engine writes it. */
+  /** Sends the next part of the archive, and waits while the engine cannot keep up. */
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#archive.errored) throw this.#archive.errored;
-    // Not the callback of `write`: a stream that is destroyed never calls it. `once` rejects at an error.
+    // A destroyed stream never calls the callback of `write`, whereas `once` rejects on an error.
     if (!this.#archive.write(bytes)) await once(this.#archive, 'drain');
   }
 
@@ -151,7 +154,7 @@ export class VerificationServer {
     await this.#engine.removeContainer(this.#id, { force: true, anonymousVolumes: true });
   }
 
-  /** Returns undefined while the server does not serve yet. */
+  /** Sends a four-letter word. Returns undefined if the server is not serving yet, and rejects if it has exited. */
   async #probe(word: string): Promise<string | undefined> {
     try {
       const { stdout } = await this.#engine.exec(this.#id, { command: probeCommand(word) });

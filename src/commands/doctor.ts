@@ -22,7 +22,7 @@ interface DoctorResult {
   readonly checks: readonly CheckResult<string>[];
 }
 
-/** What is known of the servers themselves. */
+/** The result of examining the running servers. */
 interface Diagnosis {
   readonly checks: readonly CheckResult[];
   readonly servers: readonly ServerFacts[];
@@ -73,7 +73,7 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
   async run(): Promise<DoctorResult> {
     const { flags } = await this.parse(Doctor);
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
-    // A variable usually selects a local ensemble, which has nothing to do with a log from elsewhere.
+    // An environment variable usually selects a local ensemble, which is unrelated to a log from elsewhere.
     const queriesServers = savedLogs.length === 0 || this.isExplicit('connect') || this.isExplicit('cluster');
     if (!queriesServers) this.#rejectServerFlags();
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };

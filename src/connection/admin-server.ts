@@ -1,6 +1,6 @@
 /**
- * Queries the AdminServer at a URL for one server. The URL may reach another member than the client port, or another
- * one with each connection. So it keeps one connection, and verifies who answers on it.
+ * Queries the AdminServer of one server at a URL. The URL may reach a different member than the client port does, or a
+ * different one with each connection. So this keeps one connection open, and verifies which server responds on it.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -14,11 +14,13 @@ export interface AdminTarget {
   readonly server: Address;
   /** Sends `srvr` to the client port. */
   readonly readStatus: (timeoutMs: number) => Promise<ServerStatus>;
-  /** Simultaneous verifications would move the counters of similar servers in step. */
+  /** Serializes the verifications, because concurrent ones would raise the counters of similar servers in lockstep. */
   readonly verifications: WorkPool;
 }
 
-/** A balancer that picks one of three members at random misses the right one in 1 of 130 series of this length. */
+/**
+ * With this many attempts, a balancer that picks one of three members at random misses the right one 1 in 130 times.
+ */
 const MAX_CONNECTION_ATTEMPTS = 12;
 const VERIFICATION_ROUNDS = 3;
 const OTHER_SERVER_MESSAGE =
@@ -36,7 +38,7 @@ export class AdminServer {
     this.#agent = new Agent({ keepAlive: true, maxSockets: 1 });
   }
 
-  /** Rejects unless the server behind the client port has given the answer. */
+  /** Returns the response to a four-letter word. Rejects unless it comes from the server behind the client port. */
   probe(word: string, timeoutMs: number): Promise<string | undefined> {
     return this.#queries.run(async () => {
       for (let attempt = 0; attempt < MAX_CONNECTION_ATTEMPTS && !this.#isOtherServer; attempt += 1) {
@@ -54,7 +56,7 @@ export class AdminServer {
     });
   }
 
-  /** Returns the answer of whichever server a new connection reaches, unless that is known to be a wrong one. */
+  /** Returns the response of whichever server a new connection reaches. Rejects if the URL is known to be wrong. */
   probeAnyServer(word: string, timeoutMs: number): Promise<string | undefined> {
     if (this.#isOtherServer) return Promise.reject(new Error(OTHER_SERVER_MESSAGE));
     return this.#queries.run(() => queryAdmin(this.#commandSender(timeoutMs), word).finally(() => this.#disconnect()));
@@ -65,7 +67,7 @@ export class AdminServer {
     this.#agent.destroy();
   }
 
-  /** It is the same server if each `srvr` increments the counter that the AdminServer reports. */
+  /** Returns whether both addresses reach the same server: each `srvr` must increment the AdminServer's counter. */
   #verify(timeoutMs: number): Promise<boolean> {
     return this.target.verifications.run(async () => {
       let before = await readAdminStatus(this.#commandSender(timeoutMs));
@@ -95,7 +97,7 @@ export class AdminServer {
     const options = {
       agent: this.#agent,
       signal: AbortSignal.timeout(timeoutMs),
-      // The name of the client port may have several servers. TLS takes the name from the header.
+      // The host name may resolve to several servers, so use this one's IP. TLS takes the name from the header.
       ...(url.hostname === server.name && { hostname: server.host, headers: { host: url.host } }),
     };
     return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** Turns the answers of ZooKeeper's AdminServer into those of the four-letter words, so that one parser serves both. */
+/** Converts the responses of ZooKeeper's AdminServer to those of four-letter words, so that one parser serves both. */
 import { formatHex } from '../zookeeper/index.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -6,7 +6,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Returns the JSON text of `/commands/COMMAND`. */
 export type AdminCommand = (command: string) => Promise<string>;
 
-/** Session ids do not fit into a number, so long ones are read as text. */
+/** Parses a response. Long integers are read as strings, because session ids do not fit into a number. */
 function parse(text: string): Fields {
   const withQuotedIds = text.replace(/"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{15,}(?![\d.eE])/g, (token) =>
     token.startsWith('"') ? token : `"${token}"`,
@@ -27,7 +27,7 @@ const formatPathsBySession = (value: unknown, suffix: string): string[] =>
     ...listOf(paths).map((path) => `\t${String(path)}`),
   ]);
 
-/** The names in `cons`, and the AdminServer's names for them. */
+/** Maps the field names in `cons` to those of the AdminServer. */
 const CONNECTION_FIELDS = {
   queued: 'outstanding_requests',
   recved: 'packets_received',

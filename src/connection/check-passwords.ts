@@ -25,7 +25,7 @@ const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha3-256', 
 export const passwordsIn = (credentials: Credentials): string[] =>
   credentials.filter(({ scheme }) => scheme === 'digest').map(({ credential }) => credential);
 
-/** Uses the nearest readable ACL that names a user of the session. Undefined if there is no evidence. */
+/** Checks the passwords against the nearest readable ACL that names their user. Returns undefined without evidence. */
 export async function checkPasswords(
   session: ZooKeeperSession,
   passwords: readonly string[],
@@ -45,7 +45,7 @@ export async function checkPasswords(
   return undefined;
 }
 
-/** Empty if the znode is missing or closed, and undefined if the session does not work. */
+/** Returns a znode's ACL, an empty list if the znode is missing or unreadable, or undefined if the session fails. */
 async function readAcl(session: ZooKeeperSession, path: string): Promise<readonly AclEntry[] | undefined> {
   try {
     return (await session.getAcl(path)).acl;

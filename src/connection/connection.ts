@@ -1,4 +1,7 @@
-/** One ZooKeeper and how to get in: sessions and four-letter words take the same way. Opens nothing by itself. */
+/**
+ * The servers, credentials and TLS options of one ensemble, which sessions and four-letter words share. A connection
+ * opens no socket by itself.
+ */
 import { isIP, isIPv4 } from 'node:net';
 import { hasReason, ZkdError } from '../errors.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
@@ -28,11 +31,11 @@ export type Access = Omit<SessionOptions, 'signal' | 'onOutage'>;
 interface Network {
   readonly openSession: OpenSession;
   readonly queryServer: FourLetterProbe;
-  /** Default: the resolver of the system. */
+  /** Resolves a host name. It defaults to the system's resolver. */
   readonly resolveHost?: typeof resolveHost;
 }
 
-/** How long to wait for optional answers. */
+/** How long to wait for responses that are optional. */
 const OPTIONAL_PROBE_TIMEOUT_MS = 1000;
 const RESOLVE_TIMEOUT_MS = 2000;
 
@@ -51,7 +54,7 @@ export class Connection {
     this.#probe = withTlsDiagnosis((...args) => network.queryServer(...args));
   }
 
-  /** Keys that a session has got also serve four-letter words and later sessions. */
+  /** Stores the keys that a session has renewed, so that four-letter words and later sessions use them too. */
   #adoptKeys(current: Partial<SessionAccess>): Partial<SessionAccess> {
     if (current.tls) this.#access = { ...this.#access, tls: current.tls };
     return current;
@@ -96,8 +99,8 @@ export class Connection {
   }
 
   /**
-   * Calls `work` with a session on one server, without the chroot. Undefined if ZooKeeper does not let it succeed.
-   * Visits take turns, because simultaneous writes can cost an ensemble with slow disks its quorum.
+   * Calls `work` with a session on one server, without the chroot. Returns undefined if the session or a request fails.
+   * These sessions run one at a time, because concurrent writes can cost an ensemble with slow disks its quorum.
    */
   withProbeSession<T>(
     address: Address,
@@ -133,7 +136,7 @@ export class Connection {
     return tls && name ? { servers, tls: { ...tls, serverName: tls.serverName ?? name } } : { servers };
   }
 
-  /** The caller closes the session. */
+  /** Opens a session. The caller must close it. */
   open(options: Partial<SessionOptions>): Promise<ZooKeeperSession> {
     return this.#network.openSession({ ...this.#access, ...options });
   }
@@ -153,7 +156,7 @@ export class Connection {
     return newest > 0n ? formatHex(newest) : null;
   }
 
-  /** The values from which the servers compute a session's expiry, if one reports them within a second. */
+  /** Returns the settings that determine when a session expires, if a server reports them within a second. */
   readTicks(signal: AbortSignal): Promise<ServerTicks> {
     const responses = this.#probeAll('conf', signal).map(async (response) => {
       const { tickMs, hasObservers } = parseServerConfiguration(await response);

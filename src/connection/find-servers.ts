@@ -15,13 +15,13 @@ import {
 export interface DistinctServer {
   /** `host:port` as the user gave it, or `ip:port` if that name has several servers. */
   readonly name: string;
-  /** Reaches only this server, unless `isBalanced` is set. */
+  /** An address that reaches only this server, unless `isBalanced` is set. */
   readonly address: Address;
-  /** Successive connections reach different servers, so two answers from this address must not be combined. */
+  /** Whether successive connections reach different servers. If so, two responses must not be combined. */
   readonly isBalanced: boolean;
-  /** The modes that have answered at the address, including `read-only` and `not-serving`. */
+  /** The modes that were reported at the address, including `read-only` and `not-serving`. */
   readonly states: readonly string[];
-  /** It does not answer, but another address of its name does. So it may be an unused address of that server. */
+  /** Whether this address does not respond, while another one of the same name does. It may then be an unused one. */
   readonly mayBeUnused: boolean;
 }
 
@@ -40,26 +40,26 @@ interface Endpoint {
   readonly samples: readonly StatusSample[];
 }
 
-/** Short, because the caller probes a server that does not answer once more. */
+/** The timeout of the first probe. It is short, because the caller probes an unresponsive server once more. */
 const SHORT_PROBE_TIMEOUT_MS = 1000;
 const PROBE_TIMEOUT_MS = 2000;
-/** A balancer that picks one of two similar servers at random goes unnoticed in 1 of 1000 series of this length. */
+/** With this many samples, a balancer that picks one of two similar servers at random is missed 1 in 1000 times. */
 const SAMPLE_COUNT = 14;
-/** Slow connections get fewer samples. */
+/** The number of samples if sampling takes longer than `SLOW_SAMPLING_MS`. */
 const MIN_SAMPLES = 6;
 const SLOW_SAMPLING_MS = 300;
 const MAX_CLOSED_SAMPLES = 3;
-/** A balancer may pick a server that is down, and then does not answer. So one timeout does not end a series. */
+/** One timeout does not end a series, because a balancer may have picked a server that is down. */
 const MAX_CONSECUTIVE_TIMEOUTS = 2;
 const MAX_TIMEOUTS = 4;
-/** The length of a series in which an answer does not fit the previous one. */
+/** The number of samples once a response is inconsistent with the previous one. */
 const EXTENDED_SAMPLE_COUNT = 40;
-/** An election explains two switches: out of a quorum, and into the next one. */
+/** The number of server switches that reveal a balancer. An election explains two: out of a quorum, and back in. */
 const MIN_BALANCER_SWITCHES = 3;
-/** How often two addresses take turns before they count as one server. */
+/** How many times two addresses are probed alternately before they count as one server. */
 const COMPARISON_ROUNDS = 3;
 
-/** Returns the servers in the order of the connection string. One that does not answer is listed, too. */
+/** Returns the servers in the order of the connection string, including those that do not respond. */
 export async function findServers(addresses: readonly Address[], search: ServerSearch): Promise<DistinctServer[]> {
   const endpoints = await Promise.all(addresses.map((configured) => probeEndpoints(configured, search)));
   const distinct: Endpoint[] = [];
@@ -86,13 +86,13 @@ const hasCounter = ({ samples }: Endpoint): boolean => samples.some((sample) => 
 
 async function probeEndpoints(configured: Address, search: ServerSearch): Promise<Endpoint[]> {
   const resolved = isIP(configured.host) ? [] : await search.resolveHost(configured.host);
-  // Name servers rotate their answers.
+  // DNS servers rotate their results, so they are sorted.
   const ips = [...new Set(resolved)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const addresses = ips.length > 1 ? ips.map((host) => ({ ...configured, host, name: configured.host })) : [configured];
   const started = await Promise.all(
     addresses.map(async (address) => ({ address, first: await takeSample(address, SHORT_PROBE_TIMEOUT_MS, search) })),
   );
-  // Simultaneous series could take turns at one round-robin balancer, so that each always reaches the same server.
+  // Concurrent series could alternate at a round-robin balancer, so that each would always reach the same server.
   const endpoints: Endpoint[] = [];
   for (const { address, first } of started) {
     const socket = formatServer({ host: ips[endpoints.length] ?? configured.host, port: configured.port });
@@ -105,8 +105,8 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
 }
 
 /**
- * Keeps the address family in which more servers answer. Addresses of the other one stay only if they can be compared
- * with these: most are the same servers again, or have nothing that listens.
+ * Keeps the address family in which more servers respond. Addresses of the other family are kept only if they can be
+ * compared with these, because most of them are the same servers again, or are unused.
  */
 function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
   const ipv6 = endpoints.filter(({ address }) => isIPv6(address.host));
@@ -117,7 +117,7 @@ function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
   return [...preferred, ...others.filter((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint))];
 }
 
-/** Uses one connection at a time, and stops if nothing answers. */
+/** Takes samples from an address, over one connection at a time. It stops early if nothing responds. */
 async function takeSeries(address: Address, first: StatusSample, search: ServerSearch): Promise<StatusSample[]> {
   const startedAt = performance.now();
   const samples = [first];

@@ -1,4 +1,4 @@
-/** The way to a ZooKeeper: servers, credentials and TLS. Commands and other modules import only from this file. */
+/** Connects to ZooKeeper: servers, credentials and TLS. Commands and other modules import only from this file. */
 export { Connection, type Access } from './connection.js';
 export type { DistinctServer } from './find-servers.js';
 export { describeBalancer, PASS_EACH_SERVER } from './balancer-advice.js';
@@ -7,9 +7,9 @@ export { withRenewedKeys } from './renew-keys.js';
 export { OpenSessions, type ConnectedSession } from './open-sessions.js';
 export { parseCredentials, readCredentials, type Credentials } from './credentials.js';
 
-/** Loaded only if TLS files are given. */
+/** Loads the reader of TLS files, which only commands with TLS flags need. */
 export const loadTlsFiles = () => import('./tls-files.js');
 
-/** Loaded only by commands that look closely at servers. */
+/** Loads the server inspector, which only commands that query the AdminServer or containers need. */
 export const loadServerInspector = () => import('./server-inspector.js');
 export type { InspectorOptions, ServerInspector } from './server-inspector.js';

@@ -1,4 +1,4 @@
-/** The sessions of one task, so that all of them can be closed at its end. */
+/** Tracks the sessions of one task, so that all of them can be closed when it ends. */
 import type { SessionOptions, ZooKeeperSession } from '../zookeeper/index.js';
 import type { Connection } from './connection.js';
 
@@ -8,7 +8,7 @@ export interface ConnectedSession {
 }
 
 export class OpenSessions {
-  /** Whether ZooKeeper has answered once. Before that, a failure is more likely a mistake than an outage. */
+  /** Whether any session has connected. Before that, a failure is more likely a user's mistake than an outage. */
   hasConnected = false;
   readonly #sessions = new Map<Promise<ZooKeeperSession>, ZooKeeperSession | undefined>();
 
@@ -25,7 +25,7 @@ export class OpenSessions {
     return { session, connection };
   }
 
-  /** Also waits for those that are being opened. New ones may follow. */
+  /** Closes all sessions, including those that are still being opened. New sessions can be opened afterwards. */
   async close(): Promise<void> {
     await Promise.allSettled(Array.from(this.#sessions.keys(), async (opening) => (await opening).close()));
   }

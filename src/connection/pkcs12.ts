@@ -1,11 +1,14 @@
-/** Converts a PKCS12 store to PEM. Node reads neither stores without a key nor those of Java 8. Loads at first use. */
+/**
+ * Converts a PKCS12 store to PEM, because Node can read neither stores without a key nor those of Java 8. This module
+ * is loaded at first use.
+ */
 import forge from 'node-forge';
 import { messageOf } from '../errors.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const { asn1, pem, pkcs12, pki } = forge;
 
-/** Undefined if the passphrase is wrong, or the store is damaged. */
+/** Returns the certificates and keys as PEM, or undefined if the passphrase is wrong or the store is damaged. */
 export function pkcs12ToPem(bytes: Buffer, passphrase: string): string | undefined {
   const block = (type: string, value: forge.asn1.Asn1): string =>
     pem.encode({ type, body: asn1.toDer(value).getBytes() });
@@ -26,8 +29,8 @@ export function pkcs12ToPem(bytes: Buffer, passphrase: string): string | undefin
 }
 
 /**
- * Newer stores take a passphrase as UTF-16 for their checksum and as UTF-8 for their content, and the library takes it
- * in one form only. So one beyond ASCII is tried again, on the store without its checksum.
+ * Decrypts a store. Newer stores use the passphrase as UTF-16 for their checksum and as UTF-8 for their content, but
+ * the library supports only one encoding at a time. So a non-ASCII passphrase is tried again without the checksum.
  */
 function open(store: forge.asn1.Asn1, passphrase: string): forge.pkcs12.Pkcs12Pfx {
   try {

@@ -7,8 +7,9 @@ import { ignoreError } from '../runtime/ignore-error.js';
 const MIN_READ_INTERVAL_MS = 1000;
 
 /**
- * Reads the keys again whenever a session reconnects. A rotation restarts every member before it rejects the old keys,
- * so the new ones are usually there in time. No attempt waits for the read: a slow engine must not cost the session.
+ * Returns an access that reads the keys again whenever a session reconnects. A rotation restarts every member before it
+ * rejects the old keys, so the new ones usually arrive in time. Reconnecting never waits for the read, so that a slow
+ * engine cannot make the session expire.
  */
 export function withRenewedKeys(access: Access, read: () => Promise<Access>): Access {
   let tls: TlsOptions | undefined = access.tls;
@@ -16,7 +17,7 @@ export function withRenewedKeys(access: Access, read: () => Promise<Access>): Ac
   const renew = async (): Promise<void> => {
     nextReadAt = Infinity;
     const current = await read().catch(ignoreError('The current keys stay in use until the next read'));
-    // The ensemble's keys are only for its own addresses.
+    // The ensemble's keys must only be used for its own addresses.
     if (current?.tls && sharesServer(current.servers, access.servers)) tls = current.tls;
     nextReadAt = performance.now() + MIN_READ_INTERVAL_MS;
   };

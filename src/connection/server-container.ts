@@ -8,7 +8,10 @@ import { isLoopback } from '../runtime/loopback.js';
 const WILDCARDS = ['0.0.0.0', '::', ''];
 const MAX_CONCURRENT_INSPECTIONS = 16;
 
-/** One that has ended is found by the port that it would publish, if it is a ZooKeeper and the only such one. */
+/**
+ * Returns the container behind an address. A stopped container is found by the port that it would publish, if it is the
+ * only ZooKeeper container with that port.
+ */
 export async function findServerContainer(
   engine: Engine,
   { host, port, name: configuredName = host }: Address,

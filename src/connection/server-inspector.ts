@@ -1,4 +1,4 @@
-/** What can be learnt of servers beside their client port: from their AdminServer, and from their containers. */
+/** Inspects servers beyond their client port: through their AdminServer, and through their containers. */
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
@@ -19,9 +19,9 @@ import { findServerContainer } from './server-container.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface InspectorOptions {
-  /** One for each server, in their order, or for the servers on the same hosts. */
+  /** The URLs of the AdminServers. They are matched to the servers by host, or else by order. */
   readonly adminUrls: readonly URL[];
-  /** Undefined if no engine answers. */
+  /** Runs a query on the engine. Returns undefined if the engine is unavailable. */
   readonly queryEngine: <T>(query: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
   readonly warn: (text: string) => void;
 }
@@ -44,10 +44,10 @@ export class ServerInspector {
     this.#urls = urlsByServer(connection.servers, options.adminUrls);
   }
 
-  /** Queries the AdminServer for a word that is not allowed, and if the client port takes no further connection. */
+  /** Sends a four-letter word. It falls back to the AdminServer if the word or the connection is rejected. */
   readonly probe: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, false);
 
-  /** The same for a balancer: the answer may come from any of its servers. */
+  /** Works like `probe`, for a balancer: the response may come from any of its servers. */
   readonly probeAnyServer: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, true);
 
   async #probe(
@@ -60,7 +60,7 @@ export class ServerInspector {
       return await this.connection.probe(server, word, options);
     } catch (error) {
       if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
-      // A client port that takes no connection cannot be compared with the AdminServer.
+      // A client port that rejects connections cannot be compared with the AdminServer.
       const verifiesServer = !isAnyServer && !hasReason(error, 'closed');
       const response = await this.#queryAdmin(server, word, options.timeoutMs, verifiesServer);
       if (response === undefined) throw error;
@@ -68,19 +68,19 @@ export class ServerInspector {
     }
   }
 
-  /** `id`: that of the container, if the caller knows it. */
+  /** Returns the container of a server. `id` is the id of that container, if the caller knows it. */
   container(server: ServerAddress, id?: string | null): Promise<ContainerDetails | undefined> {
     return memoize(this.#containers, server, () =>
       this.options.queryEngine((engine) => (id ? engine.findContainer(id) : findServerContainer(engine, server))),
     );
   }
 
-  /** The container at the address of a balancer is not that of a server. */
+  /** Records that the container at this address, if any, is a balancer and not a server. */
   ignoreContainer(balancer: ServerAddress): void {
     this.#containers.set(formatServer(balancer), Promise.resolve(undefined));
   }
 
-  /** See `read-inside.sh`. */
+  /** Returns the settings and disks that `read-inside.sh` finds in the container of a server. */
   readContainerFacts(server: ServerAddress): Promise<ReadonlyMap<string, string> | undefined> {
     return memoize(this.#containerFacts, server, async () => {
       const text = await this.#runScript(server, [READ_FACTS_SCRIPT]);

@@ -1,6 +1,6 @@
 /**
- * Reads TLS files as people have them: PEM, DER and PKCS12, also encrypted. Each mistake is `usage`, and names the
- * file.
+ * Reads TLS files in the common formats: PEM, DER and PKCS12, encrypted or not. Every error has the code `usage`, and
+ * names the file.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { messageOf, ZkdError } from '../errors.js';
@@ -13,31 +13,31 @@ import { secureContextOf, type TlsOptions } from '../zookeeper/index.js';
 export interface TlsFiles {
   readonly ca: string;
   readonly cert: string | undefined;
-  /** Default: the file of the certificate. */
+  /** The file with the private key. It defaults to the file of the certificate. */
   readonly key: string | undefined;
-  /** Each is tried on each encrypted file: a key store and a trust store often have different ones. */
+  /** The passphrases to try on each encrypted file. A key store and a trust store often have different ones. */
   readonly passphrases: readonly string[];
-  /** How the flags begin, for messages. */
+  /** The prefix of the flags that named these files, for messages. */
   readonly prefix: 'tls' | 'to-tls';
 }
 
 interface Content {
   readonly certificates: readonly X509Certificate[];
-  /** Decrypted only when they are needed. */
+  /** Returns the private keys, which are decrypted only when they are needed. */
   readonly keys: () => KeyObject[];
 }
 
 /** The first four bytes of a JKS and of a JCEKS key store. */
 const JKS_MAGIC_NUMBERS = ['feedfeed', 'cececece'];
 
-/** Whether the bytes begin as a PKCS12 store does: a sequence whose first value is the version 3. */
+/** Returns whether the bytes start like a PKCS12 store: with a sequence whose first value is the version 3. */
 const isPkcs12 = (bytes: Buffer): boolean =>
   /^30(80|81..|82....|83......|[0-7].)02010330/.test(bytes.toString('hex', 0, 9));
 
 const fileError = (file: string, problem: string, ...suggestions: string[]): ZkdError =>
   new ZkdError('usage', `File ${JSON.stringify(file)} ${problem}`, { suggestions, details: { file } });
 
-/** The result as a list, which is empty if it cannot be made. */
+/** Returns the parsed value in a list, or an empty list if parsing fails. */
 function tryParse<T>(parse: () => T): T[] {
   try {
     return [parse()];

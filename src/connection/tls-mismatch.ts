@@ -1,6 +1,6 @@
 /**
- * Names the cause if only one side uses TLS. The symptoms do not: a TLS port waits for more than four letters, and a
- * plain port closes the connection at a handshake.
+ * Detects that only one side uses TLS. The symptoms do not show that: a TLS port waits for more than four letters, and
+ * a plaintext port closes the connection when it receives a handshake.
  */
 import { hasReason, ZkdError } from '../errors.js';
 import {
@@ -13,7 +13,7 @@ import {
 } from '../zookeeper/index.js';
 
 const PROBE_TIMEOUT_MS = 1500;
-/** How long a diagnosis is valid. A server may be converted while a command runs. */
+/** How long a diagnosis is valid. A server may switch to or from TLS while a command runs. */
 const DIAGNOSIS_TTL_MS = 30_000;
 
 interface Diagnosis {
@@ -21,7 +21,7 @@ interface Diagnosis {
   readonly expiresAt: number;
 }
 
-/** Returns a probe that tries the other protocol once if an address that has never answered fails. */
+/** Returns a probe that tries the other protocol once if an address fails that has never responded. */
 export function withTlsDiagnosis(probe: FourLetterProbe): FourLetterProbe {
   const responsive = new Set<string>();
   const diagnoses = new Map<string, Diagnosis>();

@@ -13,7 +13,7 @@ import type { Facts } from './facts.js';
 import { combineFindings, type Check, type Finding, type OptionalCheck } from './finding.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 
-/** Scripts rely on the ids. */
+/** The checks by id. The ids must not change, because scripts rely on them. */
 const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   quorum: ensemble.checkQuorum,
   log: checkLog,
@@ -53,7 +53,7 @@ export const diagnose = (facts: Facts): CheckResult[] =>
     return finding ? [{ id, ...identity.explainBalancers(id, finding, facts) }] : [];
   });
 
-/** Adds saved logs to the check `log`. They stand in for the logs that could not be read from containers. */
+/** Adds saved logs to the check `log`. They replace the logs that could not be read from containers. */
 export function withSavedLogs(checks: readonly CheckResult[], logs: readonly SavedLog[]): readonly CheckResult[] {
   if (logs.length === 0) return checks;
   const live = checks.find(({ id }) => id === 'log');

@@ -1,6 +1,6 @@
 /**
- * Measures what a server does now: two samples a second apart, with a timed write in between. It uses one connection at
- * a time, so that the server does not reject the doctor's own.
+ * Measures the current activity of a server: two samples a second apart, with a timed write in between. It uses one
+ * connection at a time, so that it does not hit the server's connection limit.
  */
 import type { InspectorOptions } from '../connection/index.js';
 import { pause } from '../runtime/async/pause.js';
@@ -16,11 +16,10 @@ import {
 import type { Activity, BusyClient } from './server-facts.js';
 
 const SAMPLE_INTERVAL_MS = 1000;
-/** Requests per second. */
 const MIN_BUSY_REQUESTS_PER_SECOND = 10;
 
 export interface ActivityRequest extends Pick<InspectorOptions, 'queryEngine'> {
-  /** Sends a four-letter word, and returns undefined if there is no answer. */
+  /** Sends a four-letter word, and returns undefined if there is no response. */
   readonly query: (word: string) => Promise<string | undefined>;
   /** Causes a few writes between the samples, so that even an idle server shows its fsyncs. */
   readonly timeOwnSession: () => Promise<Pick<Activity, 'ownSession' | 'loginError'> | undefined>;

@@ -1,4 +1,4 @@
-/** Reads the log of a server's container, and finds the causes in it. */
+/** Reads the log of a server's container, and finds known problems in it. */
 import { analyzeLog, type LogAnalysis, type MemberView } from '../cluster/index.js';
 import type { InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails, LogLine } from '../engine/index.js';
@@ -6,16 +6,16 @@ import { ignoreError } from '../runtime/ignore-error.js';
 
 export type ServerLog = LogAnalysis;
 
-/** Stack traces and health checks fill most of a log. */
+/** The number of lines to read. It is high, because stack traces and health checks fill most of a log. */
 const MAX_LOG_LINES = 5000;
 
-/** Returns undefined if the log cannot be read, as with some log drivers. */
+/** Returns the analysis of a container's log, or undefined if it cannot be read, as with some log drivers. */
 export function examineLog(
   container: ContainerDetails,
   { queryEngine, signal }: Pick<InspectorOptions, 'queryEngine'> & { readonly signal: AbortSignal },
   { status, probeFailure }: MemberView['health'],
 ): Promise<ServerLog | undefined> {
-  // If the client port does not answer, the state is read from the log.
+  // If the client port does not respond, the state is read from the log.
   let runningState: LogAnalysis['state'];
   if (status?.mode) runningState = 'serving';
   else if (status?.isReadOnly || probeFailure === 'not-serving') runningState = 'not-serving';

@@ -12,7 +12,7 @@ import { tryProbe, type ExaminationContext } from './examine-server.js';
 import type { NonMemberFacts } from './facts.js';
 import type { ServerFacts } from './server-facts.js';
 
-/** Returns undefined if the leader's counts or its list of members are unknown. */
+/** Returns the non-members that follow the leader, or undefined if its counts or its list of members are unknown. */
 export async function examineNonMembers(
   { view, status, lockOut }: StatusCheck,
   servers: readonly ServerFacts[],
@@ -24,7 +24,7 @@ export async function examineNonMembers(
   const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
   if (leader?.metrics?.value('synced_followers') === undefined || otherLeaders.length > 0 || !listed) return undefined;
   const none = { count: 0, fix: STOP_NON_MEMBER_ADVICE };
-  // For an ensemble of zkd, only `status` knows which members are joining or leaving.
+  // If zkd manages the ensemble, only `status` knows which members are joining or leaving.
   if (view.members.some(({ external }) => !external)) return none;
 
   // Unlike `status`, this also gets the counts from an AdminServer.

@@ -1,12 +1,12 @@
-/** Reads logs that the user has saved, and finds the causes in them. */
+/** Reads logs that the user has saved, and finds known problems in them. */
 import { analyzeLog, describeSavedLog, readSavedLog, type LogAnalysis, type LogFinding } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
 import type { InputChunks } from '../runtime/streams/open-input.js';
 
 export interface SavedLog {
-  /** The file, or the pod or container in a file that has several. */
+  /** The name of the file, or of the pod or container if the file has the logs of several. */
   readonly name: string;
-  /** There are several if logs were joined without prefixes, or if the server's id was changed. */
+  /** The server ids in the log. There are several if logs were joined without prefixes, or if the id was changed. */
   readonly memberIds: readonly number[];
   readonly analysis: LogAnalysis;
 }
@@ -23,7 +23,7 @@ export async function examineSavedLogs(files: readonly string[], stdin: InputChu
   for (const file of new Set(files)) {
     const sources = await readSavedLog(file, { stdin });
     const servers = sources.filter(({ isZooKeeper }) => isZooKeeper);
-    // The other services in a file of several are skipped.
+    // If a file has the logs of several services, those that are not ZooKeeper are skipped.
     const candidates = servers.length > 0 || sources.length > 1 ? servers : sources;
     const found = candidates
       .map(({ name, lines, memberIds, isZooKeeper }) => ({

@@ -1,4 +1,4 @@
-/** Reads what one server, its AdminServer and its container give away. */
+/** Collects the facts about one server from its client port, its AdminServer and its container. */
 import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails } from '../engine/index.js';
@@ -27,6 +27,7 @@ export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine'
 
 const PROBE_TIMEOUT_MS = 3000;
 
+/** Sends a four-letter word. Returns undefined if there is no response. */
 export const tryProbe = (
   address: Address,
   word: string,
@@ -46,7 +47,7 @@ export async function examineServer(
   const { status, probeFailure, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
   const found = await inspector.container(address, member.containerId);
-  // Another server may have the port of a container that has ended.
+  // Another server may have taken the port of a stopped container.
   const container = found?.state !== 'running' && status ? undefined : found;
   const isExposed = isPortExposed(address, container);
   const [{ settings, ...responses }, containerFacts, log] = await Promise.all([
@@ -79,7 +80,7 @@ export async function examineServer(
 type ServerResponses = Activity &
   Pick<ServerFacts, 'settings' | 'isKeeper' | 'rejectedWords' | 'allowsAnonymousWrites'>;
 
-/** The queries run one after the other, because each counts against the server's limit of connections. */
+/** Queries a server sequentially, because each query counts against its connection limit. */
 async function queryServer(
   address: Address,
   { health: { status, probeFailure }, roundTrip }: MemberView,
@@ -108,7 +109,7 @@ async function queryServer(
   };
 }
 
-/** Queries the client port only, because an AdminServer would answer in its place. */
+/** Returns the monitoring words that the client port rejects. It bypasses the fallback to the AdminServer. */
 async function findRejectedWords(address: Address, { connection, signal }: ExaminationContext): Promise<string[]> {
   const rejected: string[] = [];
   for (const word of MONITORING_WORDS) {
@@ -123,15 +124,15 @@ async function findRejectedWords(address: Address, { connection, signal }: Exami
 }
 
 /**
- * Whether the AdminServer has counted the connections that the client port has just closed. A proxy without a server
- * behind it closes them too. ZooKeeper 3.5 has no such counter.
+ * Returns whether the AdminServer has counted the connections that the client port has just closed. A proxy without a
+ * server behind it would close them too. ZooKeeper 3.5 has no such counter, so there any metrics are enough.
  */
 function showsRejections({ metrics, interval }: Activity): boolean {
   if (!metrics) return false;
   return metrics.value('connection_rejected') === undefined || Boolean(interval?.increase('connection_rejected'));
 }
 
-/** Undefined unless `df` has answered for each folder. */
+/** Returns the disks of the data folders, or undefined unless `df` has reported each of them. */
 function parseDisks(containerFacts: ReadonlyMap<string, string>): Disk[] | undefined {
   const disks = [...containerFacts]
     .filter(([key]) => key.startsWith('disk '))

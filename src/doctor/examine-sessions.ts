@@ -7,7 +7,7 @@ import { wireBytes } from './survey-tree.js';
 
 type Dump = ReturnType<typeof parseDump>;
 
-/** A session may have started or ended while the first answer was written. */
+/** The delay before a second dump confirms the first, during which a session may have started or ended. */
 const SECOND_DUMP_DELAY_MS = 1000;
 const SESSION_TIMEOUT_MS = 3000;
 
@@ -42,8 +42,8 @@ async function readDump(address: Address, context: ExaminationContext): Promise<
 }
 
 /**
- * Returns the znodes that still belong to the suspected sessions, although the dump does not list these. Undefined
- * unless it lists `session`, which is alive: the AdminServer of a follower lists all ephemeral znodes, but no session.
+ * Returns the znodes that still belong to suspected sessions which the dump does not list. Returns undefined if the
+ * dump does not even list the live `session`: the AdminServer of a follower lists ephemeral znodes, but no sessions.
  */
 export async function confirmOrphans(
   suspects: readonly string[],

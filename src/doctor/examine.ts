@@ -1,4 +1,4 @@
-/** Collects the facts for the checks. It changes no znode, and asks only the servers of the connection. */
+/** Collects the facts for the checks. It changes no znode, and queries only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
 import {
   checkExternalServers,
@@ -24,9 +24,9 @@ import { surveyTree } from './survey-tree.js';
 
 export interface DoctorRequest extends InspectorOptions {
   readonly connection: Connection;
-  /** Set for an ensemble of zkd. */
+  /** Set if zkd manages the ensemble. */
   readonly own: { readonly name: string; readonly engine: Engine } | undefined;
-  /** If set, the whole tree is read. */
+  /** Reports the progress of reading the whole tree. If it is undefined, the tree is not read. */
   readonly onTreeProgress: ((nodes: number) => void) | undefined;
   readonly probe: ServerProbe;
   readonly signal: AbortSignal;

@@ -1,28 +1,29 @@
-/** What the doctor has found out. Whatever is undefined could not be read. */
+/** The facts that the doctor collects. A value is undefined if it could not be read. */
 import type { NonMembers } from '../cluster/index.js';
 import type { Advice, Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerFacts } from './server-facts.js';
 
+/** The highest value of something, and the znode that has it. */
 export interface Peak {
   readonly path: string;
   readonly value: number;
 }
 
-/** From a walk through the whole tree. */
+/** The facts from a walk through the whole tree. */
 export interface TreeFacts {
   readonly bytes: number;
   readonly largestData: Peak;
-  /** Bytes of a list of children. */
+  /** The largest list of children, in bytes. */
   readonly largestList: Peak;
-  /** A version, or the next sequence number. */
+  /** The highest version or next sequence number. */
   readonly highestCounter: Peak;
   /** The znodes that have reached their last sequence number. */
   readonly exhaustedParents: readonly string[];
   /** The child of the root with the most znodes. */
   readonly largestSubtree: Peak;
-  /** Bytes of the paths of each session's ephemeral znodes. */
+  /** The total size of the paths of each session's ephemeral znodes, in bytes. */
   readonly ephemeralBytes: ReadonlyMap<string, number>;
-  /** No znode was hidden by its ACL. */
+  /** Whether all znodes could be read, with none hidden by its ACL. */
   readonly isComplete: boolean;
 }
 
@@ -36,12 +37,12 @@ export interface NonMemberFacts extends NonMembers {
   readonly fix: Suggestion;
 }
 
-/** An address that reaches another server with each connection. */
+/** An address that reaches a different server with each connection. */
 export interface Balancer {
   readonly name: string;
-  /** What is wrong with the servers behind it, as `cluster status` reports it. */
+  /** What is wrong with the servers behind the balancer, as `cluster status` reports it. */
   readonly cause: string | undefined;
-  /** They are not one ensemble. */
+  /** Whether the servers behind the balancer belong to different ensembles. */
   readonly isMixed: boolean;
 }
 
@@ -54,11 +55,11 @@ export interface IdentityFacts {
 export interface Facts {
   readonly nowMs: number;
   readonly servers: readonly ServerFacts[];
-  /** Undefined for an ensemble of zkd, whose members are known. */
+  /** Which servers belong together. Undefined if zkd manages the ensemble, because its members are then known. */
   readonly identity?: IdentityFacts | undefined;
-  /** Paths in the facts include it, and paths in commands do not. */
+  /** The chroot of the connection. Paths in the facts include it, and paths in suggested commands do not. */
   readonly chroot?: string | undefined;
-  /** Of the whole ensemble, named or not. */
+  /** The number of voting members, including those that are not in the connection string. */
   readonly voters: number;
   /** The fixes that `cluster status` suggests. Empty unless zkd manages the ensemble. */
   readonly statusFixes: readonly Suggestion[];
@@ -68,8 +69,8 @@ export interface Facts {
   readonly tree: TreeFacts | undefined;
   /** Servers that follow the leader without being members. Their count may be 0. */
   readonly nonMembers: NonMemberFacts | undefined;
-  /** The warnings of `cluster status` about ports, keys and users; undefined unless it is an ensemble of zkd. */
+  /** The warnings of `cluster status` about ports, keys and users. Undefined unless zkd manages the ensemble. */
   readonly security: readonly Advice[] | undefined;
-  /** Undefined without TLS. */
+  /** The certificates of the servers and of the client, or undefined without TLS. */
   readonly certificates: readonly Certificate[] | undefined;
 }

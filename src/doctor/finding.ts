@@ -1,22 +1,22 @@
-/** What a check says, and the parts that checks share. Pure. */
+/** Defines the result of a check, and the helpers that checks share. Pure. */
 import type { Facts } from './facts.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 
-/** The worst first. What is unknown never counts as passed. */
+/** The statuses of a check, the worst first. An unknown result never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
 
 export interface Finding<Text = Suggestion> {
   readonly status: (typeof STATUSES)[number];
-  /** With the evidence. */
+  /** What the check has found, with the evidence. */
   readonly message: string;
-  /** For `unknown`: what would allow the check. */
+  /** The suggested fixes. For the status `unknown`, they say what would make the check possible. */
   readonly cures: readonly Text[];
 }
 
 export type Check = (facts: Facts) => Finding;
-/** Returns undefined if it does not apply to these servers. */
+/** A check that returns undefined if it does not apply to these servers. */
 export type OptionalCheck = (facts: Facts) => Finding | undefined;
 
 const findingFactory =
@@ -70,7 +70,7 @@ export const numericSetting = ({ settings }: ServerFacts, key: string): number |
 export const isLeader = ({ status }: ServerFacts): boolean =>
   status?.mode === 'leader' || status?.mode === 'standalone';
 
-/** So many ticks of a server, in milliseconds. */
+/** Returns a limit that is configured in ticks, in milliseconds. */
 export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): number | undefined {
   const count = numericSetting(server, limit);
   const tickMs = numericSetting(server, 'tickTime');
@@ -80,13 +80,18 @@ export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit
 /** Variables of the official image that hold several settings. */
 const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
 
-/** Whether the official image would apply the variables in this text. It ignores `ZOO_*` if zoo.cfg is provided. */
+/**
+ * Returns whether the official image would apply the variables in a text. It ignores `ZOO_*` if zoo.cfg is provided.
+ */
 export function appliesVariables({ container, settings }: ServerFacts, text: string): boolean {
   if (!container?.env['ZOO_CONF_DIR']) return false;
   return !settings.has('provided config') || !text.includes('ZOO_');
 }
 
-/** A cure in the user's terms: flags of `cluster up`, a variable of the official image, or else `other`. */
+/**
+ * Suggests a change in the form that fits the server: as flags of `cluster up`, as a variable of the official image, or
+ * else as the `general` advice.
+ */
 export function suggestChange(
   server: ServerFacts,
   variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
@@ -97,13 +102,13 @@ export function suggestChange(
   if (variants.variable === undefined || !container || !appliesVariables(server, variants.variable))
     return variants.general;
   const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
-  // The present value is not repeated, because it may contain a password.
+  // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && container.env[name])
     return `Add ${value} to the container's ${name}, and create the container again`;
   return `Create the container with ${variants.variable}`;
 }
 
-/** The same for a line of zoo.cfg. */
+/** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */
 export const suggestSetting = (
   server: ServerFacts,
   key: string,
@@ -116,13 +121,13 @@ export const suggestSetting = (
     general: `In zoo.cfg: ${key}=${value}`,
   });
 
-/** The doctor's own, and `ruok` for health checks and Solr. */
+/** The four-letter words that the doctor uses, and `ruok` for health checks and Solr. */
 const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
 
 /** Suggests a whitelist that keeps the words that are allowed now. */
 export function suggestWhitelist(server: ServerFacts): Suggestion {
   const { settings, isKeeper } = server;
-  // Only a look into the container shows the setting, and with it the data folders.
+  // The current whitelist can only be read inside the container. If that was possible, the disks are known too.
   if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
   const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
   return suggestSetting(
@@ -133,13 +138,14 @@ export function suggestWhitelist(server: ServerFacts): Suggestion {
   );
 }
 
-/** Whether the server is known to allow the word. */
+/** Returns whether the server is known to allow a four-letter word. */
 function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): boolean {
   if (MONITORING_WORDS.includes(word)) return !rejectedWords.includes(word);
   const allowed = (settings.get(WHITELIST_KEY) ?? '').split(',').map((entry) => entry.trim());
   return allowed.includes('*') || allowed.includes(word);
 }
 
+/** Returns the finding of a check that is missing the response to a four-letter word. */
 export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
   if (!server.status) return NO_RESPONSE;
   const hasResponse = word === 'mntr' ? server.metrics !== undefined : word === 'conf' && server.isKeeper;
@@ -149,6 +155,7 @@ export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
   return unknown(`needs the answer to "${word}"`, suggestWhitelist(server), ...alternatives);
 }
 
+/** Returns the finding of a check that has no access to the server's container. */
 export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
   container && container.state !== 'running'
     ? unknown(`its container is ${container.state}`)
@@ -157,6 +164,7 @@ export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
         'If it has one, with bash in it, give its engine with --docker-host',
       );
 
+/** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
 export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {
   if (tree) return unknown(`${known}; ACLs hide a part of the tree`, 'Give credentials with --auth-file');
   if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;

@@ -1,6 +1,6 @@
 /**
- * Times a write in a session of the doctor's own. The servers take turns: on a slow disk, simultaneous writes wait for
- * each other's fsync, and the leader may then drop its followers.
+ * Times a write in the doctor's own session. The servers are probed one at a time: on a slow disk, concurrent writes
+ * wait for each other's fsync, and the leader may then drop its followers.
  */
 import type { Connection } from '../connection/index.js';
 import { hasCode, hasReason, ZkdError } from '../errors.js';
@@ -11,7 +11,7 @@ import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_WRITES = 3;
-/** After a write of this duration, no additional one is needed as evidence. */
+/** After a write that takes this long, no more writes are needed as evidence. */
 const VERY_SLOW_WRITE_MS = 1000;
 const HOUR_MS = 3600_000;
 
@@ -26,12 +26,14 @@ export class ProbeSessions {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Runs a task that opens a session, which is a write. It is skipped once writes have proved very slow. */
+  /** Runs a task that opens a session, which is a write. The task is skipped once a write has been very slow. */
   runExclusively<T>(task: () => Promise<T>): Promise<T | undefined> {
     return this.#queue.run(async () => (this.#isVerySlow ? undefined : task()));
   }
 
-  /** `requestsLongSession`: requests a session of an hour, to learn the longest timeout that the server grants. */
+  /**
+   * Times a write. With `requestsLongSession`, it requests a one-hour session to learn the server's maximum timeout.
+   */
   async time(address: Address, requestsLongSession: boolean): Promise<Outcome | undefined> {
     const { connection, signal } = this;
     const options = {
@@ -58,7 +60,7 @@ export class ProbeSessions {
   }
 }
 
-/** Returns the fastest of a few writes, less the time of a read, which is that of the network. */
+/** Returns the time of the fastest of a few writes, minus that of a read, which measures the network. */
 async function timeWrite(session: ZooKeeperSession): Promise<number> {
   const readMs = await timeRequest(() => session.exists('/'));
   let fastestMs = Infinity;

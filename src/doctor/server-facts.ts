@@ -1,13 +1,13 @@
-/** What the doctor has found out about one server. Whatever is undefined could not be read. */
+/** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
 import type { ContainerDetails } from '../engine/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../zookeeper/index.js';
 import type { ServerLog } from './examine-log.js';
 import type { CauseKind } from '../cluster/index.js';
 
-/** Exporters send the first, health checks the second, and Solr all three. */
+/** The four-letter words of monitoring tools: exporters send `mntr`, health checks `ruok`, and Solr all three. */
 export const MONITORING_WORDS = ['mntr', 'ruok', 'conf'];
 
-/** From this duration on, a write is slow. */
+/** A write that takes at least this long is slow. */
 export const SLOW_WRITE_MS = 200;
 
 /** What the doctor has learned from a session of its own. */
@@ -27,9 +27,9 @@ export interface BusyClient {
 
 /** What a server did during the check. */
 export interface Activity {
-  /** Answers to `srvr` from the start, the middle and the end of the interval. */
+  /** The responses to `srvr` from the start, the middle and the end of the interval. */
   readonly samples: readonly ServerStatus[];
-  /** The last answer to `mntr`. */
+  /** The last response to `mntr`. */
   readonly metrics: Metrics | undefined;
   readonly interval: MetricsInterval | undefined;
   readonly connections: readonly ClientConnection[] | undefined;
@@ -42,37 +42,37 @@ export interface Activity {
 export interface ServerFacts extends Activity {
   /** `host:port` */
   readonly name: string;
-  /** The answer to `srvr`. */
+  /** The response to `srvr`. */
   readonly status: ServerStatus | undefined;
-  /** Why it is not healthy, as `cluster status` says it. */
+  /** Why the server is not healthy, as `cluster status` reports it. */
   readonly cause: string | undefined;
   readonly causeKind?: CauseKind | undefined;
   readonly isVoter: boolean;
-  /** It runs, but is part of no quorum. */
+  /** Whether the server is running, but is not part of a quorum. */
   readonly isLooking: boolean;
   readonly hasCommitted: boolean;
-  /** A probe got no answer in time. */
+  /** Whether a probe got no response in time. */
   readonly hasTimedOut: boolean;
-  /** It serves, but takes no further connection from this machine. */
+  /** Whether the server is serving, but accepts no more connections from this machine. */
   readonly isAtLimit: boolean;
   readonly sameData: boolean | null;
-  /** The ids in its list of members. */
+  /** The ids in the server's list of members. */
   readonly members: string | undefined;
   /** Whether it is ClickHouse Keeper, which has other settings and fewer metrics. */
   readonly isKeeper: boolean;
-  /** The words of common monitors that its whitelist does not have. */
+  /** The monitoring words that the server's whitelist does not allow. */
   readonly rejectedWords: readonly string[];
-  /** From `conf`, `envi`, and the container. */
+  /** The settings from `conf`, `envi` and the container. */
   readonly settings: ReadonlyMap<string, string>;
   readonly container:
     | Pick<ContainerDetails, 'name' | 'state' | 'env' | 'labels' | 'volumes' | 'memoryBytes' | 'outOfMemory'>
     | undefined;
-  /** Those of its data folders; undefined unless its container was entered. */
+  /** The disks of the data folders, or undefined if no command could be run in the container. */
   readonly disks: readonly Disk[] | undefined;
   readonly log: ServerLog | undefined;
-  /** In its container, the client port listens only on loopback, where no published port reaches it. */
+  /** Whether the client port listens only on the container's loopback address, where no published port reaches it. */
   readonly listensOnLoopback?: boolean;
-  /** Whether other machines reach its port. */
+  /** Whether other machines can reach the client port. */
   readonly isExposed: boolean | undefined;
   /** Whether a client without credentials or a certificate may create znodes in the root. */
   readonly allowsAnonymousWrites: boolean | undefined;

@@ -3,7 +3,7 @@ import { isReserved, walk } from '../znodes/index.js';
 import { hasExhaustedCounter, nextSequenceOf, nodeName, type ZooKeeperSession } from '../zookeeper/index.js';
 import type { Peak, TreeFacts } from './facts.js';
 
-/** As ZooKeeper sends a text: with its length. */
+/** Returns the size of a string in ZooKeeper's protocol, which includes a length prefix. */
 export const wireBytes = (text: string): number => 4 + Buffer.byteLength(text);
 
 const maxPeak = (peak: Peak, path: string, value: number): Peak => (value > peak.value ? { path, value } : peak);
@@ -24,7 +24,7 @@ export async function surveyTree(
     ephemeralBytes: new Map<string, number>(),
     isComplete: true,
   };
-  /** The znodes above the one that is read, by their depth. */
+  /** The current znode and its ancestors, by depth. */
   const ancestors: { readonly path: string; listBytes: number; nodes: number }[] = [];
   let nodes = 0;
   for await (const { path, depth, stat, isDenied } of walk(session, '/', { signal })) {

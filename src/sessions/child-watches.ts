@@ -1,6 +1,6 @@
 /**
  * Counts the watches on children. `wchc` lists only data watches, and `mntr` counts both kinds for the whole server. So
- * the difference belongs to a session only if it is zero, or if no other session is connected to that server.
+ * the difference can be attributed to a session only if it is zero, or if no other session is connected to that server.
  */
 import { loadServerInspector, type DistinctServer } from '../connection/index.js';
 import { adviseWhitelist, Metrics, parseConnections } from '../zookeeper/index.js';
@@ -21,18 +21,18 @@ const PROBE_TIMEOUT_MS = 2000;
 
 interface ServerWatches {
   readonly name: string;
-  /** The sessions that are connected to it. */
+  /** The sessions that are connected to the server. */
   readonly sessions: readonly string[];
-  /** Undefined if the server does not report its watches. */
+  /** The number of child watches on the server, or undefined if it does not report its watches. */
   readonly childWatches: number | undefined;
   /** Whether the total was the same before and after the data watches were listed. */
   readonly isExact: boolean;
 }
 
-/** What the servers report of sessions. */
+/** What the servers report about sessions through four-letter words. */
 export interface ServerSessionData {
   readonly owners: Owners;
-  /** Undefined if watches were not requested. */
+  /** The watches on each server, or undefined if watches were not requested. */
   readonly servers: readonly ServerWatches[] | undefined;
 }
 

@@ -1,11 +1,11 @@
-/** Containers as clients of ZooKeeper, with their addresses and start times. */
+/** Reads the containers that may be clients of ZooKeeper, with their addresses and start times. */
 import type { ContainerSummary, Engine } from '../engine/index.js';
 import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { OwnerContainer } from './owner.js';
 
 export interface ClientContainer extends OwnerContainer {
   readonly addresses: readonly string[];
-  /** Milliseconds since 1970; null if it was not requested. */
+  /** When the container started, in milliseconds since 1970; null if that was not requested. */
   readonly startedAtMs: number | null;
   /** When the container stopped running; null while it runs. */
   readonly finishedAtMs: number | null;
@@ -19,7 +19,7 @@ export interface Clients {
   readonly gateways: readonly string[];
 }
 
-/** More requests than this at once are not needed: few containers are of interest, and each needs one request. */
+/** A higher limit is not needed: few containers are of interest, and each takes one request. */
 const MAX_CONCURRENT_INSPECTIONS = 16;
 const SERVICE_LABELS = ['zkd.service', 'com.docker.compose.service', 'com.docker.swarm.service.name'] as const;
 

@@ -1,4 +1,4 @@
-/** Finds out whether the servers take a session and a four-letter word from one host at the same time. */
+/** Finds out whether the servers accept a session and a four-letter word from one host at the same time. */
 import { loadServerInspector } from '../connection/index.js';
 import { hasReason } from '../errors.js';
 import { parsePairs, parseConnections, type Address } from '../zookeeper/index.js';
@@ -10,8 +10,8 @@ const PROBE_TIMEOUT_MS = 1000;
 const REQUIRED_CONNECTIONS = 2;
 
 /**
- * Whether a server may reject the second connection (`maxClientCnxns`). It is unknown which address zkd has there, so
- * the host with the most connections counts. A server that does not answer is not at issue.
+ * Returns whether a server may reject the second connection (`maxClientCnxns`). zkd does not know its own address as
+ * the server sees it, so it assumes the host with the most connections. Servers that do not respond are ignored.
  */
 export async function mayExceedConnectionLimit(lookup: SessionlessLookupContext): Promise<boolean> {
   const { connection, signal } = lookup;

@@ -8,18 +8,17 @@ import { findOwnContainerId } from '../runtime/process/own-container.js';
 import { newerFormatError } from '../runtime/stored-format.js';
 import type { DeclaredOwner } from './owner.js';
 
-/** Variables in which CI systems provide the address of the running job. */
+/** The variables in which CI systems provide the URL of the running job. */
 const JOB_VARIABLES = ['CI_JOB_URL', 'BUILDKITE_BUILD_URL', 'CIRCLE_BUILD_URL', 'BUILD_URL'] as const;
 
-/** Version of the format. */
 const FORMAT_VERSION = 1;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Describes this process, for the data of a node. The command that zkd runs is left out, because its arguments may be
- * secret. `permits`: number of permits, if the node is a lease of a semaphore. `atLeastMs`: minimum time for which a
- * lock is held.
+ * Returns node data that describes this process. The command that zkd runs is omitted, because its arguments may be
+ * secret. `permits` is set if the node is a lease of a semaphore. `atLeastMs` is the minimum time for which a lock is
+ * held.
  */
 export function declareSelf(env: Environment, permits?: number, atLeastMs?: number): Buffer {
   const declaration: DeclaredOwner = {
@@ -39,10 +38,10 @@ export function readDeclaration(data: Uint8Array): DeclaredOwner | null {
   return { host: textOrNull(host), pid: numberOrNull(pid), container: textOrNull(container), job: textOrNull(job) };
 }
 
-/** The number of permits that the holder of a lease uses; null if the data does not contain it. Pure. */
+/** Returns the number of permits that the holder of a lease uses, or null if the data does not contain it. Pure. */
 export const readPermits = (data: Uint8Array): number | null => numberOrNull(readSupportedFields(data)?.['permits']);
 
-/** The minimum time for which a lock is held; null if the data does not contain it. Pure. */
+/** Returns the minimum time for which a lock is held, or null if the data does not contain it. Pure. */
 export const readMinimumHoldMs = (data: Uint8Array): number | null =>
   numberOrNull(readSupportedFields(data)?.['atLeastMs']);
 
@@ -79,5 +78,5 @@ function findJobUrl(env: Environment): string | null {
   return url === undefined ? null : withoutCredentials(url);
 }
 
-/** Some CI systems put a token into the address. */
+/** Removes the user information and the query from a URL, because some CI systems put a token there. */
 const withoutCredentials = (url: string): string => url.replace(/^(\w+:\/\/)[^/@]*@/, '$1').replace(/\?.*$/s, '');

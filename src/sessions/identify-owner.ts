@@ -5,10 +5,10 @@ import type { DeclaredOwner, Owner, OwnerContainer } from './owner.js';
 import type { MemberConnection, SessionsView } from './read-sessions.js';
 import { isLoopback } from '../runtime/loopback.js';
 
-/** Both times come from the clock of one machine, but the engine records the start of a container slightly late. */
+/** The engine records the start of a container slightly late, so its first connection can seem to be older. */
 const START_TOLERANCE_MS = 1000;
 
-/** `clients` is undefined if no engine was available. */
+/** Returns the owner of a session. `clients` is undefined if no engine was available. */
 export function identifyOwner(
   session: string | null,
   declared: DeclaredOwner | null,
@@ -68,7 +68,7 @@ function explainMissingConnection(session: string | null, view: SessionsView): s
   if (session === null) return 'no session: the node stays until somebody removes it';
   if (!view.isComplete) {
     const [first] = view.failures;
-    // It is the same for all sessions, so one warning says it.
+    // These causes are the same for all sessions, so a single warning reports them.
     if (first?.isRejected || view.balancers) return null;
     return first
       ? `${first.server} did not list its connections: ${first.cause}`
@@ -109,7 +109,7 @@ const toOwner = ({ id, name, image, service, state }: ClientContainer): OwnerCon
   state,
 });
 
-/** The host of `ip:port`. An IPv4 address in IPv6 form is returned as IPv4. */
+/** Returns the host of `ip:port`. An IPv4 address in IPv6 form is returned as IPv4. */
 export function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
   return host.replace(/^(0:0:0:0:0:ffff:|::ffff:)(?=\d+\.)/i, '');

@@ -7,7 +7,7 @@ import { compare } from '../runtime/compare.js';
 
 export interface SessionEntry {
   readonly id: string;
-  /** `ip:port`; null while the session has no connection. */
+  /** The client's `ip:port`, or null while the session has no connection. */
   readonly address: string | null;
   readonly member: number | null;
   readonly timeoutMs: number | null;
@@ -17,15 +17,15 @@ export interface SessionEntry {
   readonly watches: number | null;
   /** Number of paths whose children it watches; null if it was not requested or is unknown. */
   readonly childWatches: number | null;
-  /** Null if not every member has listed its connections. */
+  /** Whether the session has a connection, or null if not every member has listed its connections. */
   readonly connected: boolean | null;
   readonly lastOperation: string | null;
-  /** The container that the client names as its own no longer runs. */
+  /** Whether the container that the client reports as its own is no longer running. */
   readonly containerGone: boolean;
   readonly owner: Owner;
 }
 
-/** Sorted by id. `declared`: the clients' own information, by session. */
+/** Returns all sessions, sorted by id. `declared` has the clients' own information, by session. */
 export function listSessions(
   view: SessionsView,
   clients: Clients | undefined,
@@ -56,7 +56,7 @@ function isConnected(id: string, { connections, isComplete }: SessionsView): boo
   return isComplete ? false : null;
 }
 
-/** Returns null if they are unknown. Only the member that a session is connected to knows its watches. */
+/** Returns the paths that a session watches, or null if unknown. Only the member that it is connected to knows them. */
 export function watchedPathsOf(
   id: string,
   { watches, connections, isComplete }: SessionsView,

@@ -1,4 +1,4 @@
-/** Finds the owners of sessions: asks every server for its connections, and an engine for its containers. */
+/** Finds the owners of sessions: queries every server for its connections, and the engine for its containers. */
 import {
   describeBalancer,
   loadServerInspector,
@@ -15,27 +15,28 @@ import { readDeclarations } from './read-declarations.js';
 import { readSessions, type SessionsView } from './read-sessions.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
-/** How long to wait for a member that does not answer. */
+/** How long to wait for a member that does not respond. */
 const PROBE_TIMEOUT_MS = 2000;
 
 /** The owners of all sessions. */
 export interface Owners {
   readonly view: SessionsView;
-  /** Undefined if no engine answers. */
+  /** The containers of the engine, or undefined if it is unavailable. */
   readonly clients: Clients | undefined;
   readonly of: (session: string | null, declared: DeclaredOwner | null) => Owner;
 }
 
+/** What is needed to look up who owns a session, a lock or a znode. */
 export interface LookupContext extends ConnectedSession, InspectorOptions {
   readonly signal: AbortSignal;
-  /** Called if the result lacks something that could not be read. */
+  /** Called if the result is incomplete, because something could not be read. */
   readonly onPartial: () => void;
 }
 
-/** The part of an inquiry that needs no session. */
+/** The part of a lookup context that is available without a session. */
 export type SessionlessLookupContext = Omit<LookupContext, 'session'>;
 
-/** `declared`: what contenders say of themselves, whose containers are looked for too. */
+/** Reads the owners of all sessions. The containers named in `declared`, the clients' own information, are read too. */
 export async function readOwners(
   lookup: SessionlessLookupContext,
   declared: readonly (DeclaredOwner | null)[],
@@ -82,7 +83,7 @@ export async function reportSessions(lookup: LookupContext, withWatches: boolean
   return completeReport(lookup, await readOwners(lookup, [], withWatches), withWatches);
 }
 
-/** Adds what only a session can read to the answers of the servers. */
+/** Completes the responses of the servers with the information that only a session can read. */
 export async function completeReport(
   lookup: LookupContext,
   owners: Owners,
@@ -106,7 +107,10 @@ function explainUnknownWatches({ rejectsWatches, balancers }: SessionsView): str
   return balancers ? 'behind a balancer, zkd cannot ask each member' : 'not every member has answered';
 }
 
-/** Without `dump`, the tree shows the sessions that own znodes. Their numbers count only if all of it can be read. */
+/**
+ * Finds the sessions that own znodes by walking the tree, for servers without `dump`. The lists of ephemeral znodes are
+ * used only if the whole tree can be read.
+ */
 async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: LookupContext): Promise<SessionsView> {
   const { walk } = await import('../znodes/index.js');
   const ephemerals = new Map<string, string[]>();

@@ -1,12 +1,12 @@
-/** Measures the activity of sessions from two answers to `cons` of one server. Pure. */
+/** Measures the activity of sessions from two of a server's responses to `cons`. Pure. */
 import type { ClientConnection } from '../zookeeper/index.js';
 
 export interface SessionActivity extends ClientConnection {
-  /** The requests between the two answers, including pings. */
+  /** The number of requests between the two responses, including pings. */
   readonly requests: number;
 }
 
-/** Returns the connections of the later answer, the busiest first. Connections that ended in between are not seen. */
+/** Returns the connections of the later response, the busiest first. Connections that ended in between are missing. */
 export function measureSessions(
   earlier: readonly ClientConnection[],
   later: readonly ClientConnection[],

@@ -26,7 +26,7 @@ export interface DeclaredOwner {
   readonly pid: number | null;
   /** Full id of the client's container. */
   readonly container: string | null;
-  /** Address of the client's CI job. */
+  /** The URL of the client's CI job. */
   readonly job: string | null;
 }
 

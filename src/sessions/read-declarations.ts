@@ -7,7 +7,7 @@ import type { DeclaredOwner } from './owner.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const MAX_CONCURRENT_READS = 64;
-/** Clients write it into all of their nodes, so a few are enough. */
+/** A client writes the same information into all of its nodes, so reading a few is enough. */
 const MAX_NODES_PER_SESSION = 2;
 
 /** Returns the information by session. Skips nodes that no longer exist or may not be read. */

@@ -1,4 +1,4 @@
-/** Asks every ensemble member for its connections and sessions. */
+/** Queries every member of an ensemble for its connections and sessions. */
 import type { DistinctServer, ServerInspector } from '../connection/index.js';
 import { hasReason, messageOf } from '../errors.js';
 import {
@@ -15,27 +15,27 @@ export interface MemberConnection extends ClientConnection {
   readonly member: number | null;
 }
 
-/** The combined answers of all members. */
+/** The combined responses of all members. */
 export interface SessionsView {
-  /** By session. A session has at most one connection. */
+  /** The connections by session. A session has at most one connection. */
   readonly connections: ReadonlyMap<string, MemberConnection>;
   /** Every session that a member knows, with its timeout in milliseconds if the member reports it. */
   readonly timeouts: ReadonlyMap<string, number | null>;
   /** When each session expires unless the leader receives a heartbeat. */
   readonly expiries: ReadonlyMap<string, number>;
-  /** Paths by session; null if no member reports them. */
+  /** The paths of ephemeral znodes by session, or null if no member reports them. */
   readonly ephemerals: ReadonlyMap<string, readonly string[]> | null;
   /** Watched paths by session; null if they were not requested, or if a member does not report them. */
   readonly watches: ReadonlyMap<string, readonly string[]> | null;
-  /** Whether a member does not allow the word that lists watches. */
+  /** Whether a member rejects `wchc`, the four-letter word that lists watches. */
   readonly rejectsWatches?: true;
   /** The servers that did not list their connections, with the cause. */
   readonly failures: readonly { readonly server: string; readonly cause: string; readonly isRejected?: true }[];
-  /** The addresses that reach another server with each connection. */
+  /** The addresses that reach a different server with each connection. */
   readonly balancers?: readonly string[];
   /** Whether a member has listed all sessions of the ensemble. */
   readonly hasAllSessions?: true;
-  /** Whether every member was asked and has listed its connections. */
+  /** Whether every member was queried and has listed its connections. */
   readonly isComplete: boolean;
   readonly nowMs: number;
 }
@@ -54,10 +54,10 @@ interface ServerResponses extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wc
   readonly server: DistinctServer;
 }
 
-/** Enough to reach each of a few servers behind a round-robin balancer. */
+/** This many queries reach each of a few servers behind a round-robin balancer. */
 const MAX_BALANCER_QUERIES = 7;
 
-/** Sends one word at a time, because each connection counts against `maxClientCnxns`. */
+/** Queries one server. It sends one word at a time, because each connection counts against `maxClientCnxns`. */
 async function queryServer(
   server: DistinctServer,
   probes: Probes,
@@ -77,7 +77,7 @@ async function queryServer(
   return { server, cons, dump, conf, wchc: withWatches ? await query('wchc') : '' };
 }
 
-/** A connection or a session exists whoever lists it. But no answer can be attributed to a member. */
+/** Queries a balancer repeatedly to collect connections and sessions, which cannot be attributed to a member. */
 async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Promise<Omit<ServerResponses, 'server'>> {
   const repeat = async (word: string, isEnough: (response: string) => boolean): Promise<ProbeResult[]> => {
     const responses: ProbeResult[] = [];
@@ -98,7 +98,7 @@ async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Pro
   return { cons, dump: dumps.at(-1) ?? unattributable, conf: unattributable, wchc: unattributable };
 }
 
-/** Queries all servers in parallel. Does not reject if some do not answer: the view lists them. */
+/** Queries all servers in parallel. Servers that do not respond cause no error, but are listed in the view. */
 export async function readSessions(
   servers: readonly DistinctServer[],
   probes: Probes,
@@ -113,7 +113,7 @@ export async function readSessions(
   const failures = listFailures(responses);
   const balancers = servers.filter(({ isBalanced }) => isBalanced).map(({ name }) => name);
   const isComplete = failures.length === 0 && coversAllMembers(responses.map(({ conf }) => conf));
-  // Only its own server knows a local session.
+  // A local session is known only to its own server.
   const hasLocalSessions = responses.some(({ dump }) => typeof dump === 'string' && /^Local Session/m.test(dump));
   const hasAllSessions = dumps.some(({ timeouts }) => timeouts.size > 0) && (isComplete || !hasLocalSessions);
   const watches = responses.map(({ wchc }) => wchc);
@@ -159,22 +159,20 @@ function listFailures(responses: readonly ServerResponses[]): SessionsView['fail
   });
 }
 
-/** Leaves out the addresses of a name that do not answer, if all members have answered at the others. */
+/** Drops the unresponsive addresses of a name, if all members have responded at the other addresses. */
 function withoutUnusedAddresses(responses: readonly ServerResponses[]): readonly ServerResponses[] {
   const used = responses.filter(({ server, cons }) => !(server.mayBeUnused && cons instanceof Error));
   return used.length > 0 && coversAllMembers(used.map(({ conf }) => conf)) ? used : responses;
 }
 
-/**
- * Whether the given servers are all members: each member lists the whole ensemble, and a standalone server lists none.
- */
+/** Returns whether the responses to `conf` come from all members. A standalone server lists no members. */
 function coversAllMembers(responses: readonly (string | Error)[]): boolean {
   const configurations = responses.map((conf) => (conf instanceof Error ? null : parseServerConfiguration(conf)));
   const queriedIds = new Set(configurations.map((conf) => conf?.serverId));
   return configurations.every((conf) => conf !== null && [...conf.servers.keys()].every((id) => queriedIds.has(id)));
 }
 
-/** A client may have moved to another server before the old one notices. */
+/** Returns the newer of a session's connections. A client may move to another server before the old one notices. */
 function newestConnection(
   connection: MemberConnection,
   known: ReadonlyMap<string, MemberConnection>,
@@ -193,7 +191,7 @@ function mergeDumps(
   for (const { session, timeoutMs } of connections.values())
     timeouts.set(session, timeoutMs ?? timeouts.get(session) ?? null);
   const ephemerals = new Map<string, readonly string[]>();
-  // A member may lag behind, so the longest list counts.
+  // A member may lag behind, so the longest list is used.
   for (const dump of dumps)
     for (const [session, paths] of dump.ephemerals)
       if (paths.length >= (ephemerals.get(session)?.length ?? 0)) ephemerals.set(session, paths);

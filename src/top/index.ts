@@ -1,4 +1,4 @@
-/** `cluster top` and `cluster query`: what the servers report without a session. Others import only from this file. */
+/** Implements `cluster top` and `cluster query`, which need no session. Commands import only from this file. */
 export { suggestAllowingWords } from './allow-words.js';
 export type { MemberLoad, PathLoad } from './measure.js';
 export { checkWord, isResettingWord, planQuery, type MemberResponse } from './query.js';

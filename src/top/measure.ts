@@ -7,13 +7,13 @@ import type { Target } from './targets.js';
 /** What one server did between two samples. */
 export interface Measurement {
   readonly target: Target;
-  /** Undefined if the server has not answered. */
+  /** The later sample, or undefined if the server did not respond. */
   readonly sample: Sample | undefined;
   readonly error: string | null;
-  /** Undefined if there is no earlier sample that can be compared with this one. */
+  /** The change of the metrics, or undefined if there is no comparable earlier sample. */
   readonly interval: MetricsInterval | undefined;
   readonly requests: number | undefined;
-  /** The sessions that have sent something. Undefined unless both samples list the connections. */
+  /** The sessions that have sent a request, or undefined unless both samples list the connections. */
   readonly sessions: readonly BusySession[] | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface BusySession extends SessionActivity {
   readonly requestsPerSecond: number;
 }
 
-/** Each value is null if it is unknown. A latency is also null if there was no such request. */
+/** The load of one member. Each value is null if it is unknown. A latency is also null without such a request. */
 export interface MemberLoad {
   readonly id: number | null;
   readonly address: string;
@@ -39,7 +39,7 @@ export interface MemberLoad {
   /** The requests that were queued at the end of the interval. */
   readonly outstanding: number | null;
   readonly connections: number | null;
-  /** Why the member has not answered. */
+  /** Why the member did not respond. */
   readonly error: string | null;
 }
 
@@ -60,7 +60,7 @@ export function measureFailure(target: Target, error: string): Measurement {
   return { target, sample: undefined, error, interval: undefined, requests: undefined, sessions: undefined };
 }
 
-/** Both samples have to be of the same server. */
+/** Returns what a server did between two of its samples. */
 export function measureServer(target: Target, earlier: Sample | undefined, later: Sample): Measurement {
   const unmeasured: Measurement = { ...measureFailure(target, ''), sample: later, error: null };
   if (!earlier || hasNewEpoch(earlier, later)) return unmeasured;
@@ -71,13 +71,13 @@ export function measureServer(target: Target, earlier: Sample | undefined, later
   return { ...unmeasured, interval, requests, sessions: findBusySessions(target, earlier, later) };
 }
 
-/** `srvr` has no uptime, so only the epoch shows an election after which the server has its old mode. */
+/** Returns whether there was an election. `srvr` has no uptime, and the server may have the same mode afterwards. */
 function hasNewEpoch({ status: earlier }: Sample, { status: later }: Sample): boolean {
   if (!earlier || !later) return false;
   return epochOf(earlier.zxid ?? 0n) !== epochOf(later.zxid ?? 0n);
 }
 
-/** Prefers the counts of the latencies, because they include nobody's four-letter words. */
+/** Counts the requests in an interval. It prefers the latency summaries, because they exclude four-letter words. */
 function countRequests(interval: MetricsInterval, ownPackets: number): number | undefined {
   const reads = interval.summary('readlatency');
   const writes = interval.summary('updatelatency');
@@ -122,7 +122,7 @@ function countConnections({ connections, metrics, isKeeper }: Sample): number | 
   if (connections) return connections.length;
   const all = metrics.value('num_alive_connections');
   if (all === undefined) return null;
-  // ZooKeeper includes the connection on which it answers.
+  // ZooKeeper also counts the connection of this query.
   return isKeeper ? all : Math.max(0, all - 1);
 }
 
@@ -133,7 +133,10 @@ export function rankSessions(measurements: readonly Measurement[]): BusySession[
   return all.sort((a, b) => b.requestsPerSecond - a.requestsPerSecond);
 }
 
-/** The counters of paths appear with their first use. The release that added them also added this summary. */
+/**
+ * Returns whether a server has metrics per path. These appear only at first use, so it checks for a summary that was
+ * added in the same release.
+ */
 export const countsPaths = ({ metrics }: Sample): boolean => metrics.summary('readlatency') !== undefined;
 
 export const isLeader = (metrics: Metrics): boolean =>
@@ -144,7 +147,7 @@ export function rankPaths(measurements: readonly Measurement[]): PathLoad[] | nu
   const counting = measurements.filter(({ sample }) => sample !== undefined && countsPaths(sample));
   const intervals = counting.flatMap(({ interval }) => interval ?? []);
   if (intervals.length === 0) return null;
-  // Each member serves its own reads, but applies every write. So one member has all writes: the leader has them first.
+  // Each member serves its own reads, but applies every write. So writes are taken from one, preferably the leader.
   const leaders = intervals.filter(({ later }) => isLeader(later));
   const reads = sumRates(intervals, 'read_per_namespace');
   const writes = sumRates(leaders.length > 0 ? leaders : intervals.slice(0, 1), 'write_per_namespace');

@@ -1,10 +1,10 @@
-/** Says what the samples of an interval do not show. Pure. */
+/** Creates the notes about what the samples of an interval cannot show. Pure. */
 import { adviseWhitelist } from '../zookeeper/index.js';
 import { countsPaths, isLeader, type Measurement } from './measure.js';
 import { noteOtherMembers } from './other-members.js';
 import { nameOf } from './targets.js';
 
-/** The two counts are taken some milliseconds apart, so a small difference means nothing. */
+/** The counts of `mntr` and `cons` are taken milliseconds apart, so a smaller difference is not significant. */
 const MIN_UNATTRIBUTED_REQUESTS = 10;
 
 type Condition = (measurement: Measurement) => boolean;
@@ -70,7 +70,7 @@ function noteSeveralLeaders(measurements: readonly Measurement[]): string[] {
   return [`These servers are not one ensemble: each of ${listNames(leaders)} is a leader or standalone.`];
 }
 
-/** Members of zkd's own ensembles always allow these words. */
+/** Suggests how to allow the rejected words. This concerns only external servers, because zkd's members allow them. */
 function adviseOnForbiddenWords(measurements: readonly Measurement[]): string[] {
   const words = ['mntr', 'cons'].filter((word) => measurements.some((measurement) => forbids(measurement, word)));
   if (words.length === 0) return [];

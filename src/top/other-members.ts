@@ -1,4 +1,4 @@
-/** Says whether the ensemble has members that were not given to `--connect`. Pure. */
+/** Reports whether the ensemble has members that were not passed to `--connect`. Pure. */
 import type { Measurement } from './measure.js';
 import { pluralize } from '../runtime/text/plural.js';
 
@@ -8,7 +8,7 @@ const MEMBER_MODES = ['leader', 'follower', 'observer', 'read-only'];
 const modeOf = ({ sample }: Measurement): string | undefined => sample?.metrics.text('server_state');
 
 export function noteOtherMembers(measurements: readonly Measurement[]): string[] {
-  // All members of an own ensemble are measured.
+  // If zkd manages the ensemble, all of its members are measured.
   if (measurements.some(({ target }) => target.memberIds === undefined)) return [];
   const listed = new Set(measurements.flatMap(({ target }) => target.memberIds ?? []));
   const ids = measurements.map(({ target }) => target.id);
@@ -25,7 +25,7 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
   return ['zkd cannot know whether there are other members, whose sessions and reads would be missing.'];
 }
 
-/** Returns how many members the metrics show at least, or 0. Keeper has no learners, but followers. */
+/** Returns the minimum number of members according to the metrics, or 0. Keeper reports followers, not learners. */
 function countMembers({ sample }: Measurement): number {
   const learners = sample?.metrics.value('learners') ?? sample?.metrics.value('followers');
   const voters = sample?.metrics.value('quorum_size') ?? 0;

@@ -7,7 +7,7 @@ import type { FourLetterProbe } from '../zookeeper/index.js';
 import { explainError, nameOf, type Target } from './targets.js';
 
 const CHEAP_WORDS = ['conf', 'cons', 'dirs', 'envi', 'gtmk', 'hash', 'isro', 'mntr', 'ruok', 'srvr', 'stat', 'wchs'];
-/** They list all watches or ephemeral znodes, which can stall a server. So only one server gets them at a time. */
+/** These words list all watches or ephemeral znodes, which can stall a server, so they go to one server at a time. */
 const EXPENSIVE_WORDS = ['dump', 'wchc', 'wchp'];
 /** The words that change a server, with what they reset. */
 const RESET_WORDS: ReadonlyMap<string, string> = new Map([
@@ -19,7 +19,7 @@ const MAX_CONCURRENT_SERVERS = 9;
 
 export const isResettingWord = (word: string): boolean => RESET_WORDS.has(word);
 
-/** Throws unless the word can be sent. ZooKeeper would log an unknown one as an oversized request. */
+/** Throws unless the word can be sent. ZooKeeper would log an unknown word as an oversized request. */
 export function checkWord(word: string, nextArgument = ''): void {
   if (SUPPORTED_WORDS.includes(word)) return;
   if (SUPPORTED_WORDS.includes(nextArgument))
@@ -36,12 +36,12 @@ export function checkWord(word: string, nextArgument = ''): void {
 }
 
 export interface MemberResponse {
-  /** Null if the server does not report its id. */
+  /** The server's id, or null if it does not report one. */
   readonly id: number | null;
   readonly address: string;
-  /** `skipped`: this is a dry run. */
+  /** The outcome of the query. It is `skipped` in a dry run. */
   readonly status: 'answered' | 'not-allowed' | 'unavailable' | 'skipped';
-  /** The text as the server has sent it. */
+  /** The response as the server sent it. */
   readonly answer: string | null;
   readonly error: string | null;
 }

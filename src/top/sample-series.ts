@@ -1,4 +1,4 @@
-/** The samples of one set of servers. Each search for servers starts a new series, so its probes are in no interval. */
+/** Samples one set of servers. Each search for servers starts a new series, so that no interval counts its probes. */
 import { loadServerInspector, type InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
@@ -10,7 +10,7 @@ import { WatchedServer } from './watched-server.js';
 const MAX_CONCURRENT_SERVERS = 9;
 
 export interface SeriesOptions extends InspectorOptions {
-  /** The maximum time for each answer. */
+  /** The maximum time to wait for each response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -47,7 +47,7 @@ export class SampleSeries {
     return this.servers.some(({ hasFailed }) => hasFailed);
   }
 
-  /** Waits for the first samples until one server has answered. Returns the failures if none does. */
+  /** Waits until one server has responded to the first sample. Returns the failures if none does. */
   async findTotalOutage(): Promise<Measurement[] | undefined> {
     while (!this.servers.some(({ measurement }) => measurement?.sample)) {
       const pending = pendingOf(this.servers);
@@ -57,14 +57,14 @@ export class SampleSeries {
     return undefined;
   }
 
-  /** Returns the next interval. A late server appears in a later one, so only the last interval waits for it. */
+  /** Measures the next interval. A slow server is reported in a later interval, so only the last one waits for it. */
   async measure(isLast: boolean): Promise<Measurement[]> {
     await this.#sample(this.servers);
     if (isLast) await Promise.all(this.servers.map((server) => this.#completeInterval(server)));
     return this.servers.map((server) => server.report());
   }
 
-  /** Waits for the first result, and then briefly for the servers that are not known to be much slower. */
+  /** Samples the servers. It waits for the first result, and then briefly for the others, except known slow ones. */
   async #sample(servers: readonly WatchedServer[]): Promise<void> {
     const startedAtMs = performance.now();
     this.sampledAtMs = startedAtMs;
@@ -87,7 +87,7 @@ export class SampleSeries {
     await server.pending;
   }
 
-  /** Returns the server of the next series. A slow one is kept, or it might never have two samples to compare. */
+  /** Returns the watcher for the next series. That of a slow server is reused, or it might never get two samples. */
   #carryOver(target: Target, watch: (target: Target) => WatchedServer): WatchedServer {
     const earlier = this.servers.find((server) => server.target.address === target.address);
     if (!earlier) return watch(target);

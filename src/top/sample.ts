@@ -9,17 +9,17 @@ import {
   type ClientConnection,
 } from '../zookeeper/index.js';
 
-/** Sends a word to the server. */
+/** Sends a four-letter word to the server. */
 type SendWord = (word: string) => Promise<string>;
 
 export interface Sample {
-  /** The answer to `mntr`, or the few metrics of `srvr` under the same names. */
+  /** The response to `mntr`, or the few metrics of `srvr` under the same names. */
   readonly metrics: Metrics;
-  /** The answer to `srvr`, if the server does not allow `mntr`. */
+  /** The response to `srvr`, if the server does not allow `mntr`. */
   readonly status: ServerStatus | undefined;
   /** How many words zkd had sent to the server up to `metrics`. ZooKeeper counts each of them as a packet. */
   readonly ownPackets: number;
-  /** Undefined if the server has not listed them. */
+  /** The server's connections, or undefined if it did not list them. */
   readonly connections: readonly ClientConnection[] | undefined;
   readonly connectionsAtMs: number;
   /** The words that the server does not allow. */
@@ -33,7 +33,7 @@ export class Sampler {
 
   constructor(private readonly sendWord: SendWord) {}
 
-  /** Returns the error if the server gives no metrics. */
+  /** Takes a sample. Returns an error if the server provides no metrics. */
   async take(): Promise<Sample | ZkdError> {
     const counters = await this.#readCounters().catch(catchOutage);
     if (counters instanceof ZkdError) {
@@ -94,7 +94,7 @@ export class Sampler {
   }
 }
 
-/** Returns an error that means that the server has not answered, and throws any other. */
+/** A handler for `catch` that returns the error of an unavailable server, and throws all others again. */
 function catchOutage(error: unknown): ZkdError {
   if (error instanceof ZkdError && error.code === 'zookeeper-unavailable') return error;
   throw error;

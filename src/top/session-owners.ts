@@ -8,16 +8,16 @@ export interface SessionLoad {
   readonly id: string;
   readonly address: string;
   readonly member: number | null;
-  /** Includes pings. */
+  /** The request rate, including pings. */
   readonly requestsPerSecond: number;
-  /** Its requests that were queued at the end of the interval. */
+  /** The number of the session's requests that were queued at the end of the interval. */
   readonly outstanding: number | null;
   readonly lastOperation: string | null;
   readonly lastLatencyMs: number | null;
   readonly owner: Owner;
 }
 
-/** A slow engine must not hold up the view. */
+/** How long to wait for the engine, so that a slow one does not delay the view. */
 const ENGINE_TIMEOUT_MS = 1000;
 const ENGINE_RETRY_DELAY_MS = 10_000;
 const MAX_KNOWN_OWNERS = 10_000;

@@ -1,4 +1,4 @@
-/** Finds the servers that get four-letter words: the members of an own ensemble, or the servers behind addresses. */
+/** Finds the servers to query: the members of an ensemble that zkd manages, or the servers behind addresses. */
 import type { Connection, DistinctServer } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
@@ -12,33 +12,33 @@ import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface Ensemble {
   readonly connection: Connection;
-  /** Undefined for servers that were given by their addresses. */
+  /** Set if zkd manages the ensemble, and undefined for servers that are known only by their addresses. */
   readonly own: { readonly name: string; readonly engine: Engine } | undefined;
 }
 
-/** One server. */
+/** A server to query. */
 export interface Target {
-  /** Null if the server does not report its id. */
+  /** The server's id, or null if it does not report one. */
   readonly id: number | null;
   /** `host:port` */
   readonly address: string;
   readonly server: Address;
-  /** Why nothing may be sent to the address; null if it can be queried. */
+  /** Why the address must not be queried, or null if it can be. */
   readonly unavailableReason: string | null;
-  /** Successive connections reach different servers. */
+  /** Whether successive connections reach different servers. */
   readonly isBalanced?: boolean;
-  /** Whether it had a quorum when it was found. Only set for a server that was found by its address. */
+  /** Whether the server had a quorum when it was found. Only set for a server that was found by its address. */
   readonly isServing?: boolean;
-  /** The members that it lists, which are none without `conf`. Only set for a server that was found by its address. */
+  /** The members that the server lists in `conf`, if allowed. Only set for a server that was found by its address. */
   readonly memberIds?: readonly number[];
-  /** The error with which the question for its id has failed. */
+  /** Why the query for the server's id failed. */
   readonly idError?: string;
 }
 
 const GRACE_PERIOD_MS = 2000;
 const TLS_GRACE_PERIOD_MS = 4000;
 
-/** Returns how long one server may hold up the others. */
+/** Returns how long one server may delay the others. */
 export const gracePeriodOf = ({ connection }: Ensemble): number =>
   connection.addresses.some(({ tls }) => tls) ? TLS_GRACE_PERIOD_MS : GRACE_PERIOD_MS;
 
@@ -59,7 +59,7 @@ export async function findTargets(ensemble: Ensemble, probe: FourLetterProbe, si
   return withoutSharedIds(withoutUnusedAddresses(servers).map(toTarget));
 }
 
-/** Asks the servers without an id once more, because the search does not wait for slow ones. */
+/** Queries the servers without an id once more, because the search does not wait for slow servers. */
 export async function identifySlowTargets(
   targets: readonly Target[],
   probe: FourLetterProbe,
@@ -77,7 +77,7 @@ export async function identifySlowTargets(
   return withoutSharedIds(await Promise.all(targets.map(identify)));
 }
 
-/** An id that several servers report identifies none of them. */
+/** Removes each id that several servers report, because it identifies none of them. */
 function withoutSharedIds(targets: readonly Target[]): Target[] {
   const isShared = (target: Target): boolean => targets.some((other) => other !== target && other.id === target.id);
   return targets.map((target) => (isShared(target) ? { ...target, id: null } : target));
@@ -92,12 +92,12 @@ interface FoundServer extends DistinctServer {
 
 function parseIds(configuration: string): Pick<FoundServer, 'id' | 'memberIds'> {
   const { serverId, servers } = parseServerConfiguration(configuration);
-  // A standalone server calls itself 0, and is member 1 in the status.
+  // A standalone server reports the id 0, but `cluster status` shows it as member 1.
   const id = serverId === 0 && servers.size === 0 ? 1 : serverId;
   return { id, memberIds: [...servers.keys()] };
 }
 
-/** Leaves out the addresses of a name that do not answer, if all members have answered at the others. */
+/** Drops the unresponsive addresses of a name, if all members have responded at the other addresses. */
 function withoutUnusedAddresses(servers: readonly FoundServer[]): readonly FoundServer[] {
   const used = servers.filter(({ mayBeUnused }) => !mayBeUnused);
   const ids = used.map(({ id }) => id);
@@ -113,7 +113,7 @@ async function findMembers(engine: Engine, name: string): Promise<Target[]> {
   const { listMembers } = await import('../cluster/index.js');
   const members = await listMembers(engine, name);
   return members.flatMap(({ id, address, state }) => {
-    // The port of a stopped member may lead to any other server. That of a lost host is still its own.
+    // Another server may have taken the port of a stopped member, but not that of a member on a lost host.
     const hasPort = state === 'running' || state === 'unavailable';
     const unavailableReason = hasPort ? null : `its container is ${state}`;
     return parseConnectString(address).servers.map((server) => ({ id, address, server, unavailableReason }));
@@ -140,15 +140,15 @@ function noSuchMemberError(targets: readonly Target[], member: number): ZkdError
   return new ZkdError('not-found', `There is no member ${member}, only ${ids}`, { details: { member } });
 }
 
-/** Returns how messages call a server. */
+/** Returns the name of a server for messages. */
 export const nameOf = ({ id, address }: Pick<Target, 'id' | 'address'>): string =>
   id === null ? address : `member ${id}`;
 
-/** Returns the message of a word that has failed, with the flag that can help. */
+/** Returns the message of a failed query. For a timeout, it adds the flag that can help. */
 export const explainError = (error: ZkdError): string =>
   hasReason(error, 'silent') ? `${error.message} (--timeout)` : error.message;
 
-/** Returns the error of a server, after its name unless the error starts with it. */
+/** Returns the error of a server, prefixed with its name unless the error already starts with it. */
 export function describeFailure(server: Pick<Target, 'id' | 'address'> & { readonly error: string | null }): string {
   const name = nameOf(server);
   const error = server.error ?? '';

@@ -17,21 +17,21 @@ import { SessionOwners, type SessionLoad } from './session-owners.js';
 import { describeFailure, type Ensemble } from './targets.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
-/** One interval. */
+/** The load during one interval. */
 export interface LoadReport {
   /** The end of the interval. */
   readonly time: string;
   readonly members: readonly MemberLoad[];
-  /** The busiest first; null if no member shows them. */
+  /** The top-level paths, the busiest first, or null if no member reports them. */
   readonly sessions: readonly SessionLoad[] | null;
-  /** The busiest first; null if no member shows them. */
+  /** The sessions, the busiest first, or null if no member reports them. */
   readonly paths: readonly PathLoad[] | null;
-  /** What is missing, and what would allow it. */
+  /** Notes on which data is missing, and how to get it. */
   readonly notes: readonly string[];
 }
 
 export interface WatchLoadRequest extends SeriesOptions {
-  /** It is called again from time to time, because members and their addresses change. */
+  /** Finds the ensemble. It is called again from time to time, because members and their addresses change. */
   readonly findEnsemble: () => Promise<Ensemble>;
   readonly intervalMs: number;
   /** The number of intervals. */
@@ -41,14 +41,14 @@ export interface WatchLoadRequest extends SeriesOptions {
 }
 
 const SEARCH_INTERVAL_MS = 30_000;
-/** A member that does not answer may be back at another address. */
+/** Searches are more frequent during an outage, because a member may come back at another address. */
 const SEARCH_INTERVAL_IN_OUTAGE_MS = 4000;
-/** An ensemble has no container while its only member is being replaced, so one search is no proof that it is gone. */
+/** One failed search is tolerated, because an ensemble has no container while its only member is being replaced. */
 const MAX_FAILED_SEARCHES = 2;
 
 /**
- * Takes the first samples, and rejects if no server answers. After that, outages are part of the result. The caller
- * aborts the signal at the end, because slow servers may still have open requests.
+ * Takes the first samples, and rejects if no server responds. After that, outages are part of the result. The caller
+ * must abort the signal at the end, because slow servers may still have requests in flight.
  */
 export async function watchLoad(request: WatchLoadRequest): Promise<AsyncIterable<LoadReport>> {
   const series = await startSeries(request);
@@ -91,7 +91,7 @@ async function* measureIntervals(
       searchedAtMs = performance.now();
     }
     const remainingMs = series.sampledAtMs + intervalMs - performance.now();
-    // A server that has answered late would otherwise get an interval of almost no length.
+    // Without a minimum, a server that responded late would get a very short interval.
     await systemClock.sleep(Math.max(remainingMs, intervalMs / 2), signal);
     const measurements = await unlessAborted(series.measure(done === count - 1), signal);
     yield await unlessAborted(describeLoad(measurements, owners, request.limit), signal);

@@ -10,9 +10,9 @@ import { markHandled } from '../runtime/ignore-error.js';
 const BALANCER_MESSAGE = "it leads to several servers in turn. Pass each server's own address to --connect";
 
 export class WatchedServer {
-  /** The result of the last sample that has ended. */
+  /** The result of the last completed sample. */
   measurement: Measurement | undefined;
-  /** How long that sample took. */
+  /** How long the last completed sample took. */
   tookMs = 0;
   /** When the current or last sample was requested. */
   requestedAtMs = 0;
@@ -39,7 +39,7 @@ export class WatchedServer {
     this.pending = markHandled(measuring.then((measurement) => this.#record(measurement)));
   }
 
-  /** Returns each measurement once. A failure stays until the server answers again. */
+  /** Returns each measurement only once. A failure is repeated until the server responds again. */
   report(): Measurement {
     const isCurrent = this.hasUnreportedResult || this.hasFailed;
     this.hasUnreportedResult = false;

@@ -1,14 +1,14 @@
-/** The checksum of ZooKeeper's files. Pure. */
+/** Computes the checksum that ZooKeeper uses in its files. Pure. */
 import { deflateSync } from 'node:zlib';
 
 const MIN_BYTES_FOR_ZLIB = 16 * 1024;
 const MODULUS = 65_521;
-/** So many bytes keep the sums within 31 bits. */
+/** The number of bytes that can be added before the sums might exceed 31 bits. */
 const MAX_RUN_BYTES = 3800;
 
-/** `previous`: the checksum of the bytes before these. */
+/** Returns the Adler-32 checksum of a range of bytes. `previous` is the checksum of the preceding bytes. */
 export function adler32(bytes: Uint8Array, start = 0, end = bytes.length, previous = 1): number {
-  // Node offers it only as the end of a zlib stream. For many bytes, even that is faster.
+  // Node offers Adler-32 only as the trailer of a zlib stream. For large inputs, even that detour is faster.
   if (previous === 1 && end - start >= MIN_BYTES_FOR_ZLIB) {
     const stream = deflateSync(bytes.subarray(start, end), {
       level: 0,

@@ -1,10 +1,10 @@
-/** What the transactions of ZooKeeper 3.5 to 3.9 do to znodes. Pure. */
+/** Decodes the changes that the transactions of ZooKeeper 3.5 to 3.9 make to znodes. Pure. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { formatHex, type NodeKind } from '../../zookeeper/index.js';
 import { OP, PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
 import type { Transaction } from './transaction-log.js';
 
-/** A znode as a server's files have it. `data` shares the memory of a whole piece of the file. */
+/** A znode as it is stored in a server's files. `data` is a view into a larger buffer, and keeps it in memory. */
 export interface StoredNode {
   readonly path: string;
   readonly data: Buffer;
@@ -13,12 +13,12 @@ export interface StoredNode {
   readonly ttlMs: number | null;
   /** The session of an ephemeral znode. */
   readonly owner: bigint | null;
-  /** The number of its next sequential child. It counts the children that were ever created, of any kind. */
+  /** The number of the next sequential child. It counts all children that were ever created, of any kind. */
   readonly nextSequence: number;
 }
 
 interface Creation extends StoredNode {
-  /** The `nextSequence` of the parent afterwards. Only logs have it. */
+  /** The parent's `nextSequence` after this creation. Only logs record it. */
   readonly parentSequence?: number;
 }
 
@@ -28,7 +28,7 @@ export type LoggedChange =
   | ({ readonly type: 'acl' } & Pick<StoredNode, 'path' | 'acl'>)
   | { readonly type: 'deleted'; readonly path: string };
 
-/** Throws `failure` for a transaction that it does not know. */
+/** Returns the changes that a transaction makes. Throws `failure` for an unknown or malformed transaction. */
 export function changesOf({ type, body, session, zxid, file, end }: Transaction): LoggedChange[] {
   try {
     return decode(type, body, session);
@@ -83,7 +83,7 @@ function readKind(type: number, body: PacketReader): NodeKind {
   return body.bool() ? 'ephemeral' : 'persistent';
 }
 
-/** If one step has failed, those before it are in the log too, but were not carried out. */
+/** Decodes a multi transaction. If one operation has failed, the earlier ones are logged too, but were not applied. */
 function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
   const changes: LoggedChange[] = [];
   for (let remaining = body.int(); remaining > 0; remaining -= 1) {
@@ -94,11 +94,14 @@ function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
   return changes;
 }
 
-/** ZooKeeper 3.5 does not list them, nor does a later one with `closeSessionTxn.enabled=false`. */
+/**
+ * Decodes the ephemeral znodes that the end of a session deletes. ZooKeeper 3.5 does not list them, nor do later
+ * releases with `closeSessionTxn.enabled=false`.
+ */
 function decodeSessionClose(body: PacketReader): LoggedChange[] {
   const remaining = body.length - body.offset;
   const count = remaining === 0 ? 0 : body.int();
-  // Only the tree's digest follows: its version 2, and 8 bytes.
+  // In this case there is no list, but only the tree's digest: the version 2, and 8 bytes.
   if (remaining === 12 && count === 2) return [];
   return Array.from({ length: count }, () => ({ type: 'deleted', path: body.string() }));
 }

@@ -1,25 +1,25 @@
-/** Knows which zxids an ensemble has committed. Pure. */
+/** Tracks which zxids an ensemble has committed. Pure. */
 import { counterOf } from './epoch-change.js';
 
 export class CommittedRange {
   constructor(
     /** The last zxid that is known to be committed. A running member also logs proposals beyond it. */
     readonly last: bigint,
-    /** Maps the first zxid of an epoch to the last one that was committed before it, where a member shows that. */
+    /** Maps the first zxid of an epoch to the last one committed before it, if the logs of a member show that. */
     private readonly predecessors: ReadonlyMap<bigint, bigint>,
   ) {}
 
-  /** Returns false for a proposal that the next leader discarded, or that may still be in flight. */
+  /** Returns whether a zxid was committed. A proposal that was discarded, or may still be in flight, was not. */
   has(zxid: bigint): boolean {
     if (zxid > this.last) return false;
     for (const [first, predecessor] of this.predecessors) {
-      // A zxid with the counter 0 is no proposal, but names a snapshot from the start of an epoch.
+      // A zxid with the counter 0 is not a proposal. It names a snapshot from the start of an epoch.
       if (zxid > predecessor && zxid < first) return counterOf(zxid) === 0n;
     }
     return true;
   }
 
-  /** Whether it is known that nothing was committed between two zxids. */
+  /** Returns whether it is known that nothing was committed between two zxids. */
   follows(last: bigint, next: bigint): boolean {
     if (next === last + 1n) return true;
     const predecessor = this.predecessors.get(next);

@@ -1,4 +1,4 @@
-/** Unpacks files by their first bytes, whatever their names say. */
+/** Decompresses files. The format is detected from the first bytes, not from the name. */
 import { messageOf } from '../../errors.js';
 import { gunzip } from '../../runtime/streams/compress.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
@@ -7,16 +7,16 @@ import { MIB } from '../../runtime/bytes.js';
 
 const SNAPPY_HEADER_BYTES = 16;
 
-/** The content of a file is wrong, as opposed to a failure of reading it. */
+/** An error in the content of a file, as opposed to a failure to read it. */
 export class DamageError extends Error {}
 
-/** For `catch`: returns damage, and throws other errors. */
+/** A handler for `catch` that returns a {@link DamageError}, and throws all other errors again. */
 export function catchDamage(error: unknown): DamageError {
   if (error instanceof DamageError) return error;
   throw error;
 }
 
-/** Knows gzip, and the stream format of snappy-java. Other bytes stay as they are. */
+/** Decompresses gzip and the stream format of snappy-java. Other data is passed through unchanged. */
 export async function* decompress(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks = joinChunks(bytes, SNAPPY_HEADER_BYTES);
   try {

@@ -1,6 +1,6 @@
 /**
- * Evaluates the place where a server's logs pass to a new epoch. Zxids show no gap there, although a server that
- * received a snapshot lacks the end of the old epoch, or has proposals that were never committed. Pure.
+ * Evaluates the transition to a new epoch in a server's logs. The zxids cannot show a gap there, although a server that
+ * received a snapshot is missing the end of the old epoch, or has proposals that were never committed. Pure.
  */
 import { OP, PacketReader } from '../../zookeeper/jute/index.js';
 import { CONFIG_NODE } from './data-files.js';
@@ -11,22 +11,28 @@ export const CONFIDENCE = { none: 0, plausible: 1, sameTree: 2, certain: 3 } as 
 export type Confidence = (typeof CONFIDENCE)[keyof typeof CONFIDENCE];
 
 const DIGEST_VERSION = 2;
-/** The version and the value. */
+/** The size of a digest: its version and its value. */
 const DIGEST_BYTES = 12;
-/** A header, one integer, and the digest. A session that closes with ephemeral znodes lists them, and is longer. */
+/**
+ * The size of a transaction that opens or closes a session: a header, one integer, and the digest. It is longer if it
+ * lists ephemeral znodes.
+ */
 const SESSION_CHANGE_BYTES = TRANSACTION_HEADER_BYTES + 4 + DIGEST_BYTES;
 
-/** Only the zxid is known of a state that comes from a snapshot. */
+/** The state before an epoch change. If it comes from a snapshot, only its zxid is known. */
 type Predecessor = Pick<Transaction, 'zxid'> & Partial<Pick<Transaction, 'bytes'>>;
 
 export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
-/** `next` is the first logged transaction of a later epoch. `snapshots` are the zxids of the server's snapshots. */
+/**
+ * Rates how certain it is that `next`, the first logged transaction of a later epoch, directly follows `last`.
+ * `snapshots` are the zxids of the server's snapshots.
+ */
 export function rateEpochChange(last: Predecessor, next: Transaction, snapshots: readonly bigint[]): Confidence {
   const between = snapshots.filter((zxid) => zxid > last.zxid && zxid < next.zxid);
   if (counterOf(next.zxid) !== 1n || between.some((zxid) => counterOf(zxid) !== 0n)) return CONFIDENCE.none;
   const isSameTree = compareTrees(last, next);
-  // Snapshots are purged oldest first. So while an older one exists, a received one would exist too.
+  // Snapshots are purged oldest first. So if an older one still exists, a snapshot from the leader would too.
   const receivedNoSnapshot = between.length === 0 && snapshots.some((zxid) => zxid <= last.zxid);
   // The trees also differ if the new leader had diverged, or if a log file was deleted.
   if (receivedNoSnapshot) return isSameTree === false ? CONFIDENCE.plausible : CONFIDENCE.certain;
@@ -46,7 +52,7 @@ function compareTrees(last: Predecessor, next: Transaction): boolean | undefined
   return before === undefined || after === undefined ? undefined : before === after;
 }
 
-/** Since ZooKeeper 3.6, a transaction ends with the digest of the tree that results from it. */
+/** Returns the digest of the resulting tree, with which a transaction ends since ZooKeeper 3.6. */
 function digestOf(bytes: Buffer): bigint | undefined {
   const start = bytes.length - DIGEST_BYTES;
   const hasDigest = start >= TRANSACTION_HEADER_BYTES && bytes.readInt32BE(start) === DIGEST_VERSION;

@@ -6,27 +6,28 @@ import type { LogEnd, LogReader, Transaction } from './transaction-log.js';
 
 export interface LogFault {
   /**
-   * `torn`: as a crash leaves a log. Nothing that was acknowledged is known to be missing.
-   * `restore`: the data continues from an earlier state. It is complete, but the time in between is unknown.
+   * - `torn`: a log ends within a record, as it does after a crash. No acknowledged write is known to be missing.
+   * - `restore`: the data continues from an earlier state. It is complete, but the period in between is unknown.
+   * - `loss`: changes are missing or damaged.
    */
   readonly kind: 'torn' | 'restore' | 'loss';
   readonly message: string;
 }
 
-/** The first zxid of an epoch is no transaction. */
+/** Returns whether a zxid belongs to a transaction. The first zxid of an epoch, with the counter 0, does not. */
 export const isChange = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
 export class LogChain {
-  /** Of the last log. It does not count if the next one goes on with the very next zxid. */
+  /** The fault at the end of the previous log. It is dropped if the next log continues with the very next zxid. */
   #suspectedFault: LogFault | undefined;
   #previous: Transaction | undefined;
 
   constructor(
-    /** The last zxid so far; undefined if the logs may begin anywhere. */
+    /** The last zxid so far, or undefined if the logs may start anywhere. */
     public zxid: bigint | undefined,
     /** Zxids that the server is known to have reached. They show what is missing at the end of an epoch. */
     private readonly known: readonly bigint[],
-    /** Set for the logs of an ensemble. */
+    /** The committed zxids. Only set for the logs of an ensemble. */
     private readonly committed?: CommittedRange,
   ) {}
 
@@ -35,8 +36,8 @@ export class LogChain {
   }
 
   /**
-   * Takes a new transaction, and returns what is wrong before it. `snapshots` are the zxids of the snapshots of the
-   * server that logged it. Without them, any epoch may follow any other.
+   * Adds a new transaction, and returns the fault that precedes it, if any. `snapshots` are the zxids of the snapshots
+   * of the server that logged it. Without them, any epoch may follow any other.
    */
   add(transaction: Transaction, snapshots?: readonly bigint[]): LogFault | undefined {
     const { zxid: last } = this;
@@ -61,14 +62,14 @@ export class LogChain {
     return { kind: 'loss', message: suspected ? `${suspected.message}, and ${message}` : message };
   }
 
-  /** Returns undefined if `next` starts an epoch, and nothing suggests a gap before it. */
+  /** Describes the gap before `next`. Returns undefined if `next` starts an epoch, and nothing suggests a gap. */
   #describeGap(last: bigint, next: Transaction, snapshots: readonly bigint[] | undefined): string | undefined {
     const changes = `the changes between ${formatHex(last)} and ${formatHex(next.zxid)} (in ${next.file})`;
     const skipsKnown = this.#knownAfter(last).some((other) => other < next.zxid);
     if (counterOf(next.zxid) !== 1n || skipsKnown || this.committed?.hasPredecessor(next.zxid))
       return `${changes} are missing`;
     if (!snapshots) return undefined;
-    // No member has both transactions, so only one that started from a snapshot of `last` connects them.
+    // No member has both transactions, so only a member that started from a snapshot of `last` connects them.
     const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
     const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
     if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;
@@ -83,7 +84,7 @@ export class LogChain {
       this.#suspectedFault = { kind: 'torn', message: `${file} ends within a record, at byte ${usedBytes}` };
   }
 
-  /** What is wrong after the last transaction. */
+  /** Returns the fault that follows the last transaction, if any. */
   finish(snapshots: readonly bigint[] = []): LogFault | undefined {
     const { zxid } = this;
     if (zxid === undefined || this.#suspectedFault?.kind === 'loss') return this.#suspectedFault;

@@ -1,24 +1,24 @@
-/** The description of a backup, which is the last file in its archive: without it the archive is incomplete. */
+/** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
 import type { Settings } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 
 export const MANIFEST_NAME = 'manifest.json';
-/** Only backups of secure ensembles have version 2: an older zkd would restore them as plain ones. */
+/** Only backups of secure ensembles get version 2, because an older zkd would restore them without TLS. */
 const FORMAT_VERSION = 2;
 
 export interface BackupFile {
   /** The path in the archive, such as `data/version-2/snapshot.100000000`. */
   readonly path: string;
   readonly sizeBytes: number;
-  /** Without the zeros that ZooKeeper reserves at the end of a log. */
+  /** The size without the zeros that ZooKeeper preallocates at the end of a log. */
   readonly usedBytes: number;
   readonly sha256: string;
 }
 
 export interface BackupManifest {
   readonly version: number;
-  /** ISO-8601, UTC. */
+  /** The time at which the backup was started, in ISO 8601 and UTC. */
   readonly createdAt: string;
   /** Name of the ensemble. */
   readonly cluster: string;
@@ -28,12 +28,12 @@ export interface BackupManifest {
   readonly settings: Settings;
   /** The lowest client port of the ensemble. Unknown in backups of earlier versions and for data of other servers. */
   readonly firstPort?: number | undefined;
-  /** Set if the logs may have the digests of a leader with other data, so that these cannot verify the tree. */
+  /** Set if the logs may contain digests from a leader with different data, which cannot verify the tree. */
   readonly hasDisputedDigests?: true | undefined;
-  /** The last change in the backup. */
+  /** The zxid of the last change in the backup. */
   readonly zxid: string;
   readonly lastChangeAt: string | null;
-  /** What a server says that has loaded the backup: null if it was not verified. */
+  /** The number of znodes that a server reported after loading the backup, or null if it was not verified. */
   readonly znodes: number | null;
   readonly digest: string | null;
   readonly files: readonly BackupFile[];
@@ -42,7 +42,7 @@ export interface BackupManifest {
 export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffer =>
   Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT_VERSION : 1, ...manifest }, null, 2)}\n`);
 
-/** Rejects with `refused` if a newer zkd wrote it, and with `usage` if it is no manifest. */
+/** Parses a manifest. Throws `refused` if a newer zkd wrote it, and `usage` if it is not a manifest. */
 export function parseManifest(text: Uint8Array, file: string): BackupManifest {
   const fields = parseStoredObject(text);
   const versionError =

@@ -1,16 +1,16 @@
-/** The log that a restore or a rescue puts behind the data. Pure. */
+/** Creates the transaction log that a restore or a rescue appends to the data. Pure. */
 import { OP } from '../../zookeeper/jute/index.js';
 import { CONFIG_NODE } from './data-files.js';
 import { formatLog, type NewTransaction } from './transaction-log.js';
 
 /**
- * The epoch of restored data is so much higher than the last known one. Clients are refused by servers with an older
- * zxid than they have seen, and the ensemble may have had more elections since the data was written.
+ * The minimum number of epochs by which restored data is ahead of the last known epoch. Servers reject clients that
+ * have seen a higher zxid, and the ensemble may have had more elections since the data was written.
  */
 const EPOCHS_AHEAD = 1000;
 /**
- * It grows with the time since the last change in the data, too. Else clients of an ensemble that was restored,
- * removed and restored again would be refused by the second one. No restore takes less time than this.
+ * One more epoch is added for each such period since the last change in the data. Otherwise, if the same backup is
+ * restored twice, the second ensemble would reject the clients of the first. No restore takes less time than this.
  */
 const AGE_PER_EPOCH_MS = 5000;
 
@@ -19,9 +19,9 @@ export const epochAfter = (last: number, ageMs: number): number =>
   last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / AGE_PER_EPOCH_MS), 0);
 
 /**
- * Begins an epoch, because servers refuse clients that have seen a higher zxid than their own. Ends all sessions,
- * because their clients know of another state. Empties the list of members, which a single server would keep, and
- * Curator follow.
+ * Returns a log that does three things. It starts an epoch, because servers reject clients that have seen a higher zxid
+ * than their own. It closes all sessions, because their clients know a different state. And it empties the list of
+ * members, because a standalone server would keep that list, and Curator would follow it.
  */
 export function createRestoreLog(
   epoch: number,

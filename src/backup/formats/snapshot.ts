@@ -1,6 +1,6 @@
 /**
- * Reads a snapshot piece by piece: a header, the sessions, the ACLs, the znodes, and a seal with the checksum so far.
- * Since 3.6 the tree's digest with its zxid follows, since 3.9 the last zxid, each with a seal of its own.
+ * Reads a snapshot as a stream: a header, the sessions, the ACLs, the znodes, and a seal with the checksum so far.
+ * Since ZooKeeper 3.6 the tree's digest and its zxid follow, and since 3.9 the last zxid, each with a seal of its own.
  */
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
@@ -13,23 +13,26 @@ import { MAX_RECORD_BYTES } from './transaction-log.js';
 import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 
 export interface Snapshot {
-  /** The last change that it may contain: it was written while the tree changed. */
+  /** The last change that the snapshot may contain. The tree kept changing while the snapshot was written. */
   readonly maxZxid: bigint;
   readonly sessions: ReadonlySet<bigint>;
-  /** Without compression. */
+  /** The uncompressed size. */
   readonly sizeBytes: number;
   /** The digest that the server's tree had when the snapshot ended, if it is recorded. */
   readonly digest: bigint | undefined;
 }
 
-/** "ZKSN" */
+/** The first four bytes of a snapshot: "ZKSN". */
 const MAGIC = 0x5a4b534e;
 const SEAL_RECORD_BYTES = 13;
 const CONTAINER_OWNER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
 const OPEN_ACL: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id: 'anyone' }];
 
-/** Rejects with {@link DamageError}; what `onNode` has got is then worthless. Adds the znodes to `treeDigest`. */
+/**
+ * Reads a snapshot, passes each znode to `onNode`, and adds it to `treeDigest`. Rejects with {@link DamageError} if the
+ * snapshot is damaged; the znodes that were reported until then must be discarded.
+ */
 export async function readSnapshot(
   bytes: Bytes,
   onNode?: (node: StoredNode) => void,
@@ -49,7 +52,7 @@ export async function readSnapshot(
       if (path === '/') return false;
       const { data, aclId, owner, zxid, nextSequence } = readNode(record);
       treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
-      // Its zxid is the version of the list of members.
+      // The zxid of the config znode is the version of the list of members, not a change of the tree.
       if (path !== CONFIG_NODE && zxid > maxZxid) maxZxid = zxid;
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
@@ -86,11 +89,11 @@ function readNode(record: PacketReader): NodeRecord {
   const aclId = record.long();
   record.number();
   const mzxid = record.long();
-  // Two times and the version of the data.
+  // Skip the two timestamps and the version of the data.
   for (let field = 0; field < 5; field += 1) record.int();
   // Unlike the `cversion` that clients get, the stored one does not count deletions.
   const nextSequence = record.int();
-  // The version of the ACL.
+  // Skip the version of the ACL.
   record.int();
   const owner = BigInt.asUintN(64, record.long());
   const pzxid = record.long();
@@ -100,7 +103,7 @@ function readNode(record: PacketReader): NodeRecord {
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {
   if (owner === 0n) return { kind: 'persistent', ttlMs: null, owner: null };
   if (owner === CONTAINER_OWNER) return { kind: 'container', ttlMs: null, owner: null };
-  // Sessions of a server with the id 255 can have the same mark.
+  // The session ids of a server with the id 255 can start with the same bits as a TTL.
   return owner >> 40n === TTL_MARK && !sessions.has(owner)
     ? { kind: 'ttl', ttlMs: Number(BigInt.asUintN(40, owner)), owner: null }
     : { kind: 'ephemeral', ttlMs: null, owner };
@@ -114,7 +117,7 @@ class RecordInput {
 
   constructor(private readonly chunks: AsyncIterator<Uint8Array>) {}
 
-  /** Calls `read` until it returns false. If it reads past the bytes at hand, it is called again with more. */
+  /** Calls `read` until it returns false. If it reads past the buffered bytes, it is called again with more. */
   async readEach(read: (record: PacketReader, buffered: Buffer) => boolean): Promise<void> {
     while (!this.#readBuffered(read)) {
       const { length } = this.#buffered;
@@ -152,7 +155,7 @@ class RecordInput {
     if (!isValid) throw new DamageError(`the checksum at byte ${at} is wrong`);
   }
 
-  /** Returns how many bytes are at hand: fewer than `minBytes` only at the end. */
+  /** Buffers at least `minBytes`, or fewer at the end of the input. Returns the number of buffered bytes. */
   async fill(minBytes: number): Promise<number> {
     const parts: Uint8Array[] = [this.#buffered];
     for (let { length } = this.#buffered; length < minBytes;) {

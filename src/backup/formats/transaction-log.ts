@@ -1,7 +1,8 @@
 /**
  * Reads and writes the records of ZooKeeper's transaction logs. After a header of 16 bytes, each record has an Adler-32
- * checksum (8 bytes), the length of the transaction (4), the transaction, and the letter B. A transaction begins with
- * session (8), counter of the session (4), zxid (8), time (8) and type (4). The rest of a file is zeros. Pure.
+ * checksum (8 bytes), the length of the transaction (4), the transaction, and the letter B. A transaction starts with
+ * the session (8), the session's counter (4), the zxid (8), the time (8) and the type (4). The rest of a file is zeros.
+ * Pure.
  */
 import { PacketReader, PacketWriter } from '../../zookeeper/jute/index.js';
 import { adler32 } from './adler32.js';
@@ -16,19 +17,22 @@ export interface TransactionHeader {
 
 export interface Transaction extends TransactionHeader {
   readonly file: string;
-  /** Where its record ends in the file. */
+  /** The offset in the file at which the record ends. */
   readonly end: number;
-  /** Of the largest transaction in the file so far. A server reads those too that its snapshot has already. */
+  /** The size of the largest transaction in the file so far. A server also reads those that its snapshot contains. */
   readonly largestBytes: number;
   /** The whole transaction, with its header. */
   readonly bytes: Buffer;
-  /** Stands behind the header. It can be read once. */
+  /** A reader that is positioned after the header. It can be read only once. */
   readonly body: PacketReader;
 }
 
 /**
- * What follows the last whole record: zeros, the end of the file, the beginning of a record and then nothing but zeros,
- * or anything else.
+ * What follows the last complete record of a log:
+ * - `reserve`: the preallocated zeros
+ * - `bare`: the end of the file
+ * - `torn`: the start of a record, and then nothing but zeros
+ * - `damaged`: anything else
  */
 export type LogEnd =
   | { readonly kind: 'reserve' | 'bare' | 'torn' }
@@ -39,7 +43,7 @@ export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
 const RECORD_HEADER_BYTES = 12;
 export const TRANSACTION_HEADER_BYTES = 32;
 const END_OF_RECORD = 0x42;
-/** Far more than any transaction or znode has. */
+/** An upper limit that is far above the size of any real transaction or znode. */
 export const MAX_RECORD_BYTES = 256 * MIB;
 
 const damaged = (reason: string): LogEnd => ({ kind: 'damaged', reason });
@@ -51,11 +55,11 @@ export const isAllZeros = (bytes: Uint8Array): boolean =>
 /** Returns where the record of a transaction starts in its file. */
 export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - RECORD_HEADER_BYTES;
 
-/** Takes a log piece by piece, and keeps no more than one record. */
+/** Parses a log chunk by chunk, and buffers no more than one record. */
 export class LogReader {
-  /** Where the last whole record ends. */
+  /** The offset at which the last complete record ends. */
   usedBytes = 0;
-  /** Set when no record can follow. Anything but zeros after that makes it `damaged`. */
+  /** Set when no more records can follow. Anything but zeros after that point changes it to `damaged`. */
   end: LogEnd | undefined;
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
@@ -64,12 +68,12 @@ export class LogReader {
 
   constructor(readonly file: string) {}
 
-  /** Returns the transactions that are whole now. */
+  /** Adds a chunk, and returns the transactions that it completes. */
   push(chunk: Uint8Array): Transaction[] {
     let transactions: Transaction[] = [];
     let remaining = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     while (remaining.length > 0 && !this.end) {
-      // Only the record that has begun in an earlier chunk is copied.
+      // Only a record that started in an earlier chunk is copied.
       const part =
         this.#bufferedBytes === 0 ? remaining : remaining.subarray(0, this.#neededBytes - this.#bufferedBytes);
       remaining = remaining.subarray(part.length);
@@ -124,7 +128,7 @@ export class LogReader {
     return transactions;
   }
 
-  /** Waits for the rest of a record, or finds out why it is not whole. */
+  /** Buffers the start of a record until the rest arrives, or sets `end` if the record can never be completed. */
   #bufferPartialRecord(rest: Buffer): void {
     this.#buffered = [rest];
     this.#bufferedBytes = rest.length;
@@ -132,7 +136,7 @@ export class LogReader {
     if (rest.length < RECORD_HEADER_BYTES) return;
     const bytes = RECORD_HEADER_BYTES + rest.readUInt32BE(8) + 1;
     if (bytes > MAX_RECORD_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
-    // In steps, so that a wrong length is found before it fills the memory.
+    // The buffer grows in steps, so that a wrong length is detected before it fills the memory.
     else if (rest.length < bytes) this.#neededBytes = Math.min(bytes, 2 * rest.length);
     else if (rest[bytes - 1] === END_OF_RECORD) this.end = damaged('a record has a wrong checksum');
     else {
@@ -147,7 +151,7 @@ export class LogReader {
   }
 }
 
-/** The length of the record at this place; 0 if it is not whole. */
+/** Returns the length of the record at this offset, or 0 if it is incomplete or invalid. */
 function completeRecordLength(data: Buffer, at: number): number {
   const start = at + RECORD_HEADER_BYTES;
   if (start > data.length) return 0;
@@ -165,20 +169,23 @@ function* possibleEnds(record: Buffer): Generator<number> {
   }
 }
 
-/** Whether the checksum fits a shorter record than the length says. */
+/** Returns whether the checksum matches a record that is shorter than its length field says. */
 function endsEarlier(record: Buffer): boolean {
   let sum = 1;
   let start = RECORD_HEADER_BYTES;
   for (const end of possibleEnds(record)) {
     sum = adler32(record, start, end, sum);
     start = end;
-    // The next record begins with four zeros.
+    // The next record starts with four zeros.
     if (sum === record.readUInt32BE(4) && isAllZeros(record.subarray(end + 1, end + 5))) return true;
   }
   return false;
 }
 
-/** A length that is too large looks like a write that was cut short, and would hide all later records. */
+/**
+ * Distinguishes a torn write from damage. A length field that is too large looks like an interrupted write, and would
+ * hide all later records.
+ */
 function classifyUnfinishedRecord(record: Buffer): LogEnd {
   if (isAllZeros(record)) return { kind: 'reserve' };
   if (!isAllZeros(record.subarray(0, 4))) return damaged('no record begins there');
@@ -190,7 +197,7 @@ export interface NewTransaction extends TransactionHeader {
   readonly writeBody?: (writer: PacketWriter) => unknown;
 }
 
-/** A log without reserved zeros. */
+/** Returns a log with these transactions, without preallocated zeros. */
 export function formatLog(transactions: readonly NewTransaction[]): Buffer {
   const records = transactions.flatMap(({ session, zxid, timeMs, type, writeBody }) => {
     const writer = new PacketWriter().long(BigInt.asIntN(64, session)).int(0).long(zxid).long(BigInt(timeMs)).int(type);

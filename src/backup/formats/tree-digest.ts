@@ -1,6 +1,6 @@
 /** Computes the digest that ZooKeeper 3.6 and later keep of the tree: the sum of a CRC-32 of each znode. Pure. */
 
-/** The stat of a znode in a snapshot ends with its `pzxid`. In the digest, that follows the other two zxids. */
+/** The size of a stat in a snapshot. It ends with the `pzxid`, which in the digest follows the other two zxids. */
 export const STAT_BYTES = 60;
 const ZXIDS_BYTES = 16;
 const PZXID_START = STAT_BYTES - 8;
@@ -11,7 +11,7 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-/** Node has `zlib.crc32` only since 20.15. */
+/** Computes a CRC-32, because Node has `zlib.crc32` only since 20.15. */
 function crc32(parts: readonly Uint8Array[]): number {
   let crc = -1;
   for (const part of parts) for (const byte of part) crc = (CRC_TABLE[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8);
@@ -21,7 +21,7 @@ function crc32(parts: readonly Uint8Array[]): number {
 export class TreeDigest {
   value = 0n;
 
-  /** Takes a znode as a snapshot stores it. The path of the root is empty. */
+  /** Adds a znode as a snapshot stores it, where the path of the root is empty. */
   add(path: string, data: Uint8Array, stat: Uint8Array): void {
     if (path.startsWith('/zookeeper/')) return;
     const reordered = [

@@ -14,7 +14,7 @@ interface EpochChange {
   readonly confidence: Confidence;
 }
 
-/** `servers` are the members that have the ensemble's data, the one with the oldest logs first. */
+/** Returns one source for the members that have the ensemble's data. The one with the oldest logs must come first. */
 export async function combineMembers(
   servers: readonly DataSource[],
   completeUntil: NonNullable<DataSource['completeUntil']>,
@@ -37,7 +37,7 @@ export async function combineMembers(
   };
 }
 
-/** Reads further members only while an epoch change is in doubt. */
+/** Finds the last committed zxid before each epoch. The other members are read only if the first is not conclusive. */
 async function findPredecessors(members: readonly DataSource[], until: bigint): Promise<Map<bigint, bigint>> {
   const best = new Map<bigint, EpochChange>();
   for (const member of members) {
@@ -53,13 +53,15 @@ async function findPredecessors(members: readonly DataSource[], until: bigint): 
   return new Map(Array.from(best.values(), ({ next, last }) => [next, last]));
 }
 
-/** Of two equally credible members, the one with fewer transactions has probably lost a file. */
+/**
+ * Returns whether `change` is more credible. At equal confidence, the member with fewer changes probably lost a file.
+ */
 function isBetter(change: EpochChange, other: EpochChange | undefined): boolean {
   if (!other) return true;
   return change.confidence === other.confidence ? change.last > other.last : change.confidence > other.confidence;
 }
 
-/** Reads only the files in which an epoch ends, as the names of the files show. */
+/** Returns the epoch changes of a member. It reads only the files in which an epoch ends, according to their names. */
 async function findEpochChanges(member: DataSource, until: bigint): Promise<EpochChange[]> {
   const starts = logsSince([...member.files.datalog.keys()], 0n).map(zxidIn);
   const changes: EpochChange[] = [];

@@ -1,6 +1,6 @@
 /**
- * One shell in a container that runs one command after the other. For each program and each archive of its own, an
- * engine takes 50 ms and more.
+ * Runs commands one after the other in a single shell inside a container. That is faster than separate requests,
+ * because an engine takes at least 50 ms for each exec and each archive.
  */
 import { randomBytes } from 'node:crypto';
 import type { AttachedExec, Engine, OutputChunk } from '../../engine/index.js';
@@ -12,14 +12,14 @@ export class ContainerShell {
   readonly #exec: AttachedExec;
   readonly #signal: AbortSignal;
   readonly #output: AsyncIterator<OutputChunk>;
-  /** Follows what a command prints. */
+  /** A random text that the shell prints after the output of each command. */
   readonly #endMarker = Buffer.from(randomBytes(END_MARKER_BYTES / 2).toString('hex'));
-  /** The last bytes, which may be a part of the end. */
+  /** The last bytes that were received, which may be part of the end marker. */
   #tail: Buffer = Buffer.alloc(0);
-  /** Commands whose output has not ended. */
+  /** The number of commands whose output has not ended. */
   #runningCommands = 0;
 
-  /** The caller has to close it. */
+  /** Starts a shell in the container. The caller must close it. */
   static async open(
     engine: Pick<Engine, 'attachExec'>,
     container: string,
@@ -32,7 +32,7 @@ export class ContainerShell {
   private constructor(exec: AttachedExec, signal: AbortSignal) {
     this.#exec = exec;
     this.#signal = signal;
-    // The container may be paused, so that nothing ever comes.
+    // If the container is paused, no output ever arrives, so an interruption has to close the shell.
     signal.addEventListener('abort', () => exec.close(), { once: true });
     this.#output = exec.output[Symbol.asyncIterator]();
   }

@@ -1,4 +1,4 @@
-/** The snapshots and logs of a server or an ensemble, wherever they are. */
+/** An interface to the snapshots and logs of a server or an ensemble, wherever they are stored. */
 import { posix } from 'node:path';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { formatSize } from '../../runtime/text/quantities.js';
@@ -11,27 +11,27 @@ export type Listing = ReadonlyMap<string, number>;
 
 export interface DataSource {
   readonly files: Readonly<Record<Folder, Listing>>;
-  /** Yields a file as far as it went when it was listed. The caller may stop early. */
+  /** Yields a file up to the size that it had when it was listed. The caller may stop early. */
   read(folder: Folder, name: string): Bytes;
-  /** Known of a backup and of a running member: up to this time, the files have all changes, and at least this one. */
+  /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
-  /** What is doubtful about the state in these files, although loading them shows no fault. */
+  /** A warning about the state in these files that loading them would not reveal. */
   readonly warning?: string | undefined;
   /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
   readonly ensemble?: EnsembleLogs;
 }
 
 export interface EnsembleLogs {
-  /** A member is read only where those before it have a gap. */
+  /** The files of each member. A member is read only where those before it have a gap. */
   readonly members: readonly DataSource[];
   readonly committed: CommittedRange;
   /** Names the members whose files cannot be read. It is added to the message about a gap. */
   readonly unread?: string | undefined;
 }
 
-/** Where files of servers may be, at any depth: a folder, a volume or a container. */
+/** A folder, a volume or a container that may contain the files of servers, at any depth. */
 export interface DataLocation {
-  /** By their paths. */
+  /** The listing of each folder, by its path. */
   readonly folders: ReadonlyMap<string, Listing>;
   read(path: string, size: number): Bytes;
 }
@@ -69,7 +69,7 @@ export async function* takeBytes(content: Bytes, length: number): AsyncGenerator
 
 export type ReadContext = Pick<ActionContext, 'observer' | 'signal'>;
 
-/** Reading ends at an interruption, and reports how far it has come. */
+/** Wraps a source so that reading reports its progress once a second, and stops when the signal aborts. */
 export function withProgress(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
   let bytes = 0;
   let reportedAt = performance.now();

@@ -1,4 +1,4 @@
-/** Files in the volumes and containers of an engine. They stay as they are. */
+/** Reads files from the volumes and containers of an engine, without changing them. */
 import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Engine } from '../../engine/index.js';
@@ -16,17 +16,17 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface SourceContext extends ReadContext {
-  /** Not called for files of this machine. */
+  /** Connects to the engine. It is not called for local files. */
   readonly openEngine: () => Promise<Engine>;
   readonly probe: ServerProbe;
   readonly defer: Defer;
-  /** For the container that reads a volume. `name` is that of the ensemble that is restored. */
+  /** The options for the container that reads a volume. `name` is the ensemble that is being restored. */
   readonly reader?: { readonly name: string; readonly image: string | undefined; readonly pull: PullPolicy };
 }
 
 export const VOLUME_ROOT = '/source';
 
-/** Reads a volume through a container that does nothing. */
+/** Opens a volume by mounting it read-only in an idle container. */
 export async function openVolume(volume: string, root: string, context: SourceContext): Promise<DataLocation> {
   const { signal, defer, reader } = context;
   const engine = await context.openEngine();
@@ -52,7 +52,7 @@ export async function openVolume(volume: string, root: string, context: SourceCo
 export const readerPrefix = (cluster?: string): string =>
   cluster === undefined ? 'zkd-source-' : `zkd-${cluster}-source-`;
 
-/** Copies the files out, because the container may be stopped, or have no shell. */
+/** Opens a container by copying its data files out, because it may be stopped or have no shell. */
 export async function openContainer(name: string, root: string, context: SourceContext): Promise<DataLocation> {
   const { observer, signal, defer } = context;
   const engine = await context.openEngine();

@@ -1,4 +1,4 @@
-/** Finds the snapshots and logs of a server that zkd has not made, in the places that the user names. */
+/** Finds the snapshots and logs of an external server in the locations that the user names. */
 import { join, posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
@@ -10,14 +10,14 @@ import { removeAbandonedContainers } from './temporary-containers.js';
 
 export interface NamedLocation {
   readonly kind: 'dir' | 'volume' | 'container';
-  /** A volume or container may be followed by a colon and a path in it. */
+  /** A path, or the name of a volume or container, optionally followed by a colon and a path inside it. */
   readonly name: string;
 }
 
 interface OpenLocation extends NamedLocation {
   readonly location: DataLocation;
   readonly root: string;
-  /** How the user names one of its folders. */
+  /** Returns the flag value that selects a folder of this location. */
   readonly nameOf: (path: string) => string;
 }
 
@@ -26,8 +26,8 @@ const describeLocation = ({ kind, name }: NamedLocation): string => `${kind === 
 const FILE_KINDS = { data: 'snapshot', datalog: 'transaction log' } as const;
 
 /**
- * Takes one place, or two: one with the snapshots and one with the logs. Rejects with `usage` if what is `requiredFolders` is
- * missing, or is there several times: ZooKeeper would start with old data.
+ * Finds the data in one location, or in two: one with the snapshots and one with the logs. Rejects with `usage` if
+ * required files are missing or ambiguous, because ZooKeeper would then start with old data.
  */
 export async function findData(
   named: readonly NamedLocation[],
@@ -67,7 +67,9 @@ async function openLocation(named: NamedLocation, context: SourceContext): Promi
   return { ...named, root, location, nameOf: (path) => `${name}:${path.slice(mountPoint.length)}` };
 }
 
-/** The folder that is named counts before those below it, and ZooKeeper's own folders before others. */
+/**
+ * Returns the folders that have files of this kind. It prefers the named folder itself, and then `version-2` folders.
+ */
 function findCandidates({ location, root }: OpenLocation, folder: Folder): string[] {
   const all = [...location.folders]
     .filter(([, files]) => [...files.keys()].some((name) => isDataFile(folder, name)))

@@ -1,4 +1,4 @@
-/** Files on this machine. */
+/** Reads ZooKeeper's files from this machine. */
 import { createReadStream } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -23,7 +23,7 @@ async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> 
   }
 }
 
-/** Follows symbolic links. `root` may also be a single file. */
+/** Lists the data files below `root`, which may also be a single file. Follows symbolic links. */
 export async function openFolder(root: string): Promise<DataLocation> {
   const folders = new Map<string, Map<string, number>>();
   const visited = new Set<string>();
@@ -55,12 +55,12 @@ export async function openFolder(root: string): Promise<DataLocation> {
   return { folders, read };
 }
 
-/** A snapshot under any name; undefined if the file is something else. */
+/** Opens a single snapshot with any name. Returns undefined if the file is not a snapshot. */
 export async function openSnapshotFile(path: string): Promise<DataSource | undefined> {
   const firstBytes = takeBytes(decompress(read(path)), 4);
   const magic = await buffer(firstBytes).catch(ignoreError('The path may be a folder or a backup instead'));
   if (magic?.toString() !== 'ZKSN') return undefined;
-  // ZooKeeper's own name has the zxid at which the snapshot was started, so loading it shows whether it is exact.
+  // ZooKeeper's own name has the zxid at which the snapshot started, so loading it shows whether it is consistent.
   const { name, warning } = isDataFile('data', basename(path))
     ? { name: basename(path) }
     : await inspectRenamedSnapshot(path);
@@ -68,7 +68,9 @@ export async function openSnapshotFile(path: string): Promise<DataSource | undef
   return { files: { data, datalog: new Map() }, read: () => read(path), warning };
 }
 
-/** Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is exact. */
+/**
+ * Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is consistent.
+ */
 async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
   const computed = new TreeDigest();
   const snapshot = await readSnapshot(read(path), undefined, computed).catch(

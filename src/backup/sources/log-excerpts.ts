@@ -17,7 +17,7 @@ export class LogExcerpts {
   readonly #isCombined: boolean;
   #current: Excerpt | undefined;
 
-  /** `isCombined`: the transactions come from several members, and without proposals that were never committed. */
+  /** `isCombined` means that the transactions come from several members, and exclude uncommitted proposals. */
   constructor({ isCombined }: { readonly isCombined: boolean }) {
     this.#isCombined = isCombined;
   }
@@ -26,7 +26,7 @@ export class LogExcerpts {
     return new Map(Array.from(this.#byName, ([name, { start, end }]) => [name, LOG_HEADER.length + end - start]));
   }
 
-  /** Takes the transactions in their order. */
+  /** Adds a transaction. Transactions must be added in order. */
   add(transaction: Transaction, server: DataSource): void {
     const { file, end, zxid } = transaction;
     const current = this.#current;
@@ -34,7 +34,7 @@ export class LogExcerpts {
       current.end = end;
       return;
     }
-    // The records before the snapshot stay as history, unless discarded proposals can be among them.
+    // The records before the snapshot are kept as history, unless they may include discarded proposals.
     const keepsStart = !current && (!this.#isCombined || epochOf(zxidIn(file)) === epochOf(zxid));
     const start = keepsStart ? LOG_HEADER.length : startOf(transaction);
     this.#current = { server, file, start, end };

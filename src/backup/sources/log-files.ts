@@ -1,4 +1,4 @@
-/** Reads the log files of one server as they are, without a check of their sequence. */
+/** Reads the log files of one server, without checking for gaps. */
 import { logsSince } from '../formats/data-files.js';
 import { LogReader, type LogEnd, type Transaction } from '../formats/transaction-log.js';
 import type { DataSource } from './data-source.js';
@@ -7,14 +7,14 @@ export type LogEvent =
   | { readonly server: DataSource; readonly transactions: readonly Transaction[] }
   | { readonly reader: LogReader; readonly end: LogEnd; readonly isLast: boolean };
 
-/** Starts with the file that would have the zxid `from`. Yields batches of transactions, and the end of each file. */
+/** Yields batches of transactions and the end of each file, starting with the file that would contain zxid `from`. */
 export async function* readLogFiles(server: DataSource, from: bigint): AsyncGenerator<LogEvent, void, undefined> {
   const names = logsSince([...server.files.datalog.keys()], from);
   for (const name of names) {
     const reader = new LogReader(name);
     for await (const chunk of server.read('datalog', name)) {
       yield { server, transactions: reader.push(chunk) };
-      // Where the last zxid is known, it shows a log that ends too early, and its 64 MB of zeros need not be read.
+      // If the last zxid is known, it reveals a log that ends too early, so the 64 MB of zeros need not be read.
       if (reader.end && (server.completeUntil || reader.end.kind === 'damaged')) break;
     }
     const end = reader.finish();
@@ -24,7 +24,7 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
   }
 }
 
-/** A log looks torn or damaged if its server has written to it while it was read. */
+/** Returns whether a log has more records by now. It looks torn or damaged if its server wrote during the read. */
 async function hasGrown(server: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
   const secondReader = new LogReader(file);
   for await (const chunk of server.read('datalog', file)) {

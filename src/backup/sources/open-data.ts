@@ -12,7 +12,7 @@ import { openSnapshotFile } from './local-files.js';
 import { backupSource, readBackup } from './read-backup.js';
 import { openMemberFiles } from './shell-files.js';
 
-/** A backup or a snapshot, the places of a server's files, or a running ensemble. */
+/** Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. */
 export type DataOrigin =
   | { readonly file: string }
   | { readonly places: readonly NamedLocation[] }
@@ -25,7 +25,7 @@ export type EnsembleFacts = Pick<
 
 export interface OpenedData {
   readonly source: DataSource;
-  /** Unknown for the data of other servers. */
+  /** The ensemble that the data comes from. It is unknown for the data of external servers. */
   readonly ensemble?: EnsembleFacts;
   readonly backup?: BackupManifest;
 }
@@ -60,14 +60,17 @@ async function openEnsemble(name: string, context: SourceContext): Promise<Opene
   const engine = await context.openEngine();
   const members = await findBackupMembers(engine, name, context);
   const opened = await openMembers(engine, members, context);
-  // Each member has applied all that was acknowledged before the search, so the lowest zxid is enough.
+  // Each member has applied all writes that were acknowledged before it was queried, so the lowest zxid is enough.
   const { zxid } = members.reduce((lowest, other) => (other.zxid < lowest.zxid ? other : lowest));
   const sources = opened.map(({ source }) => source);
   const source = await combineMembers(sources, { timeMs, zxid }, describeUnread(members));
   return { source, ensemble: factsOf(members[0]) };
 }
 
-/** The logs of a stopped or disputed member cannot be verified, so only the user can decide to read them. */
+/**
+ * Describes the members that were not read. The logs of a stopped or disputed member cannot be verified, so only the
+ * user can decide to read them.
+ */
 function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): string | undefined {
   const [{ record }] = members;
   const unread = memberIds(record).filter((id) => !members.some((member) => member.id === id));
@@ -81,7 +84,7 @@ interface OpenedMember {
   readonly source: DataSource;
 }
 
-/** Lists the files of members. The one whose logs reach back farthest comes first: one that joined late has few. */
+/** Lists the files of the members, the one with the oldest logs first. A member that joined late has few logs. */
 export async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],

@@ -1,4 +1,4 @@
-/** Reads a backup: as zkd has written it, without its compression, packed again, or unpacked into a folder. */
+/** Reads a backup. It may be as zkd wrote it, decompressed, repacked, or unpacked into a folder. */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
@@ -10,12 +10,12 @@ import { archivePath, type Folder } from '../formats/data-files.js';
 import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
 import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
 
-/** Whatever folder it was packed in. */
+/** Matches the files of a backup, also if they were repacked inside another folder. */
 const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
 
 /**
  * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
- * no backup, or is damaged or incomplete.
+ * not a backup, or is damaged or incomplete.
  */
 export async function readBackup(file: string): Promise<BackupManifest> {
   const checksums = new Map<string, string>();
@@ -72,14 +72,14 @@ async function* readEntries(file: string): AsyncGenerator<{ name: string; read: 
   }
 }
 
-/** Errors that say nothing about the content of a file. */
+/** The explanations of system errors, which do not mean that the backup is damaged. */
 const SYSTEM_ERROR_REASONS: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'there is no such file'],
   ['EISDIR', 'it is a folder'],
   ['EACCES', 'you have no permission'],
 ]);
 
-/** Says which file cannot be read, and why. */
+/** Yields `parts`, and turns an error into one that says which backup cannot be read, and why. */
 async function* withReadErrors<T>(file: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
   try {
     yield* parts;

@@ -1,4 +1,4 @@
-/** Files in a running container, read through its shell, one at a time. */
+/** Reads files from a running container through its shell, one at a time. */
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { VERSION_FOLDER } from '../formats/data-files.js';
@@ -6,10 +6,10 @@ import type { ContainerShell } from './container-shell.js';
 import { sourceOf, type DataLocation, type DataSource, type Listing } from './data-source.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** So much is read for nothing at most if the caller does not need the rest of a file. */
+/** The number of 1 MiB blocks per request. It limits how much is wasted if the caller stops reading early. */
 const MAX_BLOCKS_PER_READ = 8;
 
-/** Lists all that is below `roots`. One that does not exist is empty. */
+/** Lists all files below `roots`. A root that does not exist counts as empty. */
 export async function openThroughShell(shell: ContainerShell, roots: readonly string[]): Promise<DataLocation> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of shell.run(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`)) chunks.push(chunk);
@@ -30,7 +30,7 @@ export async function openThroughShell(shell: ContainerShell, roots: readonly st
   };
 }
 
-/** The data of a member of an ensemble. */
+/** Opens the snapshots and logs of an ensemble's member. */
 export async function openMemberFiles(shell: ContainerShell): Promise<DataSource> {
   const data = `/data/${VERSION_FOLDER}`;
   const datalog = `/datalog/${VERSION_FOLDER}`;
@@ -38,13 +38,13 @@ export async function openMemberFiles(shell: ContainerShell): Promise<DataSource
   return sourceOf({ data: { location, path: data }, datalog: { location, path: datalog } });
 }
 
-/** Returns the regular files by folder. Each folder begins with a line that has its path and a colon. */
+/** Parses the output of `ls -lnR` into the regular files of each folder. A folder starts with its path and a colon. */
 function parseListing(text: string): ReadonlyMap<string, Listing> {
   const folders = new Map<string, Map<string, number>>();
   let files = new Map<string, number>();
   for (const line of text.split('\n')) {
     const folder = /^(\/.*):$/.exec(line)?.[1];
-    // Mode, links, owner, group, size, time in several words, name.
+    // The columns are mode, links, owner, group, size, the time (several words), and name.
     const [, size, name] = /^-\S+ +\d+ +\d+ +\d+ +(\d+) .* (\S+)$/.exec(line) ?? [];
     if (folder !== undefined) {
       files = new Map<string, number>();

@@ -1,23 +1,23 @@
 /**
- * Containers that serve one backup or restore. They end by themselves if zkd is killed, and a later command removes
- * them.
+ * Manages the temporary containers of a backup or restore. If zkd is killed, they exit by themselves, and a later
+ * command removes them.
  */
 import { TEMPORARY_LABEL } from '../../cluster/index.js';
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { chooseImage, type PullPolicy } from '../../images/index.js';
 import type { ReadContext } from './data-source.js';
 
-/** They end after this time at the latest. */
+/** The time after which a temporary container exits by itself. */
 export const MAX_LIFETIME_MS = 3600_000;
 
-/** At the end of each name. */
+/** The number of random characters at the end of each container's name. */
 const RANDOM_SUFFIX_LENGTH = 8;
 
 export const temporaryLabels = (cluster: string): Labels => ({ [TEMPORARY_LABEL]: cluster });
 
 /**
- * Removes the containers that killed processes have left: after an hour, because others may be in use. Those whose name
- * is `ownPrefix` and a random end have no other user.
+ * Removes the containers that killed processes have left behind. A container must be an hour old, because another
+ * process may be using it, unless its name is `ownPrefix` with a random suffix.
  */
 export async function removeAbandonedContainers(engine: Engine, ownPrefix?: string): Promise<void> {
   const containers = await engine.listContainers({ [TEMPORARY_LABEL]: true });
@@ -29,7 +29,7 @@ export async function removeAbandonedContainers(engine: Engine, ownPrefix?: stri
   );
 }
 
-/** The id of the image that a new ensemble would get. Its creation warns of a substitute. */
+/** Returns the id of the image that a new ensemble would get. It does not warn of a fallback, because `up` does. */
 export async function chooseTemporaryImage(
   engine: Engine,
   { image: explicitImage, pull }: { readonly image: string | undefined; readonly pull: PullPolicy },

@@ -1,4 +1,4 @@
-/** Copies of files, in one temporary file. It has no name, so that nothing stays if zkd is killed. */
+/** Stores copies of files in one temporary file. That file is unlinked at once, so nothing remains if zkd is killed. */
 import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
@@ -50,7 +50,7 @@ export class TemporaryStore implements DataLocation {
     this.#starts.set(path, start);
   }
 
-  /** Several may read at the same time. */
+  /** Yields a stored file. Several reads may run at the same time. */
   async *read(path: string, size: number): AsyncGenerator<Uint8Array, void, undefined> {
     for (let at = 0; at < size; at += CHUNK_BYTES) {
       const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - at));

@@ -5,7 +5,7 @@
 import { measureInterval, Metrics, parseConnections } from '../../zookeeper/index.js';
 import type { Writers } from './writers.js';
 
-/** Sends a four-letter word to the members, except those in `skipped`. Returns the answers that arrive. */
+/** Sends a four-letter word to the members, except those in `skipped`. Returns the responses that arrive. */
 export type MemberQuery = (
   word: string,
   options?: QueryOptions,
@@ -16,10 +16,10 @@ export interface QueryOptions {
   readonly signal?: AbortSignal;
 }
 
-/** `new`: a session that was opened after the command had started. `old`: only sessions from before. */
+/** Which sessions existed: at least one that is newer than the command (`new`), only older ones (`old`), or none. */
 export type Presence = 'new' | 'old' | 'none';
 
-/** After this many short sessions, a client is taken for one that keeps opening them. */
+/** After this many short sessions, a client counts as one that keeps opening short sessions. */
 const MIN_SHORT_SESSIONS = 3;
 
 export class ApplicationMonitor {
@@ -30,7 +30,7 @@ export class ApplicationMonitor {
   readonly #sessionsDuringFault = new Set<string>();
   #lastPoll: readonly string[] = [];
   #samples = new Map<number, Metrics>();
-  /** Sessions that the servers have counted. A poll misses those that last only milliseconds. */
+  /** How many new sessions the servers counted in each phase. Polling would miss those that last only milliseconds. */
   readonly #openedCounts = { before: 0, during: 0, after: 0 };
 
   constructor(query: MemberQuery, writers: Pick<Writers, 'sessions' | 'isQuietSince'>) {
@@ -49,13 +49,13 @@ export class ApplicationMonitor {
 
   /** Which sessions existed during the fault. */
   get presence(): Presence {
-    // A writer learns its id after the server has listed it, so own sessions are removed only now.
+    // A writer learns its session id after the server has listed it, so the writers' sessions are filtered out late.
     const sessions = [...this.#sessionsDuringFault].filter((session) => !this.#writers.sessions.has(session));
     if (this.#openedCounts.during > 0 || sessions.some((session) => !this.#oldSessions.has(session))) return 'new';
     return sessions.length > 0 ? 'old' : 'none';
   }
 
-  /** Must be called before the command starts. */
+  /** Records the sessions that already exist. Must be called before the command starts. */
   async recordOldSessions(): Promise<void> {
     for (const { text } of await this.#query('cons'))
       for (const { session } of parseConnections(text))
@@ -73,7 +73,7 @@ export class ApplicationMonitor {
     return isLasting || this.#openedCounts.before >= MIN_SHORT_SESSIONS;
   }
 
-  /** Must be called right before the fault. Afterwards, members that are paused or elect a leader list no session. */
+  /** Records the sessions right before the fault. After it, members that are paused or in an election list none. */
   async recordStartOfFault(): Promise<void> {
     await this.restartCount();
     this.addSessions(await this.#listSessions());
@@ -103,7 +103,7 @@ export class ApplicationMonitor {
   async #listSessions(options?: QueryOptions): Promise<string[]> {
     const connections = (await this.#query('cons', options)).flatMap(({ text }) => parseConnections(text));
     const sessions = connections
-      // A connection without an operation has either reconnected, or still waits for its session.
+      // A connection without an operation has either reconnected, or is still waiting for its session.
       .filter(({ session, lastOperation }) => lastOperation !== null || this.#knownSessions.has(session))
       .filter(({ session, lastOperation }) => lastOperation !== 'CLOS' && !this.#writers.sessions.has(session))
       .map(({ session }) => session);

@@ -11,7 +11,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 interface TestOptions {
   readonly scenario: Scenario;
-  /** The program, for error messages. */
+  /** The name of the program, for error messages. */
   readonly program: string;
   readonly timeoutMs: number;
   /** Whether the command reports that it is ready, instead of zkd waiting for its session. */
@@ -74,7 +74,7 @@ export class CommandTest {
     this.#hasEndedBeforeFault = this.#command.getEnd() !== undefined;
   }
 
-  /** Looks for a new session while `hold` lasts. `skipped` are members that cannot answer. */
+  /** Polls for a new session until `hold` resolves. `skipped` are the members that cannot respond. */
   async watchDuring(hold: Promise<void>, skipped: readonly number[]): Promise<void> {
     const holdEnded = new AbortController();
     const { signal } = holdEnded;
@@ -90,7 +90,7 @@ export class CommandTest {
     await Promise.all([hold.finally(() => holdEnded.abort()), watching]);
   }
 
-  /** Tells the command that the ensemble is healed, and waits for it. The writers must have stopped. */
+  /** Signals to the command that the ensemble is healed, and waits until it exits. The writers must have stopped. */
   async finish(): Promise<CommandOutcome> {
     const { timeoutMs } = this.#options;
     const untested = await this.#explainUntested();
@@ -148,7 +148,7 @@ export class CommandTest {
     return `nothing was tested: no application session existed during the fault. ${reason}`;
   }
 
-  /** Without a leader nobody can open a session, so a client with short sessions shows itself only afterwards. */
+  /** Returns whether a client opens short sessions again after the outage. Without a leader, it could not open any. */
   async #resumesAfterOutage(): Promise<boolean> {
     const { scenario } = this.#options;
     const causesOutage = scenario.kind !== 'expire' && scenario.target !== 'follower';

@@ -1,4 +1,4 @@
-/** `runDrill`: runs scenarios one after the other, and leaves the ensemble healed and without its znodes. */
+/** Runs the scenarios of a drill in sequence. Afterwards the ensemble is healed, and the drill's znodes are removed. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
@@ -30,7 +30,7 @@ interface DrillRequest extends Pick<DrillSetup, 'timeoutMs' | 'maxOutageMs' | 't
 
 type DrillContext = UpContext & { readonly openSession: OpenSession };
 
-/** Gets the finished scenarios after each one. */
+/** Called after each scenario, with the results so far. */
 export type DrillProgress = (finished: readonly ScenarioResult[]) => Promise<void>;
 
 interface DrillPlan extends ChangePlan<DrillResult> {
@@ -39,14 +39,14 @@ interface DrillPlan extends ChangePlan<DrillResult> {
 
 export interface DrillResult {
   readonly cluster: string;
-  /** No scenario has failed, and one at least was run. */
+  /** Whether at least one scenario was run, and none has failed. */
   readonly passed: boolean;
   readonly scenarios: readonly ScenarioResult[];
   readonly dryRun: boolean;
   readonly tookMs: number;
 }
 
-/** Twice the time after which servers notice silence. */
+/** The default duration of a fault: twice the time after which servers notice an unresponsive peer. */
 const HOLD_TICKS = 10;
 
 /** Checks that the drill can run, without changing anything. */
@@ -151,7 +151,7 @@ async function findMemberAddresses(engine: Engine, observed: LocalEnsemble): Pro
   return addresses;
 }
 
-/** Hides the steps of the scenario, and keeps its warnings for the result. */
+/** Runs a scenario without showing its steps, and adds its warnings to the result. */
 async function runWithWarnings(scenario: Scenario, setup: DrillSetup, context: FaultContext): Promise<ScenarioResult> {
   const warnings: string[] = [];
   const warn = (text: Suggestion): void => {
@@ -181,7 +181,10 @@ async function tryScenario(
   }
 }
 
-/** Two drills would heal each other's faults. A volume that exists keeps its labels, so one of them gets it. */
+/**
+ * Takes the lock that prevents two drills from healing each other's faults. The lock is a volume: creating one that
+ * exists keeps its labels, so only one drill finds its own label.
+ */
 async function acquireDrillLock(engine: Engine, name: string): Promise<void> {
   const self = JSON.stringify(await describeCurrentProcess(engine));
   const isAbandoned = await rejectOtherDrill(engine, name);
@@ -190,7 +193,7 @@ async function acquireDrillLock(engine: Engine, name: string): Promise<void> {
   if ((await readLockOwner(engine, name)) !== self) throw otherDrillError(name);
 }
 
-/** Rejects if another drill may be running. Returns whether one that has ended has left its volume. */
+/** Rejects if another drill may be running. Returns whether a drill that is no longer running has left its lock. */
 async function rejectOtherDrill(engine: Engine, name: string): Promise<boolean> {
   const owner = await readLockOwner(engine, name);
   if (owner === undefined) return false;

@@ -1,4 +1,4 @@
-/** One scenario of a drill: fault, hold, heal, and check. */
+/** Runs one scenario of a drill: injects the fault, holds it, heals the ensemble, and checks the writes. */
 import { hasCode, hasReason, messageOf } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
@@ -17,6 +17,7 @@ import { longestGap, notRunResult, type Scenario, type ScenarioResult } from './
 import { startTestedCommand, type TestedCommand } from './tested-command.js';
 import type { WriteLog, Writers, MissingWrites } from './writers.js';
 
+/** What all scenarios of a drill share. */
 export interface DrillSetup {
   readonly observed: LocalEnsemble;
   readonly writers: Writers;
@@ -29,7 +30,7 @@ export interface DrillSetup {
 
 type Outcome = Pick<ScenarioResult, 'members' | 'outageMs' | 'wholeAfterMs' | 'causes'>;
 
-/** How long an isolation outlives its hold if zkd is killed. */
+/** If zkd is killed, an isolation ends by itself this long after its planned end. */
 const ISOLATION_MARGIN_MS = 30_000;
 
 export const runScenario = (
@@ -99,7 +100,7 @@ async function startTest(
   return new CommandTest(command, application, options, context);
 }
 
-/** Waits for about two writes of each writer. */
+/** Waits until about two more writes per writer have been acknowledged. */
 async function waitForWrites(
   { acknowledgedAt }: WriteLog,
   { observed }: DrillSetup,
@@ -129,7 +130,7 @@ async function injectAndHeal(
   await waitForWrites(writeLog, setup, context);
   const outageMs = longestGap(writeLog.acknowledgedAt, faultAt, performance.now());
   const { size } = observed.record.settings;
-  // Without a quorum the outage lasts as long as the fault, whatever the ensemble does.
+  // Without a quorum, the outage always lasts as long as the fault, so only the time after the fault is evaluated.
   const hadQuorum = size - members.length >= quorumOf(size);
   const evaluatedMs = hadQuorum ? outageMs : longestGap(writeLog.acknowledgedAt, healedAt, performance.now());
   if (evaluatedMs <= maxOutageMs) return { members, outageMs, wholeAfterMs, causes };
@@ -138,7 +139,7 @@ async function injectAndHeal(
   return { members, outageMs, wholeAfterMs, causes: [...causes, tooLong] };
 }
 
-/** The writers may have the address of the clients, so they rest meanwhile. */
+/** Runs the scenario `expire`. The writers pause during the fault, because they may share the clients' address. */
 async function runExpiry(
   writeLog: WriteLog,
   setup: DrillSetup,
@@ -149,7 +150,7 @@ async function runExpiry(
   await write();
   await test?.recordStartOfFault();
   const fault = await expireSessions({ name: setup.observed.name }, context).catch((error: unknown) => {
-    // A command without a session fails the scenario. In other cases the scenario cannot be run.
+    // If the command has no session, the scenario fails. In all other cases it is reported as not run.
     if (hasReason(error, 'no-session') && test?.application.presence === 'none') return undefined;
     throw error;
   });

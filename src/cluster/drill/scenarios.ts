@@ -1,4 +1,4 @@
-/** The scenarios of a drill, and what is reported of each. Pure. */
+/** Defines the scenarios of a drill and their results. Pure. */
 import { ZkdError } from '../../errors.js';
 import { FAULT_ROLES, MEMBER_FAULTS, type MemberFault } from '../model/fault.js';
 
@@ -12,7 +12,7 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'expire', kind: 'expire' },
 ];
 
-/** Kills come last: a write that a member has not logged is missed only after its restart. */
+/** The kills come last, because a write that a member has not logged goes missing only when that member restarts. */
 const DEFAULT_SCENARIOS = [
   'pause-leader',
   'isolate-follower',
@@ -46,22 +46,22 @@ export function needsSeveralVoters(scenario: Scenario): boolean {
 export interface ScenarioResult {
   readonly name: string;
   readonly status: 'passed' | 'failed' | 'not-run';
-  /** Why it has failed or was not run. */
+  /** Why the scenario failed or was not run. */
   readonly causes: readonly string[];
-  /** What zkd has warned about, such as doubts that the fault has tested the command. */
+  /** The warnings of the scenario, for example that the fault may not have tested the command. */
   readonly warnings: readonly string[];
-  /** The members that the fault has hit. Empty if it was not started. */
+  /** The members that the fault affected. Empty if the fault was not started. */
   readonly members: readonly number[];
   readonly leaderBefore: number | null;
   readonly leaderAfter: number | null;
   /** The longest time in which no member acknowledged a write. */
   readonly outageMs: number | null;
-  /** From the begin of the healing until all members were in sync; null if that did not happen. */
+  /** The time from the start of healing until all members were in sync, or null if they did not recover. */
   readonly wholeAfterMs: number | null;
   readonly acknowledged: number;
-  /** Writes without an answer. They may or may not be applied. */
+  /** The number of writes without a response. They may or may not have been applied. */
   readonly unknown: number;
-  /** Acknowledged writes that a member has lacked first after this scenario; null if that could not be checked. */
+  /** The number of acknowledged writes that were first missing after this scenario, or null if that is unknown. */
   readonly lost: number | null;
   readonly commandExitCode: number | null;
   readonly tookMs: number;
@@ -86,7 +86,7 @@ export const notRunResult = ({ name }: Scenario, cause: string): ScenarioResult 
 
 export const hasHadFault = ({ members }: ScenarioResult): boolean => members.length > 0;
 
-/** The longest part of the time between `from` and `to` that has none of these ascending moments. */
+/** Returns the longest period between `from` and `to` that contains none of the timestamps, which must be sorted. */
 export function longestGap(timestamps: readonly number[], from: number, to: number): number {
   const ends = [...timestamps.filter((timestamp) => timestamp > from && timestamp < to), to];
   const gaps = ends.map((end, index) => end - (ends[index - 1] ?? from));

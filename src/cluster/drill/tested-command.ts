@@ -1,4 +1,4 @@
-/** The user's command during one scenario of a drill. */
+/** Runs the user's command during one scenario of a drill. */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,17 +13,17 @@ import type { FaultContext } from '../faults/targets.js';
 export type TestedCommand = Pick<ChildOptions, 'command' | 'env'>;
 
 export interface RunningCommand {
-  /** Returns undefined while the command runs. */
+  /** Returns how the command exited, or undefined while it is running. */
   readonly getEnd: () => ChildExit | undefined;
   /** Returns whether the command has created the file `$ZKD_DRILL_READY`. */
   readonly isReady: () => boolean;
-  /** Creates the file `$ZKD_DRILL_HEALED`. Resolves with the exit code, or null if the command does not end in time. */
+  /** Creates the file `$ZKD_DRILL_HEALED`. Resolves to the exit code, or null if the command does not exit in time. */
   readonly finish: (timeoutMs: number) => Promise<number | null>;
 }
 
 const STOP_GRACE_MS = 5000;
 
-/** Starts the command. `defer` stops it if it is still running. */
+/** Starts the command, and registers a clean-up that stops it if it is still running. */
 export async function startTestedCommand(
   { command, env }: TestedCommand,
   scenario: string,

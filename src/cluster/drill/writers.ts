@@ -1,4 +1,7 @@
-/** One writer that is bound to each member. A writer that roams would measure its own library. */
+/**
+ * Writes through each member during a drill. Each writer stays with one member, because a writer that switched members
+ * would measure the failover of its client library instead of the ensemble.
+ */
 import { messageOf, ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
@@ -28,6 +31,7 @@ interface Network {
 export interface WriteLog {
   /** When each write was acknowledged. */
   readonly acknowledgedAt: number[];
+  /** The number of writes without a response. */
   unknown: number;
 }
 
@@ -42,7 +46,7 @@ export class Writers {
   readonly #members: ReadonlyMap<number, Address>;
   readonly #network: Network;
   readonly #acknowledged = new Set<string>();
-  /** By member: the writer's session, and since when it is the only one. A writer that is connecting has neither. */
+  /** The session of each member's writer, and since when it is that writer's only one. Undefined while it connects. */
   readonly #active = new Map<number, { readonly session: ZooKeeperSession; readonly sinceMs: number } | undefined>();
   #lastId = 0;
 
@@ -51,7 +55,7 @@ export class Writers {
     this.#network = network;
   }
 
-  /** Writes while `work` runs. Each time has a parent of its own, so that no list of children grows too long. */
+  /** Keeps writing while `work` runs. Each call uses a new parent znode, so that no list of children grows too long. */
   async writeDuring<T>(writeLog: WriteLog, work: () => Promise<T>): Promise<T> {
     const parent = this.#nextPath(DRILL_ROOT);
     await this.#withSession([...this.#members.values()], async (session) => {
@@ -72,7 +76,7 @@ export class Writers {
     }
   }
 
-  /** Returns whether the writer of this member has made no attempt to connect since that time of `performance.now`. */
+  /** Returns whether the member's writer has not tried to connect since `timeMs`, a value of `performance.now()`. */
   isQuietSince(member: number, timeMs: number): boolean {
     if (!this.#active.has(member)) return true;
     const writer = this.#active.get(member);
@@ -105,7 +109,7 @@ export class Writers {
     return results;
   }
 
-  /** Removes the znodes, also those of a drill that was killed. A member that lacks some cannot list them all. */
+  /** Removes the znodes of this and any killed drill. It tries each member, because one that lost writes may fail. */
   async clear(): Promise<void> {
     let failure: unknown;
     for (const address of this.#members.values())
@@ -137,7 +141,7 @@ export class Writers {
         await pause(WRITE_INTERVAL_MS, signal);
         continue;
       }
-      // Earlier sessions may reconnect in order to close.
+      // Earlier sessions may reconnect in order to close, so the writer counts as active only after that.
       void Promise.allSettled(closing).then(() => {
         if (session.state === 'connected') this.#active.set(member, { session, sinceMs: performance.now() });
       });
@@ -148,7 +152,7 @@ export class Writers {
     await Promise.all(closing);
   }
 
-  /** A session would try again with growing pauses, so the member is asked first. */
+  /** Connects as soon as the member serves. It probes first, because a session would retry with growing delays. */
   async #connect(address: Address, signal: AbortSignal): Promise<ZooKeeperSession | undefined> {
     const serves = await isServing(address, { probe: this.#network.probe, timeoutMs: RESPONSE_TIMEOUT_MS, signal });
     return serves ? this.#open([address], RESPONSE_TIMEOUT_MS) : undefined;

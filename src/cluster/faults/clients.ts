@@ -1,4 +1,4 @@
-/** The sessions that are connected to the members. */
+/** Reads the client sessions that are connected to the members. */
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
@@ -10,7 +10,7 @@ export interface Client extends ClientConnection {
   readonly member: number;
 }
 
-/** The answers of those members that run and answer, except those in `skipped`. */
+/** Sends a four-letter word to the running members, except those in `skipped`. Returns the responses that arrive. */
 export async function queryMembers(
   observed: ObservedEnsemble,
   word: string,

@@ -1,4 +1,4 @@
-/** `fault expire`: the members stop answering clients until their sessions have expired, as in a real outage. */
+/** Implements `fault expire`: the members stop responding to clients until their sessions expire, as in an outage. */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
@@ -25,7 +25,7 @@ import { waitUntil } from '../../runtime/async/retry-until.js';
 
 interface ExpireRequest {
   readonly name: string;
-  /** Only the sessions of this container. */
+  /** If set, only the sessions of this container expire. */
   readonly container?: string | undefined;
 }
 
@@ -36,7 +36,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   if (earlier?.kind === 'isolate') throw activeFaultError(before, earlier);
   await requirePerl(engine, before);
   const observed = { ...before, partitionContainers: [] };
-  // Only a leader lets sessions expire.
+  // Only a leader expires sessions, so this throws if there is none.
   await chooseTargets(observed, 'leader', context);
   const [clients, nowMs] = await Promise.all([chooseClients(observed, container, context), engine.readClock()]);
   const sessions = clients.map(({ session }) => session);
@@ -87,7 +87,7 @@ async function chooseClients(
   });
 }
 
-/** zkd may be cut off together with the clients, so it reads the logs. */
+/** Returns whether the members have logged the expiry of all sessions. zkd itself may be cut off from their ports. */
 async function areExpiriesLogged(
   observed: LocalEnsemble,
   sessions: readonly string[],

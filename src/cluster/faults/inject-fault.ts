@@ -1,4 +1,4 @@
-/** `fault kill`, `pause` and `isolate`. Each resolves when the fault is in force. */
+/** Implements `fault kill`, `pause` and `isolate`. Each resolves as soon as the fault is in effect. */
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget, MemberFault } from '../model/fault.js';
@@ -18,7 +18,7 @@ interface FaultRequest {
   readonly name: string;
   readonly kind: MemberFault;
   readonly target: FaultTarget;
-  /** When an isolation ends by itself. */
+  /** The time after which an isolation ends by itself. */
   readonly forMs: number;
 }
 
@@ -26,9 +26,9 @@ export interface FaultResult {
   readonly cluster: string;
   readonly fault: MemberFault | 'expire';
   readonly members: readonly number[];
-  /** The sessions that have ended. */
+  /** The sessions that have expired. */
   readonly sessions: readonly string[];
-  /** When an isolation ends by itself; ISO-8601. */
+  /** The time at which an isolation ends by itself, in ISO 8601. */
   readonly until: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** Starts the side containers of a cut: all of them, or none. */
+/** Starts the sidecar containers of a network partition: either all of them, or none. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { endPartitions, PERL_PATH, startPartition } from '../apply/partition.js';
@@ -9,7 +9,7 @@ import type { ObservedMember } from '../observe/observe.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rollBack, type Rollback } from '../../runtime/rollback.js';
 
-/** Members that have a network. */
+/** Returns the members that are running or paused. Only these have a network. */
 export const activeMembers = ({ members }: LocalEnsemble): ObservedMember[] =>
   [...members.values()].filter(({ container }) => container.state === 'running' || container.state === 'paused');
 

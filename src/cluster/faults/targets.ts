@@ -1,4 +1,4 @@
-/** Chooses the members that a fault hits. */
+/** Chooses the members that a fault affects. */
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget } from '../model/fault.js';
 import { quorumOf } from '../model/members.js';
@@ -14,9 +14,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface FaultContext extends ActionContext {
-  /** Sessions of a drill's writers. They are not what is being tested. */
+  /** The sessions of a drill's own writers, which do not count as clients. */
   readonly ownSessions?: ReadonlySet<string>;
-  /** Runs when the targets are chosen, right before the fault. */
+  /** Called after the targets are chosen, right before the fault. */
   readonly beforeFault?: (() => Promise<void>) | undefined;
 }
 

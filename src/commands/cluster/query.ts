@@ -25,7 +25,7 @@ import {
 interface QueryResult {
   readonly word: string;
   readonly members: readonly MemberResponse[];
-  /** If true, the word was not sent. */
+  /** Whether this was a dry run, in which the word is not sent. */
   readonly dryRun: boolean;
 }
 
@@ -53,7 +53,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
   };
   static override flags = { member: withoutVariable(membersFlag.member), ...yesFlag, ...dryRunFlag };
 
-  /** The base class needs this while it parses the arguments. */
+  /** Reads the raw arguments, because the base class needs the result before they are parsed. */
   protected override get isChanging(): boolean {
     return this.argv.some(isResettingWord);
   }

@@ -16,7 +16,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
-/** The variables of these two were released for `up` only. */
+/** The environment variables of `--swarm` and `--spread` apply only to `up`, as they did when they were released. */
 const restoreSettingFlags = settingFlags('swarm', 'spread');
 
 export default class ClusterRestore extends ClusterCommand<RestoreResult> {
@@ -108,7 +108,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     return result;
   }
 
-  /** Without FILE, the first argument is the name. */
+  /** Returns where the data comes from, and the name argument. Without FILE, the first argument is the name. */
   #chooseOrigin(
     { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },

@@ -11,9 +11,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 interface InspectResult {
   readonly session: SessionEntry & {
-    /** Null if no member reports them. */
+    /** The paths of the session's ephemeral znodes, or null if no member reports them. */
     readonly ephemeralPaths: readonly string[] | null;
-    /** Null if they were not requested or not reported. */
+    /** The paths whose data the session watches, or null if they were not requested or not reported. */
     readonly watchedPaths: readonly string[] | null;
   };
 }
@@ -96,12 +96,12 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
   }
 }
 
-/** ZooKeeper does not list the paths of child watches. */
+/** Describes the child watches by their number, because ZooKeeper does not list their paths. */
 function describeChildWatches(count: number | null): string[] {
   if (count === null) return ['child watches: not known'];
   return count === 0 ? [] : [`child watches: ${count}`];
 }
 
-/** Rows with one value each; only the first row has the name. */
+/** Returns one row for each value. Only the first row has the name. */
 const listRows = (name: string, values: readonly string[]): [string, string][] =>
   (values.length === 0 ? ['none'] : values).map((value, index) => [index === 0 ? name : '', value]);

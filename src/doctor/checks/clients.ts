@@ -1,4 +1,4 @@
-/** Checks of what clients do to the servers. Pure. */
+/** Checks how clients use the servers. Pure. */
 import { formatDurationMs, formatSize } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
@@ -37,7 +37,7 @@ export const checkConnections = checkEachServer((server) => {
     const report = maxCount >= limit ? fail : warn;
     return report(`${host} has ${maxCount} of ${limit} connections`, ...fixes);
   }
-  // If the doctor has got no session, the rejected connections may be its own.
+  // If the doctor could not open a session, the rejected connections may be its own.
   const rejected = server.ownSession && server.interval?.increase('connection_rejected');
   if (rejected)
     return warn(
@@ -76,7 +76,7 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
   return warn(`${sessions} got ${longest}, and may have asked for more${effect}`, fix);
 });
 
-/** All paths of a session are in the one transaction that ends it. */
+/** Checks the total size of each session's ephemeral paths, which must fit into the one transaction that closes it. */
 export const checkEphemerals: Check = (facts) => {
   const known = facts.ephemeralBytes ?? facts.tree?.ephemeralBytes;
   const [session, bytes = 0] = [...(known ?? [])].sort(([, a], [, b]) => b - a)[0] ?? [];

@@ -1,4 +1,4 @@
-/** Checks of the members as a whole. Pure. */
+/** Checks the ensemble as a whole. Pure. */
 import { describeNonMembers } from '../../cluster/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -30,7 +30,7 @@ const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s'
 const LIST_ALL_MEMBERS = 'Name all members with --connect';
 const NEEDS_LEADER_METRICS = unknown('needs the figures of the leader', LIST_ALL_MEMBERS);
 
-/** Lists each cause once, after the servers that have it. */
+/** Lists each cause once, prefixed with the servers that have it. */
 export function describeCauses(servers: readonly ServerFacts[]): string {
   const causes = new Set(servers.map(({ cause }) => cause));
   const texts = [...causes].map((cause) => {
@@ -40,7 +40,7 @@ export function describeCauses(servers: readonly ServerFacts[]): string {
   return texts.join('; ');
 }
 
-/** The container or the AdminServer may show that a server runs although its client port closes connections. */
+/** Explains why a server closes connections although its container or its AdminServer shows that it is running. */
 function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts): Explanation | undefined {
   if (!status && listensOnLoopback)
     return {
@@ -57,13 +57,13 @@ function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts):
   };
 }
 
-/** Returns the cause that the probes have shown, made more exact by the server's log or its AdminServer. */
+/** Returns the cause that the probes found, refined with the server's log or its AdminServer. */
 function explainFailure(server: ServerFacts, facts: Facts): Explanation {
   const probedCause = server.cause ?? 'no write succeeds';
   const logged = explainOutage(server, facts);
   if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };
   if (probedCause.includes(logged.cause)) return { ...logged, cause: probedCause };
-  // For a port that does not answer, the probes can only guess.
+  // If the port does not respond, the cause from the probes is only a guess, so the log replaces it.
   const state = server.isLooking || server.status ? probedCause : 'it does not answer';
   return { ...logged, cause: `${state}, and its log shows that ${logged.cause}` };
 }
@@ -169,7 +169,7 @@ export const checkElections = checkEachServer((server, { servers }) => {
   return warn(`${count} since its start, the last ${formatDurationMs(agoMs)} ago${effect}`, ...fixes);
 });
 
-/** The Prometheus provider forgets its quantiles after ten minutes. Then the average is all that is left. */
+/** Returns the peak of a metric, or else its average: the Prometheus provider drops its quantiles after ten minutes. */
 function longestDurationOf({ metrics }: ServerFacts, name: string): number | undefined {
   const summary = metrics?.summary(name);
   return metrics?.peak(name) ?? (summary && summary.sum / Math.max(summary.count, 1));

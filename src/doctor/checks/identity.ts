@@ -50,7 +50,7 @@ export const checkOneEnsemble: Check = ({ servers, identity }) => {
     : unknown(`all list the members ${withMemberList[0]?.members}, but their writes could not be compared`);
 };
 
-/** The checks whose evidence does not depend on which server answers. */
+/** The checks whose evidence does not depend on which server responds. */
 const SERVER_INDEPENDENT_CHECKS = ['one-ensemble', 'large-znodes', 'counters', 'open-access', 'certificates'];
 
 /** Reports what is wrong behind a balancer, and names the balancer as the reason why a check cannot be made. */
@@ -68,7 +68,7 @@ export function explainBalancers(id: string, finding: Finding, { servers, identi
 
 export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, chroot }) => {
   const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
-  // A member of another ensemble has other data, too, and must keep it.
+  // A member of another ensemble also has different data, and must keep it.
   const fix =
     identity && !identity.ensembles
       ? 'Check that the servers are members of the same ensemble'
@@ -86,7 +86,7 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
     : combineFindings(servers.map((server) => unknownWithoutWord(server, 'dump')));
 };
 
-/** The suggested command gets the user's connection string, whose chroot would make the full path another znode. */
+/** Suggests how to remove a znode. The command runs with the user's chroot, so the path must be relative to that. */
 function suggestRemoval(path: string, chroot = ''): Suggestion {
   return path.startsWith(`${chroot}/`)
     ? cmd`zkd znode rm ${path.slice(chroot.length)}`

@@ -1,4 +1,4 @@
-/** Checks of the servers' logs. Pure. */
+/** Checks the logs of the servers. Pure. */
 import { RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../cluster/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -34,10 +34,10 @@ export const checkLog = checkEachServer((server, facts) => {
   return server.hasCommitted ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
 });
 
-/** Evaluates the log of a server that is known by nothing else. */
+/** Evaluates a saved log, without any other information about its server. */
 export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
   const evaluated = findings.map((found) => {
-    // At level WARN, a start that succeeds looks like the beginning of one that fails again.
+    // At log level WARN, a successful start looks like the first part of one that fails again.
     if (state === undefined && found.explainsOutage && found.precedesLastStart)
       return warn(
         `before its last start, ${found.cause}; the log does not show whether it serves now`,
@@ -66,7 +66,7 @@ export interface Explanation {
 
 /** Returns why a server does not serve, with the fixes, if its log shows that. */
 export function explainOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
-  // A server that has run out of a resource may still believe that it serves.
+  // A server that has run out of a resource may still report that it is serving.
   const found = server.log?.findings.find(
     ({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !server.hasCommitted),
   );

@@ -1,4 +1,4 @@
-/** Checks of disks, memory and file descriptors. Pure. */
+/** Checks disks, memory and file descriptors. Pure. */
 import { NON_HEAP_MEMORY_BYTES } from '../../cluster/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';

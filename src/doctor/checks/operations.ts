@@ -1,4 +1,4 @@
-/** Checks of access, certificates, releases and monitoring. Pure. */
+/** Checks access, certificates, releases and monitoring. Pure. */
 import { compareVersions } from '../../cluster/index.js';
 import { Advice } from '../../runtime/text/suggestion.js';
 import {
@@ -39,7 +39,7 @@ export const checkOpenAccess = checkEachServer((server) => {
   );
 });
 
-/** A server that was reached without TLS may have a second port with a certificate. */
+/** Checks whether a server that was reached without TLS has a second port with a certificate. */
 function checkOtherPort(servers: readonly ServerFacts[]): Finding {
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
   const port = servers.map((server) => numericSetting(server, 'secureClientPort') ?? 0).find((number) => number > 0);
@@ -79,7 +79,7 @@ function toFinding(warning: Advice): Finding {
   return warn(text.replace(/: $/, ''), new Advice([command]));
 }
 
-/** Faults by which members of an ensemble lose acknowledged writes: from a release to the one that has the fix. */
+/** Bugs that can make members lose acknowledged writes, each with the first affected and the first fixed release. */
 const DATA_LOSS_BUGS = [
   { id: 3911, from: '3.4', fixed: '3.5.9' },
   { id: 3911, from: '3.6', fixed: '3.6.3' },

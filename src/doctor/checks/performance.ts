@@ -1,4 +1,4 @@
-/** Checks of how fast the servers are now. Pure. */
+/** Checks the current performance of the servers. Pure. */
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { MetricsInterval } from '../../zookeeper/index.js';
@@ -18,21 +18,21 @@ import type { ServerFacts } from '../server-facts.js';
 
 const SLOW_FSYNC_MS = 100;
 const SLOW_REQUEST_MS = 100;
-/** ZooKeeper itself logs a warning from this duration on. */
+/** ZooKeeper itself logs a warning for a stall of at least this duration. */
 const LONG_STALL_MS = 1000;
 const RECENT_START_MS = 600_000;
 const MAX_QUEUE_LENGTH = 10;
-/** Fewer requests are the doctor's own, or too few for an average. */
+/** The minimum number of requests for a meaningful average. Fewer may be just the doctor's own. */
 const MIN_REQUESTS = 10;
 const USE_FASTER_DISK = 'Give the transaction logs (dataLogDir) a fast disk of their own';
 
-/** Returns the longest observation, unless it may be old: a maximum never falls until the server restarts. */
+/** Returns the peak of a metric, unless it may be old: a maximum is not reset until the server restarts. */
 function findRecentPeak(server: ServerFacts, name: string): number | undefined {
   const { metrics, interval } = server;
   const peak = metrics?.peak(name);
   const isMaximum = metricOf(server, `max_${name}`) !== undefined;
   if (!isMaximum || interval?.increase(`max_${name}`)) return peak;
-  // An election resets the uptime, but no maximum.
+  // An election resets the uptime, but not the maximums.
   const hasRecentStart =
     (metricOf(server, 'uptime') ?? Infinity) < RECENT_START_MS && (metricOf(server, 'looking_count') ?? 0) <= 1;
   return hasRecentStart ? peak : undefined;
@@ -50,7 +50,7 @@ export const checkSlowDisk = checkEachServer((server) => {
   const longestMs = metrics.peak('fsynctime') ?? 0;
   const history = longestMs >= LONG_STALL_MS ? `; the longest since its start took ${formatDurationMs(longestMs)}` : '';
   if (averageMs !== undefined) return pass(`an fsync now takes less than ${SLOW_FSYNC_MS} ms${history}`);
-  // With forceSync=no, a server commits without any.
+  // With forceSync=no, a server commits without any fsync.
   if (interval && server.ownSession) return pass(`writes were committed without a slow fsync${history}`);
   return unknown(`no fsync was observed during the check${history}`);
 });
@@ -95,7 +95,7 @@ function describeOverload({ interval, samples, status }: ServerFacts): string | 
   return undefined;
 }
 
-/** Returns the average of reads or of writes, whichever is higher. Together, fast reads would hide slow writes. */
+/** Returns the higher of the average read and write latencies. In a combined average, fast reads hide slow writes. */
 function measureLatency(interval: MetricsInterval): number | undefined {
   const reads = interval.summary('readlatency');
   const writes = interval.summary('updatelatency');

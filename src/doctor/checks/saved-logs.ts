@@ -1,4 +1,4 @@
-/** The check of saved logs. Pure. */
+/** Checks the logs that the user has saved. Pure. */
 import type { SavedLog } from '../examine-saved-logs.js';
 import { prefixServerNames, combineFindings, unknown, type Finding } from '../finding.js';
 import { checkSavedLog } from './log.js';

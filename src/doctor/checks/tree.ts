@@ -1,4 +1,4 @@
-/** Checks of the znodes. Pure. */
+/** Checks the znodes. Pure. */
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
@@ -16,7 +16,7 @@ import {
 } from '../finding.js';
 import { GIB } from '../../runtime/bytes.js';
 
-/** The lowest jute.maxbuffer, as far as it is known. */
+/** Returns the lowest `jute.maxbuffer` of the servers. It assumes the default where the setting is unknown. */
 export const bufferLimit = ({ servers }: Facts): number =>
   Math.min(...servers.map((server) => numericSetting(server, 'jute.maxbuffer') ?? 0xfffff));
 
