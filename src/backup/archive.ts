@@ -70,7 +70,9 @@ export class DataCopy {
     }
     const oldest = completeZxids.at(-1);
     if (oldest === undefined)
-      throw new ZkdError('failure', 'There is no complete snapshot yet', { suggestions: ['Try again in a minute'] });
+      throw new ZkdError('failure', 'The server has not finished writing a snapshot yet', {
+        suggestions: ['Try again in a minute'],
+      });
     this.#chain = new LogChain(completeZxids[0], []);
     for (const name of logsSince([...datalog.keys()], oldest)) yield* this.#copyFile('datalog', name);
   }

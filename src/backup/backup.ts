@@ -61,7 +61,9 @@ export async function backUpMember(
     } catch (error) {
       const next = others.shift();
       if (!next || !request.isRepeatable || context.signal.aborted || !isCausedByMember(error)) throw error;
-      context.observer.warn(`member ${member.id} is unfit, trying member ${next.id}: ${messageOf(error)}`);
+      context.observer.warn(
+        `Member ${member.id} cannot be backed up, so zkd tries member ${next.id}: ${messageOf(error)}`,
+      );
       member = next;
     }
   }
@@ -126,14 +128,16 @@ async function copyMember(request: CopyRequest, write: BackupWriter, context: Ac
     const source = withProgress(await openMemberFiles(shell), signal, (note) => observer.update(stepName, note));
     await write(gzip(archive(new DataCopy(source), server)));
   });
-  if (!manifest) throw new ZkdError('failure', 'The backup was not read to its end');
+  if (!manifest) throw new ZkdError('failure', 'The backup is incomplete: its output was closed early');
   return manifest;
 }
 
 function warnAboutMissingSettings(copy: DataCopy, { name, member }: CopyRequest, { observer }: ActionContext): void {
   for (const { key, value, reason } of findMissingSettings(copy, member.record.settings)) {
     const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
-    observer.warn(advice`the logs have ${reason}, with which a member may not start again: ${fix}`);
+    observer.warn(
+      advice`The logs contain ${reason}, which may prevent a member from restarting. To fix this, run ${fix}`,
+    );
   }
 }
 
@@ -160,7 +164,11 @@ function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (!isChange(member.zxid)) return;
   const reached = formatHex(copy.zxid);
   const known = formatHex(member.zxid);
-  throw new ZkdError('failure', `Member ${member.id} has not written its last changes yet (${reached} of ${known})`, {
-    suggestions: ['Run the backup again'],
-  });
+  throw new ZkdError(
+    'failure',
+    `Member ${member.id} has not logged its latest changes yet: its logs end at ${reached}, not ${known}`,
+    {
+      suggestions: ['Run the backup again'],
+    },
+  );
 }

@@ -24,8 +24,8 @@ export async function findCoveringMember(
       if (await hasAllChangesSince({ ...source, completeUntil }, since)) return member;
     }
     observer.warn(
-      'no single member has all changes since the restored state, so the backup of the present data is complete, ' +
-        'but does not cover every point in between',
+      'No single member has all changes since the restored state. The backup of the current data is complete, ' +
+        'but does not cover every point in time in between',
     );
     return openedMembers[0]?.member ?? members[0];
   });

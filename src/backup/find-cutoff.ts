@@ -83,15 +83,15 @@ export async function notCoveredError(source: DataSource, point: LogPoint): Prom
   const { ranges, gaps, hasRestore } = await findCoverage(source);
   const rangeList = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
   const covered =
-    rangeList === '' ? 'They have no change that follows a whole snapshot' : `They cover the changes ${rangeList}`;
+    rangeList === '' ? 'They contain no change after an intact snapshot' : `They cover the changes ${rangeList}`;
   const lines = [
-    `The files do not cover the moment before ${formatPoint(point)}. ${covered}`,
+    `The files do not cover the state before ${formatPoint(point)}. ${covered}`,
     ...gaps.map((gap) => `  gap: ${gap}`),
   ];
   return new ZkdError('refused', lines.join('\n'), {
     suggestions: [
-      'Give a zxid or a time of "zkd znode history", or another backup',
-      ...(hasRestore ? ['A restore with --replace has saved the earlier data as NAME-before-restore-TIME.tar.gz'] : []),
+      'Pass a zxid or a time that "zkd znode history" shows, or use another backup',
+      ...(hasRestore ? ['Use the backup that the earlier restore saved as NAME-before-restore-TIME.tar.gz'] : []),
     ],
     details: { covered: ranges.map(({ from, to }) => ({ from: formatHex(from.zxid), to: formatHex(to.zxid) })) },
   });

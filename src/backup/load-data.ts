@@ -73,28 +73,28 @@ async function loadBestState<Visitor extends DataVisitor>(
   if (before && !cutoff) throw await notCoveredError(source, before);
   const { best, damaged } = await findBestSnapshot(source, cutoff, createVisitor);
   if (!best && before) throw await notCoveredError(source, before);
-  if (!best) throw new ZkdError('refused', `The data has no whole snapshot: ${damaged.join('; ')}`);
+  if (!best) throw new ZkdError('refused', `The data has no intact snapshot: ${damaged.join('; ')}`);
   const loss = describeLoss(best);
   if (loss !== undefined && !acceptDataLoss)
     throw incompleteDataError([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
 
-  for (const damage of damaged) observer.warn(`${damage}; taking an older snapshot`);
+  for (const damage of damaged) observer.warn(`${damage}; using an older snapshot`);
   for (const { kind, message } of best.faults) if (kind === 'torn') observer.warn(message);
-  if (loss !== undefined) observer.warn(loss);
+  if (loss !== undefined) observer.warn(`The data is damaged or incomplete: ${loss}`);
   if (source.warning !== undefined) observer.warn(source.warning);
   return best;
 }
 
 export const incompleteDataError = (reason: string, details: object = {}): ZkdError =>
   new ZkdError('refused', `The data is damaged or incomplete: ${reason}`, {
-    suggestions: ['Take the files of another server, or another backup', 'The same command with --accept-data-loss'],
+    suggestions: ['Use the files of another server, or another backup', 'Run the same command with --accept-data-loss'],
     details: { ...details, override: '--accept-data-loss' },
   });
 
 function describeLoss(attempt: Attempt<DataVisitor>): string | undefined {
   const loss = attempt.faults.find(({ kind }) => kind === 'loss');
-  const laterChangesNote = attempt.hasUnloggedChanges ? ', and the snapshot has parts of later ones' : '';
-  return loss && `${loss.message}. All changes up to ${formatStamp(attempt)} are there${laterChangesNote}`;
+  const laterChangesNote = attempt.hasUnloggedChanges ? ', and the snapshot contains parts of later ones' : '';
+  return loss && `${loss.message}. All changes up to ${formatStamp(attempt)} are intact${laterChangesNote}`;
 }
 
 async function findBestSnapshot<Visitor extends DataVisitor>(

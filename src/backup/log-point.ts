@@ -17,7 +17,7 @@ export function parseLogPoint(input: string, now = Date.now()): LogPoint {
     return { text, timeMs: Date.parse(parsePointInTime(text, 'Time', now)) };
   } catch (cause) {
     const forms = 'a zxid such as 0x100000007, a time such as 2026-11-22T15:48:30Z, or a duration such as 10m';
-    throw invalidValue('Moment', input, forms, { cause });
+    throw invalidValue('Point in time', input, forms, { cause });
   }
 }
 

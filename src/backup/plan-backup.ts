@@ -76,7 +76,7 @@ async function writeBackup(
     for await (const chunk of bytes) {
       sizeBytes += chunk.length;
       const isWritten = await context.writeStdout(chunk);
-      if (!isWritten) throw new ZkdError('failure', 'Nobody reads the backup any more');
+      if (!isWritten) throw new ZkdError('failure', 'The backup is incomplete: the reader has closed stdout');
     }
   };
   const isRepeatable = await canWriteAgain(file);

@@ -80,7 +80,7 @@ export async function planRestore(
     const { files } = opened.source;
     const [newest, ...older] = snapshotsIn([...files.data.keys()]);
     if (!hasReason(error, 'unloadable') || older.length === 0) throw error;
-    context.observer.warn(`${messageOf(error)}; trying without ${newest}`);
+    context.observer.warn(`${messageOf(error)}. Retrying without ${newest}`);
     const data = new Map([...files.data].filter(([name]) => name !== newest));
     const source = { ...opened.source, files: { ...files, data } };
     return planRestore(request, { ...opened, source }, target, context);
@@ -99,7 +99,9 @@ async function planWithNewestSnapshot(
   await rejectOlderImage(context.engine, image, ensemble);
   const state = await loadData(source, request, () => new DataRequirements(), context);
   if (!source.completeUntil && source.files.datalog.size === 0)
-    context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
+    context.observer.warn(
+      'Without transaction logs, changes made after the snapshot started are missing or incomplete',
+    );
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
   const explicit = request.settings({});
   const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit }, context.observer);
@@ -143,10 +145,10 @@ function withRequiredSettings(
   const requirements = { hasTtl: visitor.hasTtl, largestBytes: Math.max(largestBytes, visitor.largestBytes) };
   const additions = findMissingSettings(requirements, settings).map(({ key, value, reason }) => {
     if (valueOfSetting(explicit, key) !== undefined)
-      throw new ZkdError('refused', `The data has ${reason}, and needs another value of ${key}`, {
+      throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
         suggestions: [`--set ${key}=${value}`],
       });
-    observer.warn(`the data has ${reason}, so the ensemble gets the setting ${key}=${value}`);
+    observer.warn(`The data contains ${reason}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });
   if (additions.length === 0) return explicitSettings;
@@ -199,7 +201,7 @@ async function verifyInServer(
     ignoreError('A dry run does not pull the image', { only: (error) => isPullSkipped(error, request) }),
   );
   if (image === undefined) {
-    observer.warn('the data is not loaded in a temporary server, because a dry run does not pull the image');
+    observer.warn('The data is not verified in a temporary server, because a dry run does not pull the image');
     return {};
   }
   const server = await VerificationServer.create(engine, {
@@ -213,7 +215,7 @@ async function verifyInServer(
     for await (const bytes of copy.parts()) await server.write(bytes);
     const { znodes, digest, inconsistency } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
     if (inconsistency && !request.acceptDataLoss) throw incompleteDataError(inconsistency);
-    if (inconsistency) observer.warn(`the data is incomplete: ${inconsistency}`);
+    if (inconsistency) observer.warn(`The data is incomplete: ${inconsistency}`);
     return { znodes, digest };
   } finally {
     await server.remove();
@@ -248,7 +250,7 @@ export async function rejectOlderImage(
   if (compareVersions(minorVersionOf(version), minorVersionOf(zookeeper)) >= 0) return;
   throw new ZkdError(
     'refused',
-    `The backup is from ZooKeeper ${zookeeper}, and ${version} is older: it may not be able to read it`,
+    `The backup is from ZooKeeper ${zookeeper}, and the older release ${version} may not be able to read it`,
     {
       suggestions: [`--image zookeeper:${minorVersionOf(zookeeper)}`],
       details: { from: zookeeper, to: version, override: '--image' },

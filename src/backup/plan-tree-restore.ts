@@ -37,7 +37,7 @@ export async function planTreeRestore(
   { session, trackComparison, ...context }: TreeRestoreContext,
 ): Promise<TreeRestorePlan> {
   if (isReserved(path, session.chroot))
-    throw new ZkdError('refused', `Znode "${path}" is not restored: ZooKeeper keeps its own data there`);
+    throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
   const scratch = new Scratch();
   context.defer(() => scratch.close());
 

@@ -42,7 +42,7 @@ export async function* readLogs(
     if (isLast && end.kind === 'bare' && !completeUntil)
       truncation = {
         kind: 'torn',
-        message: `${reader.file} may be cut off: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper reserves`,
+        message: `${reader.file} may be truncated: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper preallocates`,
       };
   }
   yield { fault: mentionUnreadMembers(chain.finish(snapshots)) ?? truncation, transactions: [], server: source };

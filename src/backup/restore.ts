@@ -156,15 +156,15 @@ const saveOptions = ({ folder, acceptDataLoss }: NamedRequest, { earlier }: Rest
 
 function describeSteps({ name, folder }: NamedRequest, plan: RestorePlan, { exists }: RestoreTarget): string[] {
   const replacementSteps = [
-    `back up the present data of ensemble "${name}" into ${folder}`,
+    `back up the current data of ensemble "${name}" into ${folder}`,
     'stop all members, add their last writes to that backup, and remove their data',
   ];
   const fileNames = FOLDERS.flatMap((dataFolder) => [...plan.data.files[dataFolder].keys()]);
   return [
     ...(exists ? replacementSteps : []),
     ...plan.members.lines,
-    `give all members ${fileNames.join(', ')}`,
-    `end the sessions of that time: ${plan.state.sessions.size}`,
+    `copy ${fileNames.join(', ')} to all members`,
+    `close ${formatCount(plan.state.sessions.size, 'session')} in the restored data`,
   ];
 }
 
@@ -230,7 +230,7 @@ async function writeIntoMembers(
 }
 
 function alreadyExistsError(name: string): ZkdError {
-  return new ZkdError('conflict', `Ensemble "${name}" exists already`, {
+  return new ZkdError('conflict', `Ensemble "${name}" already exists`, {
     suggestions: [`To create a second ensemble, pass another NAME, such as ${name}-restored`, '--replace'],
     details: { cluster: name },
   });

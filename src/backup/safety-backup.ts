@@ -55,7 +55,7 @@ export async function backUpCurrentData(
       },
       onFailure(error) {
         throwUnlessLossAccepted(error, { ...options, isUnfinished: false, name, file }, context);
-        context.observer.warn(`${file} may lack the writes after ${manifest.zxid}`);
+        context.observer.warn(`${file} may be missing the writes after ${manifest.zxid}`);
       },
     };
     return { file, zxid: manifest.zxid, finalCopy };
@@ -124,7 +124,7 @@ function throwUnlessLossAccepted(
   if (context.signal.aborted || code === 'engine-unavailable') throw error;
   const hasNoQuorum = code === 'zookeeper-unavailable';
   if (isUnfinished && hasNoQuorum) return;
-  const message = `The present data of ensemble "${name}" cannot be backed up before it is replaced: ${messageOf(error)}`;
+  const message = `The current data of ensemble "${name}" cannot be backed up before it is replaced: ${messageOf(error)}`;
   if (acceptDataLoss) {
     context.observer.warn(message);
     return;
@@ -136,7 +136,7 @@ function throwUnlessLossAccepted(
     suggestions: [
       ...(hasNoQuorum || isUnsaved ? [cmd`zkd cluster up ${name}`] : []),
       ...(isUnwritable ? ['Change to a folder with more space, and run the same command there'] : []),
-      'The same command with --accept-data-loss',
+      'Run the same command with --accept-data-loss',
     ],
     details: { cluster: name, override: '--accept-data-loss' },
   });

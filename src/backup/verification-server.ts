@@ -137,10 +137,13 @@ export class VerificationServer {
     const metrics = parseMonitor((await this.#probe('mntr')) ?? '');
     const log = await this.#readLog();
     const loadedZxid = parseServerStatus(status).zxid ?? 0n;
-    if (loadedZxid < zxid) throw unloadableError(`it stops at ${formatHex(loadedZxid)} of ${formatHex(zxid)}`);
+    if (loadedZxid < zxid)
+      throw unloadableError(`loading stopped at ${formatHex(loadedZxid)} instead of ${formatHex(zxid)}`);
     const hasMismatch = Number(metrics.get('zk_digest_mismatches_count')) > 0;
     if (hasMismatch && hasDisputedDigests)
-      observer.warn('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
+      observer.warn(
+        'The tree cannot be verified by the digests in the logs, because a leader with different data wrote them',
+      );
     return {
       znodes: Number(/^Node count: (\d+)/m.exec(status)?.[1] ?? 0),
       inconsistency: findInconsistency(log, hasMismatch && !hasDisputedDigests),
@@ -164,7 +167,7 @@ export class VerificationServer {
       if (!hasReason(error, 'not-running')) throw error;
       const log = await this.#readLog();
       const lastError = log.findLast((line) => /exception|error/i.test(line));
-      throw unloadableError(lastError ?? log.at(-1) ?? 'the server ends', error);
+      throw unloadableError(lastError ?? log.at(-1) ?? 'the server exited', error);
     }
   }
 
@@ -177,14 +180,14 @@ export class VerificationServer {
 
 function findInconsistency(log: readonly string[], hasWrongDigest: boolean): string | undefined {
   if (log.some((line) => line.includes('is not covering the snapshot digest')))
-    return 'transactions are missing at its end';
-  return hasWrongDigest ? 'the tree has another digest than the logs say' : undefined;
+    return 'the last transactions are missing';
+  return hasWrongDigest ? 'the digest of the tree does not match the logs' : undefined;
 }
 
 export const unloadableError = (reason: string, cause?: unknown): ZkdError =>
   new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${reason}`, {
     cause,
     ...(/OutOfMemory/.test(reason)
-      ? { suggestions: ['Give the ensemble a larger --heap'] }
+      ? { suggestions: ['Use a larger --heap for the ensemble'] }
       : { details: { reason: 'unloadable' } }),
   });

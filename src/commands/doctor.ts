@@ -97,7 +97,7 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
 
   async #examineServers(flags: DoctorFlags): Promise<Diagnosis> {
     const signal = this.interruption();
-    const inspectorOptions = this.inspectorOptions(flags, 'no container is looked at');
+    const inspectorOptions = this.inspectorOptions(flags, 'The containers of the servers are not checked');
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     const connection = await this.connection(flags);
     const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };

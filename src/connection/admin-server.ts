@@ -24,7 +24,7 @@ export interface AdminTarget {
 const MAX_CONNECTION_ATTEMPTS = 12;
 const VERIFICATION_ROUNDS = 3;
 const OTHER_SERVER_MESSAGE =
-  'it belongs to another server than the client port. Pass both addresses of the same server';
+  'it belongs to a different server than the client port. Pass both addresses of the same server';
 
 export class AdminServer {
   readonly #agent: http.Agent;
@@ -86,7 +86,7 @@ export class AdminServer {
     return async (command) => {
       const response = await this.#request(command, timeoutMs);
       const body = await text(response);
-      if (response.statusCode !== 200) throw new Error(`it answers with HTTP ${response.statusCode}`);
+      if (response.statusCode !== 200) throw new Error(`it responded with HTTP status ${response.statusCode}`);
       return body;
     };
   }

@@ -13,7 +13,7 @@ function parse(text: string): Fields {
   );
   const { error, command, ...fields } = JSON.parse(withQuotedIds) as Fields;
   if (typeof error === 'string') throw new Error(error);
-  if (command === undefined) throw new Error('it is no AdminServer');
+  if (command === undefined) throw new Error('it is not an AdminServer');
   return fields;
 }
 

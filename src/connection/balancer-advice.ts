@@ -4,4 +4,4 @@ export const PASS_EACH_SERVER = 'Pass the address of each server to --connect, o
 
 /** Returns the warning about a balancer. `subject` completes "zkd cannot determine ...". */
 export const describeBalancer = (name: string, subject: string): string =>
-  `${name} reaches another server with each connection, so zkd cannot know ${subject}. ${PASS_EACH_SERVER}`;
+  `${name} reaches a different server with each connection, so zkd cannot determine ${subject}. ${PASS_EACH_SERVER}`;

@@ -7,7 +7,7 @@ import type { SessionOptions } from '../zookeeper/index.js';
 export type Credentials = NonNullable<SessionOptions['auth']>;
 
 /**
- * Parses credentials, one `scheme:credential` per line. Ignores empty lines, lines that begin with `#`, and spaces
+ * Parses credentials, one `scheme:credential` per line. Ignores empty lines, lines that start with `#`, and spaces
  * around a line. Errors never contain the credentials.
  */
 export function parseCredentials(text: string, source: string): Credentials {
@@ -19,7 +19,7 @@ export function parseCredentials(text: string, source: string): Credentials {
       if (!match)
         throw new ZkdError(
           'usage',
-          `${source}, line ${number}: not a credential of the form scheme:credential, such as digest:user:password`,
+          `${source}, line ${number}: the credential is not valid: use scheme:credential, such as digest:user:password`,
         );
       return { scheme: match[1] ?? '', credential: match[2] ?? '' };
     });

@@ -18,6 +18,7 @@ export class OpenSessions {
       if (session?.state === 'closed' || session?.state === 'expired') this.#sessions.delete(key);
     const opening = connection.open(options);
     this.#sessions.set(opening, undefined);
+    // The error itself is thrown by the `await` below.
     opening.catch(() => this.#sessions.delete(opening));
     const session = await opening;
     this.#sessions.set(opening, session);

@@ -125,7 +125,7 @@ export class ServerInspector {
       return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
     } catch (error) {
       const reason = messageOf((error as Error).cause ?? error);
-      const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
+      const warning = `The AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
       if (!this.#warnings.has(warning)) this.options.warn(warning);
       this.#warnings.add(warning);
       return undefined;
@@ -160,7 +160,7 @@ function urlsByServer(servers: readonly ServerAddress[], urls: readonly URL[]): 
       if (!server)
         throw new ZkdError(
           'usage',
-          `It is not clear which server ${url.origin} belongs to: give one --admin-url for each, in their order`,
+          `Cannot determine which server ${url.origin} belongs to: pass one --admin-url per server, in the same order`,
         );
       return [formatServer(server), url];
     }),

@@ -58,9 +58,9 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     contents.set(file, content);
     return content;
   };
-  const caCertificates = (await read(ca, 'The certificate authorities')).certificates;
+  const caCertificates = (await read(ca, 'The CA certificates')).certificates;
   if (caCertificates.length === 0)
-    throw fileError(ca, `has no certificate: --${prefix}-ca needs those of the authorities`);
+    throw fileError(ca, `has no certificate: --${prefix}-ca requires the certificates of the CAs`);
   if (cert === undefined) return { ca: asPem(caCertificates) };
   const { key: keyFile = cert } = files;
   const certContent = await read(cert, 'The client certificate');
@@ -70,7 +70,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     throw fileError(cert, `has no certificate${hint}`);
   }
   const keys = keyContent.keys();
-  if (keys.length === 0) throw fileError(keyFile, `has no private key: give its file with --${prefix}-key`);
+  if (keys.length === 0) throw fileError(keyFile, `has no private key: pass the key file to --${prefix}-key`);
   for (const key of keys) {
     const first = certContent.certificates.find((certificate) => certificate.checkPrivateKey(key));
     if (!first) continue;
@@ -86,7 +86,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     }
     return tls;
   }
-  throw fileError(keyFile, `has the key of another certificate than that in ${JSON.stringify(cert)}`);
+  throw fileError(keyFile, `has a key that does not match the certificate in ${JSON.stringify(cert)}`);
 }
 
 const asPem = (certificates: readonly X509Certificate[]): Buffer =>

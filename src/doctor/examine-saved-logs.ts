@@ -33,7 +33,8 @@ export async function examineSavedLogs(files: readonly string[], stdin: InputChu
         analysis: analyzeLog(lines, {}),
       }))
       .filter(({ isZooKeeper, analysis }) => isZooKeeper || showsFailedStart(analysis));
-    if (found.length === 0) throw new ZkdError('usage', `${describeSavedLog(file)} has no line of a ZooKeeper server`);
+    if (found.length === 0)
+      throw new ZkdError('usage', `${describeSavedLog(file)} does not contain any log line from a ZooKeeper server`);
     logs.push(...found);
   }
   return logs;

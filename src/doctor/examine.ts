@@ -107,7 +107,7 @@ async function examineTree(address: Address | undefined, request: DoctorRequest)
   const tree =
     address &&
     (await connection.withProbeSession(address, { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
-  if (!tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
+  if (!tree) request.warn('The tree cannot be read: run "zkd znode du /" to see why');
   return tree;
 }
 
@@ -130,7 +130,7 @@ async function readCertificates(
 ): Promise<Certificate[] | undefined> {
   const tls = connection.addresses[0]?.tls;
   if (!tls) return undefined;
-  const fix = own ? cmd`zkd cluster up ${own.name}` : 'Renew it';
+  const fix = own ? cmd`zkd cluster up ${own.name}` : 'Renew the certificate';
   const memberCertificates = view.members.flatMap(({ id, health: { expiresAt } }) =>
     expiresAt ? [{ subject: `member ${id}`, expiresAt, fix }] : [],
   );

@@ -28,7 +28,7 @@ export const unknown = findingFactory('unknown');
 export const pass = findingFactory('pass');
 
 /** The finding of a check that cannot be made, because the server does not respond. */
-export const NO_RESPONSE = unknown('no answer');
+export const NO_RESPONSE = unknown('no response');
 
 /** Returns whether a finding says nothing except that the servers do not respond. */
 export const isNoResponse = (finding: Finding): boolean => finding === NO_RESPONSE;
@@ -104,7 +104,7 @@ export function suggestChange(
   const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
   // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && container.env[name])
-    return `Add ${value} to the container's ${name}, and create the container again`;
+    return `Add ${value} to the container's ${name}, and recreate the container`;
   return `Create the container with ${variants.variable}`;
 }
 
@@ -118,7 +118,7 @@ export const suggestSetting = (
   suggestChange(server, {
     flags: ['--set', `${key}=${value}`],
     variable: `${variable}=${value}`,
-    general: `In zoo.cfg: ${key}=${value}`,
+    general: `In zoo.cfg, set ${key}=${value}`,
   });
 
 /** The four-letter words that the doctor uses, and `ruok` for health checks and Solr. */
@@ -149,10 +149,10 @@ function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): bool
 export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
   if (!server.status) return NO_RESPONSE;
   const hasResponse = word === 'mntr' ? server.metrics !== undefined : word === 'conf' && server.isKeeper;
-  if (hasResponse) return unknown(`this server's "${word}" does not report it`);
-  if (isAllowed(server, word)) return unknown(`no answer to "${word}"`);
+  if (hasResponse) return unknown(`this server's "${word}" does not report the required values`);
+  if (isAllowed(server, word)) return unknown(`no response to "${word}"`);
   const alternatives = server.isKeeper ? [] : ['Or pass --admin-url'];
-  return unknown(`needs the answer to "${word}"`, suggestWhitelist(server), ...alternatives);
+  return unknown(`requires the response to "${word}"`, suggestWhitelist(server), ...alternatives);
 }
 
 /** Returns the finding of a check that has no access to the server's container. */
@@ -160,13 +160,13 @@ export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
   container && container.state !== 'running'
     ? unknown(`its container is ${container.state}`)
     : unknown(
-        "needs a look into the server's container",
-        'If it has one, with bash in it, give its engine with --docker-host',
+        "requires access to the server's container",
+        'If it runs in a container that has bash, pass its engine to --docker-host',
       );
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
 export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {
-  if (tree) return unknown(`${known}; ACLs hide a part of the tree`, 'Give credentials with --auth-file');
+  if (tree) return unknown(`${known}; ACLs hide part of the tree`, 'Pass credentials with --auth-file');
   if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;
-  return unknown(`${known}; the rest needs the whole tree`, cmd`zkd doctor --deep`);
+  return unknown(`${known}; the full check requires reading the whole tree`, cmd`zkd doctor --deep`);
 }

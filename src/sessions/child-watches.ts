@@ -107,9 +107,9 @@ function childWatchesPerSession({ sessions, childWatches, isExact }: ServerWatch
 
 function explainUnknown({ name, childWatches, isExact }: ServerWatches): string {
   if (childWatches === undefined)
-    return `the child watches on ${name} are unknown, because there is no count from "mntr". ${adviseWhitelist(['mntr'])} if it is missing there`;
+    return `The child watches on ${name} are unknown, because "mntr" returned no count. ${adviseWhitelist(['mntr'])} if it is missing there`;
   if (!isExact)
-    return `the watches on ${name} are changing, so its child watches are unknown: about ${childWatches} in total`;
+    return `The watches on ${name} are changing, so its child watches cannot be attributed: there are about ${childWatches} in total`;
   const amount = formatCount(childWatches, 'child watch', 'child watches');
   return `${name} has ${amount}, but ZooKeeper does not report which of its sessions they belong to`;
 }

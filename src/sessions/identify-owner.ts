@@ -32,7 +32,7 @@ export function identifyConnection(
   { address, establishedAtMs }: Pick<MemberConnection, 'address' | 'establishedAtMs'>,
   clients: Clients | undefined,
 ): Identification {
-  if (!clients) return unknownOwner('no container engine was asked');
+  if (!clients) return unknownOwner('no container engine was queried');
   const ip = hostOf(address);
   const running = clients.containers.filter(({ state }) => state === 'running' || state === 'paused');
   const container = running.find(({ addresses }) => addresses.includes(ip));
@@ -72,12 +72,12 @@ function explainMissingConnection(session: string | null, view: SessionsView): s
     if (first?.isRejected || view.balancers) return null;
     return first
       ? `${first.server} did not list its connections: ${first.cause}`
-      : 'not every member was asked for its connections';
+      : 'not every member was queried for its connections';
   }
   const expiry = view.expiries.get(session);
   const remainingMs = expiry === undefined ? view.timeouts.get(session) : Math.max(0, expiry - view.nowMs);
   if (remainingMs === undefined && !view.timeouts.has(session))
-    return view.hasAllSessions ? 'the session is over' : 'it has no connection';
+    return view.hasAllSessions ? 'the session has ended' : 'it has no connection';
   const remaining = typeof remainingMs === 'number' ? formatDurationMs(remainingMs) : 'the session timeout';
   return `disconnected, expires within ${remaining}`;
 }
@@ -93,7 +93,7 @@ function withDeclared(
   const id = declared?.container ?? null;
   if (observed.container !== null) {
     if (id === null || id === observed.container.id || observed.certainty === 'shared-namespace') return observed;
-    return { ...observed, cause: `the client names another container, ${id.slice(0, 12)}` };
+    return { ...observed, cause: `the client reports a different container, ${id.slice(0, 12)}` };
   }
   if (id === null)
     return observed.certainty === 'unknown' && declared ? { ...observed, certainty: 'declared' } : observed;

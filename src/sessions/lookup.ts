@@ -53,11 +53,12 @@ export async function readOwners(
     now: () => Date.now(),
   });
   for (const name of view.balancers ?? []) warn(describeBalancer(name, 'all connections, or their members'));
-  if (areSeveralEnsembles(servers)) warn('the servers are not one ensemble: "zkd doctor" shows which belong together');
+  if (areSeveralEnsembles(servers))
+    warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
   const rejecting = view.failures.filter(({ isRejected }) => isRejected).map(({ server }) => server);
   if (rejecting.length > 0)
     warn(
-      `the addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or give --admin-url`,
+      `The addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or pass --admin-url`,
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
   const ids = new Set(declared.map((owner) => owner?.container));
@@ -95,8 +96,8 @@ export async function completeReport(
   for (const { server, cause, isRejected } of view.failures)
     if (!isRejected) warn(`${server} did not list its connections: ${cause}`);
   if (!view.isComplete && view.failures.length === 0 && !view.balancers)
-    warn('not all members are named: the connections of the others are unknown');
-  if (withWatches && view.watches === null) warn(`watches are unknown: ${explainUnknownWatches(view)}`);
+    warn('The connection string does not list all members, so the connections of the others are unknown');
+  if (withWatches && view.watches === null) warn(`The watches are unknown: ${explainUnknownWatches(view)}`);
   if (!view.isComplete) onPartial();
   const declared = session.chroot === null ? await readDeclarations(session, view.ephemerals ?? new Map()) : new Map();
   return { sessions: listSessions(view, clients, declared), view };
@@ -104,7 +105,7 @@ export async function completeReport(
 
 function explainUnknownWatches({ rejectsWatches, balancers }: SessionsView): string {
   if (rejectsWatches) return 'not every member allows the four-letter word wchc';
-  return balancers ? 'behind a balancer, zkd cannot ask each member' : 'not every member has answered';
+  return balancers ? 'behind a balancer, zkd cannot query each member' : 'not every member responded';
 }
 
 /**

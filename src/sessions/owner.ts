@@ -5,7 +5,7 @@
  * - `exact`: the container had the connection's address on its own network when the connection was made
  * - `shared-namespace`: the same, but other containers share that address
  * - `gateway`: the address belongs to the engine's host: the client is a process there, or uses a published port
- * - `declared`: only the client itself says so
+ * - `declared`: the only evidence is the client's own information
  * - `unknown`: none of these
  */
 export type Certainty = 'declared' | 'exact' | 'shared-namespace' | 'gateway' | 'unknown';

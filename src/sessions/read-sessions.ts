@@ -89,7 +89,7 @@ async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Pro
     }
     return responses;
   };
-  const unattributable = new Error('it is unknown which server answers');
+  const unattributable = new Error('it is unknown which server responds');
   const lists = await repeat('cons', () => false);
   const texts = lists.filter((response) => typeof response === 'string');
   // The AdminServer of a follower lists no sessions.

@@ -10,5 +10,5 @@ export async function suggestAllowingWords(words: readonly string[], { own }: En
   const { document } = await inspectEnsemble(own.engine, own.name);
   const whitelist = extendWhitelist(document.settings.set[WHITELIST_KEY] ?? '', words);
   const command = cmd`zkd cluster up ${own.name} --set ${`${WHITELIST_KEY}=${whitelist}`}`;
-  return advice`To allow ${words.join(' and ')}, which restarts the members: ${command}`;
+  return advice`To allow ${words.join(' and ')} (this restarts the members): ${command}`;
 }

@@ -38,7 +38,7 @@ const NOTES: readonly (readonly [Condition, (servers: string) => string])[] = [
   ],
   [
     (measurement) => measurement.interval !== undefined && !measurement.sessions && !forbids(measurement, 'cons'),
-    (servers) => `Sessions are missing: they need two answers to "cons" from ${servers}.`,
+    (servers) => `Sessions are missing: measuring them takes two responses to "cons" from ${servers}.`,
   ],
   [
     hasUnattributedRequests,

@@ -22,7 +22,7 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
     return [`The sessions and reads of the ensemble's other members are missing. ${PASS_ALL_SERVERS}`];
   const isEnsemble = measurements.some((measurement) => MEMBER_MODES.includes(modeOf(measurement) ?? ''));
   if (size > 0 || !isEnsemble) return [];
-  return ['zkd cannot know whether there are other members, whose sessions and reads would be missing.'];
+  return ['zkd cannot determine whether there are other members, whose sessions and reads would be missing.'];
 }
 
 /** Returns the minimum number of members according to the metrics, or 0. Keeper reports followers, not learners. */

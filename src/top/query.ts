@@ -25,7 +25,7 @@ export function checkWord(word: string, nextArgument = ''): void {
   if (SUPPORTED_WORDS.includes(nextArgument))
     throw new ZkdError('usage', `Put "${nextArgument}" before the name of the ensemble`);
   if (word === 'stmk') {
-    throw new ZkdError('usage', 'zkd does not send "stmk": it needs a binary trace mask, and changes the server', {
+    throw new ZkdError('usage', 'zkd does not send "stmk": it requires a binary trace mask, and changes the server', {
       suggestions: ["Use the AdminServer's command set_trace_mask"],
     });
   }

@@ -103,4 +103,4 @@ function catchOutage(error: unknown): ZkdError {
 type Counters = Pick<Sample, 'metrics' | 'status' | 'isKeeper'>;
 
 const notZooKeeperError = (word: string): ZkdError =>
-  new ZkdError('zookeeper-unavailable', `its answer to "${word}" is not that of a ZooKeeper`);
+  new ZkdError('zookeeper-unavailable', `its response to "${word}" does not look like ZooKeeper's`);

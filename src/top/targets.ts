@@ -130,14 +130,14 @@ export function selectTargets(targets: readonly Target[], ids: readonly number[]
 function noSuchMemberError(targets: readonly Target[], member: number): ZkdError {
   const unidentified = targets.filter(({ id }) => id === null).map(({ address }) => address);
   if (unidentified.length > 0) {
-    const message = `zkd cannot know which server is member ${member}: there is no id from ${unidentified.join(', ')}`;
+    const message = `Cannot determine which server is member ${member}: no id was reported by ${unidentified.join(', ')}`;
     const reasons = targets.flatMap(({ idError }) => idError ?? []);
     return new ZkdError('usage', [message, ...reasons].join('\n'), {
       suggestions: ['Omit --member, and pass only that server to --connect'],
     });
   }
   const ids = targets.map(({ id }) => id).join(', ');
-  return new ZkdError('not-found', `There is no member ${member}, only ${ids}`, { details: { member } });
+  return new ZkdError('not-found', `Member ${member} does not exist: use one of ${ids}`, { details: { member } });
 }
 
 /** Returns the name of a server for messages. */

@@ -7,7 +7,7 @@ import type { Sampler } from './sample.js';
 import { explainError, type Target } from './targets.js';
 import { markHandled } from '../runtime/ignore-error.js';
 
-const BALANCER_MESSAGE = "it leads to several servers in turn. Pass each server's own address to --connect";
+const BALANCER_MESSAGE = "it is a load balancer for several servers. Pass each server's own address to --connect";
 
 export class WatchedServer {
   /** The result of the last completed sample. */
@@ -45,7 +45,7 @@ export class WatchedServer {
     this.hasUnreportedResult = false;
     if (this.measurement && isCurrent) return this.measurement;
     const waited = formatDurationMs(Math.round(performance.now() - this.requestedAtMs));
-    return measureFailure(this.target, `no complete answer after ${waited}; zkd waits up to --timeout`);
+    return measureFailure(this.target, `no complete response after ${waited}; zkd waits up to --timeout`);
   }
 
   async #measure(): Promise<Measurement> {

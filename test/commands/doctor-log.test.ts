@@ -51,7 +51,7 @@ it('names the cause when Java did not start', async () => {
 });
 
 it.each([
-  [['--log', '-'], 'has no line of a ZooKeeper server'],
+  [['--log', '-'], 'does not contain any log line'],
   [['--log', sample('disk-full'), '--deep'], '--deep requires --connect or --cluster'],
 ])('%j is a usage error', async (argv, message) => {
   const { stderr, exitCode } = await runCommand('doctor', argv, NO_ENGINE, {

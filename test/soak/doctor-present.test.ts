@@ -108,7 +108,10 @@ it('with a mounted zoo.cfg, the fixes name its lines instead of variables', asyn
   await writeFile(file, 'dataDir=/data\nclientPort=2181\n4lw.commands.whitelist=isro, stat\n');
   const server = await runPlainServers(ensembles, 1, '--volume', `${file}:/conf/zoo.cfg`);
   expect(await readDoctorFindings(['--connect', server.connect])).toMatchObject(
-    objectMatching({ monitoring: /In zoo.cfg: 4lw.commands.whitelist=isro,stat,mntr/, disk: /In zoo.cfg: autopurge/ }),
+    objectMatching({
+      monitoring: /In zoo.cfg, set 4lw.commands.whitelist=isro,stat,mntr/,
+      disk: /In zoo.cfg, set autopurge/,
+    }),
   );
 });
 

@@ -67,7 +67,11 @@ it.each([
     { disk: /^fail: .*are free/, persistence: /in memory/ },
     { disk: /^fail: .*No space left/ },
   ],
-  [['--memory', '200m', '--memory-swap', '200m'], { memory: /^warn: .*may kill/ }, { memory: /^fail: .*has killed/ }],
+  [
+    ['--memory', '200m', '--memory-swap', '200m'],
+    { memory: /^warn: .*may kill/ },
+    { memory: /^fail: .*killed it at its memory limit/ },
+  ],
   [env('ZK_SERVER_HEAP=48'), { quorum: /^warn/ }, { memory: /^fail: .*OutOfMemoryError/ }],
 ])('a server with %j, before and after large writes end it', async (options, before, after) => {
   const server = await runPlainServers(forOneTest, 1, ...options);
@@ -95,7 +99,7 @@ it('too many ephemeral znodes, watches and connections', async () => {
     server,
     {
       ephemerals: new RegExp(`^fail: .*${session.id}`),
-      watches: /^warn: 12000/,
+      watches: /^warn: there are 12000/,
       'large-znodes': /^fail: the list of children of \/ /,
     },
     '--deep',
@@ -131,7 +135,7 @@ it('a certificate near its end, by the name of the ensemble and with the files o
   ensembles.later(() => rm(folder, { recursive: true }));
   await succeed(['cluster', 'user', 'add', 'shop', '--valid', '10d', '--out', folder, '--cluster', cluster.name]);
   expect(await readDoctorFindings(['--cluster', cluster.name])).toMatchObject(
-    objectMatching({ certificates: /^warn: that of user shop expires/ }),
+    objectMatching({ certificates: /^warn: the certificate of user shop expires/ }),
   );
   const files = {
     env: {
@@ -141,7 +145,7 @@ it('a certificate near its end, by the name of the ensemble and with the files o
     },
   };
   expect(await readDoctorFindings(['--connect', cluster.connect], files)).toMatchObject(
-    objectMatching({ certificates: /^warn: that of --tls-cert/, 'open-access': /^pass: a client without/ }),
+    objectMatching({ certificates: /^warn: the certificate of --tls-cert/, 'open-access': /^pass: a client without/ }),
   );
   expect(await succeed(['cluster', 'status', '--connect', cluster.connect], files)).toMatchObject({ healthy: true });
   expect((await zkd(['cluster', 'status', '--connect', cluster.connect])).exitCode).toBe(10);

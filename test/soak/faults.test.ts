@@ -95,14 +95,14 @@ it("a command without a session fails, and zkd's own writers and probes do not c
   });
   expect(await drillScript(name, 'pause-leader,kill-leader', 'exit 3', '--wait-ready')).toMatchObject({
     exitCode: 10,
-    scenarios: Array(2).fill(failedWith('exited with 3 before it created $ZKD_DRILL_READY')) as unknown,
+    scenarios: Array(2).fill(failedWith('exited with code 3 before it created $ZKD_DRILL_READY')) as unknown,
   });
 });
 
 it('a session on a paused member counts, and so do short sessions and those older than the command', async () => {
   const name = await create(IMAGE, '--set', 'maxSessionTimeout=40000');
   expect(await drillScript(name, 'pause-follower', 'true')).toMatchObject({
-    scenarios: [failedWith('the command ended before the fault')],
+    scenarios: [failedWith('the command exited before the fault')],
   });
   const onPausedMember = `zkd lock run /job --session-timeout 40s -- sh -c '${UNTIL_HEALED}'`;
   expect(await drillScript(name, 'pause-follower,pause-majority', onPausedMember)).toMatchObject({ exitCode: 0 });
@@ -112,7 +112,7 @@ it('a session on a paused member counts, and so do short sessions and those olde
   expect(
     await drillScript(name, 'kill-leader', `touch "$ZKD_DRILL_READY"; ${UNTIL_HEALED}`, '--wait-ready'),
   ).toMatchObject({ exitCode: 0 });
-  const doubt = expect.stringContaining('only sessions older than the command') as string;
+  const doubt = expect.stringContaining('sessions older than the command') as string;
   expect(await drillScript(name, 'pause-follower', 'true')).toMatchObject({
     scenarios: [{ status: 'passed', warnings: expect.arrayContaining([doubt]) as unknown }],
   });
@@ -126,7 +126,7 @@ it('writes that are taken from one member are reported as lost', async () => {
   const { exitCode, scenarios } = await drilling;
   expect(exitCode).toBe(10);
   expect(scenarios.map(({ lost }) => Math.sign(lost ?? -1))).toEqual([0, 1]);
-  expect(scenarios[1]?.causes[0]).toMatch(new RegExp(`^member ${scenarios[1]?.members.join()} lacks \\d+`));
+  expect(scenarios[1]?.causes[0]).toMatch(new RegExp(`^member ${scenarios[1]?.members.join()} is missing \\d+`));
 });
 
 it('an interrupted drill of a secure ensemble heals; a second one is refused, and finishes a killed one', async () => {

@@ -73,7 +73,7 @@ export class LogChain {
     const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
     const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
     if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;
-    return `${changes} may be missing, as they are if a server received a snapshot`;
+    return `${changes} may be missing, which happens when a server receives a snapshot`;
   }
 
   endLog({ file, usedBytes }: LogReader, end: LogEnd): void {
@@ -81,7 +81,7 @@ export class LogChain {
     if (end.kind === 'damaged')
       this.#suspectedFault = { kind: 'loss', message: `${file} is damaged at byte ${usedBytes}: ${end.reason}` };
     if (end.kind === 'torn')
-      this.#suspectedFault = { kind: 'torn', message: `${file} ends within a record, at byte ${usedBytes}` };
+      this.#suspectedFault = { kind: 'torn', message: `${file} ends in the middle of a record, at byte ${usedBytes}` };
   }
 
   /** Returns the fault that follows the last transaction, if any. */

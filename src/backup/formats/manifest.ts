@@ -54,6 +54,6 @@ export function parseManifest(text: Uint8Array, file: string): BackupManifest {
 
 export const notABackupError = (file: string): ZkdError =>
   new ZkdError('usage', `"${file}" is not a backup made by "zkd cluster backup"`, {
-    suggestions: ["If it has a server's files, unpack it, and give the folder with --from-dir"],
+    suggestions: ["If it contains a server's files, unpack it, and pass the folder to --from-dir"],
     details: { file },
   });

@@ -42,7 +42,7 @@ export async function readSnapshot(
   const input = new RecordInput(chunks);
   try {
     const [magic] = await input.readOne((record) => [record.int(), record.int(), record.long()]);
-    if (magic !== MAGIC) throw new DamageError('it does not begin as a snapshot does');
+    if (magic !== MAGIC) throw new DamageError('it does not start with a snapshot header');
     const sessionTimeouts = await input.readMap((record) => record.int());
     const sessions = new Set(sessionTimeouts.keys());
     const acls = await input.readMap((record) => record.aclEntries());
@@ -122,7 +122,7 @@ class RecordInput {
     while (!this.#readBuffered(read)) {
       const { length } = this.#buffered;
       if (length > MAX_RECORD_BYTES || (await this.fill(2 * length + 1)) === length)
-        throw new DamageError(`the record at byte ${this.offset} has no end`);
+        throw new DamageError(`the record at byte ${this.offset} is incomplete`);
     }
   }
 

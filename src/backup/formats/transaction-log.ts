@@ -47,7 +47,7 @@ const END_OF_RECORD = 0x42;
 export const MAX_RECORD_BYTES = 256 * MIB;
 
 const damaged = (reason: string): LogEnd => ({ kind: 'damaged', reason });
-const WRONG_LENGTH = damaged('a record has a wrong length');
+const WRONG_LENGTH = damaged('a record has an invalid length');
 
 export const isAllZeros = (bytes: Uint8Array): boolean =>
   bytes.length === 0 || (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0);
@@ -98,7 +98,7 @@ export class LogReader {
     let at = 0;
     if (this.usedBytes === 0) {
       if (LOG_HEADER.compare(data, 0, 8, 0, 8) !== 0) {
-        this.end = isAllZeros(data) ? { kind: 'torn' } : damaged('it does not begin as a transaction log does');
+        this.end = isAllZeros(data) ? { kind: 'torn' } : damaged('it does not start with a transaction log header');
         return transactions;
       }
       this.usedBytes = LOG_HEADER.length;
@@ -138,7 +138,7 @@ export class LogReader {
     if (bytes > MAX_RECORD_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
     // The buffer grows in steps, so that a wrong length is detected before it fills the memory.
     else if (rest.length < bytes) this.#neededBytes = Math.min(bytes, 2 * rest.length);
-    else if (rest[bytes - 1] === END_OF_RECORD) this.end = damaged('a record has a wrong checksum');
+    else if (rest[bytes - 1] === END_OF_RECORD) this.end = damaged('a record has an invalid checksum');
     else {
       this.end = classifyUnfinishedRecord(rest.subarray(0, bytes - 1));
       this.#expectZeros(rest.subarray(bytes - 1));
@@ -147,7 +147,7 @@ export class LogReader {
 
   #expectZeros(bytes: Uint8Array): void {
     if (this.end?.kind !== 'damaged' && !isAllZeros(bytes))
-      this.end = damaged('its records break off, and more data follows');
+      this.end = damaged('unexpected data follows its last record');
   }
 }
 
@@ -188,7 +188,7 @@ function endsEarlier(record: Buffer): boolean {
  */
 function classifyUnfinishedRecord(record: Buffer): LogEnd {
   if (isAllZeros(record)) return { kind: 'reserve' };
-  if (!isAllZeros(record.subarray(0, 4))) return damaged('no record begins there');
+  if (!isAllZeros(record.subarray(0, 4))) return damaged('the data there is not a record');
   for (const end of possibleEnds(record)) if (completeRecordLength(record, end + 1) > 0) return WRONG_LENGTH;
   return endsEarlier(record) ? WRONG_LENGTH : { kind: 'torn' };
 }

@@ -51,7 +51,7 @@ export class ContainerShell {
 
   async #read(): Promise<readonly Uint8Array[]> {
     const next = await this.#output.next().finally(() => this.#signal.throwIfAborted());
-    if (next.done) throw new ZkdError('failure', 'The data cannot be read: the shell in the container has ended');
+    if (next.done) throw new ZkdError('failure', 'The data cannot be read: the shell in the container exited');
     const { stream, data } = next.value;
     if (stream === 'stderr') return [];
     const isShort = data.length < END_MARKER_BYTES;

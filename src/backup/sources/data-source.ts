@@ -82,7 +82,7 @@ export function withProgress(source: DataSource, signal: AbortSignal, onProgress
         bytes += chunk.length;
         if (performance.now() - reportedAt > 1000) {
           reportedAt = performance.now();
-          onProgress(`${formatSize(bytes)} read, at ${name}`);
+          onProgress(`${formatSize(bytes)} read, now at ${name}`);
         }
         yield chunk;
       }

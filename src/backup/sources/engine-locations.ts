@@ -58,7 +58,7 @@ export async function openContainer(name: string, root: string, context: SourceC
   const engine = await context.openEngine();
   const container = await engine.findContainer(name);
   if (!container)
-    throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: [cmd`docker ps --all`] });
+    throw new ZkdError('not-found', `Container "${name}" does not exist`, { suggestions: [cmd`docker ps --all`] });
   const location = await TemporaryStore.open(defer);
   const stepName = `search container "${name}" for data`;
   await step(context, stepName, async () => {

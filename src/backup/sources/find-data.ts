@@ -90,17 +90,20 @@ function chooseFolder(opened: OpenLocation, folder: Folder): LocatedFolder {
     const newest = [snapshotsIn(names)[0], logsSince(names, 0n).at(-1)].filter(Boolean).join(' and ');
     return `  ${formatFlag({ kind, name: nameOf(candidate) })}: up to ${newest}`;
   });
-  const heading = `There are ${FILE_KINDS[folder]}s in several places of ${describeLocation(opened)}:`;
+  const heading = `Found ${FILE_KINDS[folder]}s in several folders of ${describeLocation(opened)}:`;
   throw new ZkdError('usage', [heading, ...lines].join('\n'), {
-    suggestions: ['Name the snapshots and the logs of one server'],
+    suggestions: ['Pass the folders with the snapshots and the logs of a single server'],
     details: { candidates: paths.map(nameOf) },
   });
 }
 
 function missingFilesError(folder: Folder, locations: readonly NamedLocation[]): ZkdError {
-  const message = `There is no ${FILE_KINDS[folder]} of ZooKeeper in ${locations.map(describeLocation).join(' or ')}`;
-  if (folder === 'data') return new ZkdError('usage', message, { suggestions: ["Name the server's dataDir too"] });
+  const message = `No ZooKeeper ${FILE_KINDS[folder]} was found in ${locations.map(describeLocation).join(' or ')}`;
+  if (folder === 'data') return new ZkdError('usage', message, { suggestions: ["Also pass the server's dataDir"] });
   return new ZkdError('usage', `${message}, so the latest changes would be missing`, {
-    suggestions: ["Name the server's dataLogDir too", 'To restore without logs, name the place of the snapshots twice'],
+    suggestions: [
+      "Also pass the server's dataLogDir",
+      'To restore without logs, pass the location of the snapshots twice',
+    ],
   });
 }

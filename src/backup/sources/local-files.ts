@@ -13,7 +13,7 @@ import { takeBytes, type DataLocation, type DataSource } from './data-source.js'
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const unreadableError = (path: string, cause: unknown): ZkdError =>
-  new ZkdError('usage', `The data of ZooKeeper in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
+  new ZkdError('usage', `The ZooKeeper data in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
 
 async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
@@ -78,10 +78,10 @@ async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: st
   );
   const name = `snapshot.${(snapshot?.maxZxid ?? 0n).toString(16)}`;
   if (snapshot?.digest === computed.value) return { name };
-  const risk = 'mixes older and newer znodes, even of one transaction';
+  const risk = 'mixes older and newer znodes, even within one transaction';
   const warning =
     snapshot?.digest === undefined
-      ? `the snapshot may not be exact, and has no digest to check that: one that was written during changes ${risk}`
-      : `the snapshot is not exact: it was written during changes, and ${risk}. The server's logs would correct that`;
+      ? `The snapshot may be inconsistent, and has no digest to verify it. A snapshot that is written during changes ${risk}`
+      : `The snapshot is inconsistent: it was written during changes, and ${risk}. The server's logs would correct that`;
   return { name, warning };
 }

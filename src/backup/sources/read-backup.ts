@@ -21,7 +21,7 @@ export async function readBackup(file: string): Promise<BackupManifest> {
   const checksums = new Map<string, string>();
   let manifest: BackupManifest | undefined;
   for await (const { name, read } of withReadErrors(file, readEntries(file))) {
-    if (checksums.has(name)) throw unreadableError(file, `it has ${name} twice`);
+    if (checksums.has(name)) throw unreadableError(file, `it contains ${name} twice`);
     const hash = createHash('sha256');
     const text: Uint8Array[] = [];
     for await (const chunk of withReadErrors(file, read())) {
@@ -34,7 +34,7 @@ export async function readBackup(file: string): Promise<BackupManifest> {
   if (!manifest) throw notABackupError(file);
   const damaged = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
   if (!damaged) return manifest;
-  const reason = checksums.has(damaged.path) ? 'has another checksum than its manifest says' : 'is missing';
+  const reason = checksums.has(damaged.path) ? 'does not match the checksum in the manifest' : 'is missing';
   throw unreadableError(file, `${damaged.path} ${reason}`);
 }
 
@@ -74,9 +74,9 @@ async function* readEntries(file: string): AsyncGenerator<{ name: string; read: 
 
 /** The explanations of system errors, which do not mean that the backup is damaged. */
 const SYSTEM_ERROR_REASONS: ReadonlyMap<string, string> = new Map([
-  ['ENOENT', 'there is no such file'],
+  ['ENOENT', 'the file does not exist'],
   ['EISDIR', 'it is a folder'],
-  ['EACCES', 'you have no permission'],
+  ['EACCES', 'permission denied'],
 ]);
 
 /** Yields `parts`, and turns an error into one that says which backup cannot be read, and why. */

@@ -15,7 +15,7 @@ export async function openThroughShell(shell: ContainerShell, roots: readonly st
   for await (const chunk of shell.run(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`)) chunks.push(chunk);
   const text = Buffer.concat(chunks).toString();
   const errorLine = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
-  if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list the files of ZooKeeper: ${errorLine}`);
+  if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list ZooKeeper's data files: ${errorLine}`);
   return {
     folders: parseListing(text),
     async *read(path, size) {

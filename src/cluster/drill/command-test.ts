@@ -64,7 +64,7 @@ export class CommandTest {
     // The command may have started a program that connects later, or may use one that is connected already.
     if (isReady || !waitsForReady) return undefined;
     const cause = end
-      ? `the command exited with ${end.exitCode} before it created $ZKD_DRILL_READY`
+      ? `the command exited with code ${end.exitCode} before it created $ZKD_DRILL_READY`
       : `the command did not create $ZKD_DRILL_READY within ${formatDurationMs(timeoutMs)} (--timeout)`;
     return { exitCode: end?.exitCode ?? null, causes: [`${cause}, so the fault was not started`] };
   }
@@ -96,10 +96,10 @@ export class CommandTest {
     const untested = await this.#explainUntested();
     const causes = untested === undefined ? [] : [untested];
     if (untested === undefined && this.#command.getEnd()?.exitCode === 0)
-      this.#warn('the command has ended before the ensemble was whole again');
+      this.#warn('The command exited before the ensemble had recovered');
     const exitCode = await this.#command.finish(timeoutMs);
-    if (exitCode === null) causes.push(`the command has not ended within ${formatDurationMs(timeoutMs)}`);
-    else if (exitCode !== 0) causes.push(`the command has ended with exit code ${exitCode}`);
+    if (exitCode === null) causes.push(`the command did not exit within ${formatDurationMs(timeoutMs)}`);
+    else if (exitCode !== 0) causes.push(`the command exited with code ${exitCode}`);
     return { exitCode, causes };
   }
 
@@ -117,12 +117,12 @@ export class CommandTest {
     const { timeoutMs, waitsForReady } = this.#options;
     const goal = waitsForReady ? 'create $ZKD_DRILL_READY' : 'open a session';
     const advice = this.#adviseWaitReady();
-    this.#warn(`still waiting for the command to ${goal}, for up to ${formatDurationMs(timeoutMs)}${advice}`);
+    this.#warn(`Still waiting for the command to ${goal}, for up to ${formatDurationMs(timeoutMs)}${advice}`);
   }
 
   #adviseWaitReady(): string {
     if (this.#options.waitsForReady || !this.application.hasOldSessions) return '';
-    return '. If it tests an application that is connected already, use --wait-ready';
+    return '. If it tests an application that is already connected, use --wait-ready';
   }
 
   /** Returns why the fault has not tested the command, or undefined if it has. */
@@ -131,20 +131,20 @@ export class CommandTest {
     const { timeoutMs, waitsForReady } = this.#options;
     if (presence === 'new') return undefined;
     if (await this.#resumesAfterOutage()) {
-      this.#warn('no session was seen during the outage, but a client opened short ones before and after it');
+      this.#warn('No session was seen during the outage, but a client opened short sessions before and after it');
       return undefined;
     }
     if (presence === 'old') {
       if (!waitsForReady)
-        this.#warn('only sessions older than the command existed during the fault, and they may be unrelated to it');
+        this.#warn('Only sessions older than the command existed during the fault, and they may be unrelated to it');
       return undefined;
     }
     if (this.#hasEndedBeforeFault)
-      return `nothing was tested: the command ended before the fault and left no session. It has to work until $ZKD_DRILL_HEALED exists`;
+      return `nothing was tested: the command exited before the fault and left no session. It must keep running until $ZKD_DRILL_HEALED exists`;
     const reason =
       this.#hasTimedOut && !this.application.hasConnected
-        ? `The command opened none within ${formatDurationMs(timeoutMs)} (--timeout)`
-        : 'The command has to stay connected until $ZKD_DRILL_HEALED exists';
+        ? `The command did not open one within ${formatDurationMs(timeoutMs)} (--timeout)`
+        : 'The command must stay connected until $ZKD_DRILL_HEALED exists';
     return `nothing was tested: no application session existed during the fault. ${reason}`;
   }
 

@@ -57,10 +57,10 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   assertReachable(engine, observed);
   await rejectOtherDrill(engine, name);
   await checkStart(observed, [], context);
-  const impact = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
+  const impact = `A drill makes members of ensemble "${name}" unavailable, and its clients may lose their sessions`;
   const question = {
-    text: `${impact}. Begin?`,
-    noTerminalError: new ZkdError('usage', `${impact}: confirm that with --yes`, { suggestions: ['--yes'] }),
+    text: `${impact}. Continue?`,
+    noTerminalError: new ZkdError('usage', `${impact}: pass --yes to confirm`, { suggestions: ['--yes'] }),
     declinedError: new ZkdError('refused', 'The drill was not confirmed'),
   };
   return {
@@ -101,7 +101,7 @@ async function runScenarios(request: DrillRequest, context: DrillContext, defer:
       const hasNotRecovered = results.some((result) => hasHadFault(result) && result.wholeAfterMs === null);
       const run = async () =>
         hasNotRecovered
-          ? notRunResult(scenario, 'the ensemble is not whole')
+          ? notRunResult(scenario, 'the ensemble did not recover from an earlier scenario')
           : runWithWarnings(scenario, setup, faultContext);
       const result = await step(context, scenario.name, run, {
         title: `run scenario ${scenario.name}`,
@@ -171,7 +171,7 @@ async function tryScenario(
 ): Promise<Omit<ScenarioResult, 'warnings'>> {
   const { observed } = setup;
   if (observed.record.settings.size === 1 && needsSeveralVoters(scenario))
-    return notRunResult(scenario, 'the ensemble has one voting member');
+    return notRunResult(scenario, 'the ensemble has only one voting member');
   try {
     if (scenario.kind === 'isolate' || scenario.kind === 'expire') await requirePerl(context.engine, observed);
     return await runScenario(scenario, setup, context);
@@ -208,6 +208,6 @@ async function readLockOwner(engine: Engine, name: string): Promise<string | und
 
 const otherDrillError = (name: string): ZkdError =>
   new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
-    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${drillVolumeName(name)}`}`],
+    suggestions: [advice`If it is no longer running: ${cmd`docker volume rm ${drillVolumeName(name)}`}`],
     details: { cluster: name, reason: 'claimed' },
   });

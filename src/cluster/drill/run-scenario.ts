@@ -77,8 +77,9 @@ export const runScenario = (
 function describeWriteFailures(readResults: readonly MissingWrites[], writeLog: WriteLog): string[] {
   const causes: string[] = [];
   for (const { member, missing } of readResults) {
-    if (!missing) causes.push(`member ${member} cannot be read, so its writes are not checked`);
-    else if (missing.length > 0) causes.push(`member ${member} lacks ${missing.length} of the acknowledged writes`);
+    if (!missing) causes.push(`member ${member} could not be read, so its writes were not checked`);
+    else if (missing.length > 0)
+      causes.push(`member ${member} is missing ${missing.length} of the acknowledged writes`);
   }
   if (writeLog.acknowledgedAt.length === 0) causes.push('no write was acknowledged');
   return causes;
@@ -135,7 +136,7 @@ async function injectAndHeal(
   const evaluatedMs = hadQuorum ? outageMs : longestGap(writeLog.acknowledgedAt, healedAt, performance.now());
   if (evaluatedMs <= maxOutageMs) return { members, outageMs, wholeAfterMs, causes };
   const period = hadQuorum ? '' : ' after the fault';
-  const tooLong = `no write for ${formatDurationMs(evaluatedMs)}${period}, which is more than --max-outage`;
+  const tooLong = `no write succeeded for ${formatDurationMs(evaluatedMs)}${period}, which exceeds --max-outage`;
   return { members, outageMs, wholeAfterMs, causes: [...causes, tooLong] };
 }
 

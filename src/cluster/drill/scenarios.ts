@@ -32,7 +32,7 @@ function findScenario(name: string): Scenario {
   const scenario = SCENARIOS.find((candidate) => candidate.name === name);
   if (scenario) return scenario;
   const known = SCENARIOS.map((candidate) => candidate.name);
-  throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} is not known: choose from ${known.join(', ')}`, {
+  throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} does not exist: use one of ${known.join(', ')}`, {
     details: { known },
   });
 }

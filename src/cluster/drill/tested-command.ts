@@ -54,7 +54,7 @@ export async function startTestedCommand(
     await waitAtMost(STOP_GRACE_MS, end);
     tree.kill();
     if (tree.uncertainty !== null)
-      observer.warn(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
+      observer.warn(`${scenario}: processes that the command started may still be running: ${tree.uncertainty}`);
   });
   return {
     getEnd: () => state.end,

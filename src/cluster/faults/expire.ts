@@ -22,6 +22,7 @@ import { runThenCleanUp } from '../../runtime/rollback.js';
 import { parseDump } from '../../zookeeper/index.js';
 import { step } from '../../runtime/step-observer.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 interface ExpireRequest {
   readonly name: string;
@@ -46,7 +47,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const timeoutMs = 2 * longestSessionMs + 4 * tickTimeMs;
   const members = activeMembers(observed).map(({ id }) => id);
   const clientHosts = [...new Set(clients.map((client) => hostOf(client.address)))];
-  const stepName = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
+  const stepName = `cut off the clients until their sessions have expired, for at most ${formatDurationMs(timeoutMs)}`;
   await step(context, stepName, async () => {
     await endPartitions(engine, before.partitionContainers);
     const partition = { kind: 'expire', target: container ?? '', members, until: timestampAfter(timeoutMs) } as const;
@@ -81,7 +82,7 @@ async function chooseClients(
   const problem = container
     ? `no session from an address of container "${name}". Clients of published ports share one address, and expire together without --container`
     : 'no session that could expire';
-  throw new ZkdError('not-found', `The members of ensemble "${observed.name}" list ${problem}`, {
+  throw new ZkdError('not-found', `The members of ensemble "${observed.name}" have ${problem}`, {
     suggestions: [cmd`zkd session ls --cluster ${observed.name}`],
     details: { cluster: observed.name, reason: 'no-session' },
   });
@@ -114,11 +115,11 @@ async function verifySessionsEnded(
     const responses = await queryMembers(observed, 'dump', context);
     const dumps = responses.map(({ text }) => parseDump(text));
     if (dumps.length === 0) {
-      problem = 'No member says whether the sessions have ended';
+      problem = 'No member reports whether the sessions have expired';
       return false;
     }
     const alive = sessions.filter((session) => dumps.some(({ timeouts }) => timeouts.has(session)));
-    problem = `Still alive: session ${alive.join(', ')}`;
+    problem = `${pluralize(alive.length, 'Session')} ${alive.join(', ')} did not expire`;
     return alive.length === 0;
   };
   if (await waitUntil(haveEnded, { timeoutMs: 3000, intervalMs: 100, signal: context.signal })) return;

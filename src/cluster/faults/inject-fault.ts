@@ -68,7 +68,7 @@ async function isolate(
     throw activeFaultError(observed, existing);
   if (typeof target === 'number' && active.every(({ id }) => id !== target)) requireRunningMember(observed, target);
   if (active.length < 2)
-    throw new ZkdError('refused', `Ensemble "${name}" has no two members to isolate from each other`, {
+    throw new ZkdError('refused', `Ensemble "${name}" has fewer than two running members, so none can be isolated`, {
       details: { cluster: name, reason: 'unsupported' },
     });
   const [members] = await Promise.all([

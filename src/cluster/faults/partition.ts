@@ -20,13 +20,13 @@ export async function requirePerl(engine: Engine, observed: LocalEnsemble): Prom
   const containerByImage = new Map(activeMembers(observed).map(({ container }) => [container.imageId, container.id]));
   for (const id of containerByImage.values()) {
     if (await engine.findFile(id, PERL_PATH)) continue;
-    const message = `Image "${observed.record.image.used}" has no ${PERL_PATH}, which this fault needs`;
+    const message = `Image "${observed.record.image.used}" has no ${PERL_PATH}, which this fault requires`;
     throw new ZkdError('refused', message, { details: { cluster: observed.name, reason: 'unsupported' } });
   }
 }
 
 export function activeFaultError({ name }: LocalEnsemble, partition: Partition): ZkdError {
-  const message = `Ensemble "${name}" has the ${describePartition(partition)} until ${partition.until}: end that first`;
+  const message = `Ensemble "${name}" is affected by the ${describePartition(partition)} until ${partition.until}: heal it first`;
   return new ZkdError('refused', message, { suggestions: [cmd`zkd cluster heal ${name}`], details: { cluster: name } });
 }
 

@@ -85,17 +85,18 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     { verify, dir, keep }: { verify: boolean; dir?: string | undefined; keep?: number | undefined },
   ): void {
     if (file !== undefined && dir !== undefined)
-      throw new ZkdError('usage', 'FILE and --dir cannot be used together: with --dir, zkd names the file');
-    if (keep !== undefined && dir === undefined) throw new ZkdError('usage', '--keep needs --dir');
+      throw new ZkdError('usage', 'FILE cannot be used with --dir, which generates the file name');
+    if (keep !== undefined && dir === undefined) throw new ZkdError('usage', '--keep requires --dir');
     if (keep !== undefined && !verify)
       throw new ZkdError(
         'usage',
-        '--keep and --no-verify cannot be used together: older backups are removed only after the new one was verified',
+        '--keep cannot be used with --no-verify: older backups are removed only after the new one is verified',
       );
     if (file !== '-') return;
-    if (this.jsonEnabled()) throw new ZkdError('usage', 'With --json, stdout is for the result: give a FILE');
+    if (this.jsonEnabled())
+      throw new ZkdError('usage', 'A backup cannot be written to stdout with --json: pass a FILE');
     if (this.context.stdout.isTTY === true)
-      throw new ZkdError('usage', 'A backup cannot be shown on a terminal: give a FILE, or redirect stdout');
+      throw new ZkdError('usage', 'A backup cannot be written to a terminal: pass a FILE, or redirect stdout');
   }
 
   #showPlan({ file, removed }: BackupResult): void {

@@ -64,10 +64,12 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
     const { args, flags } = await this.parse(ClusterFault);
     const kind = MEMBER_FAULTS.find((fault) => fault === args.fault);
     const { container, for: forMs } = flags;
-    if (forMs !== undefined && kind !== 'isolate') throw new ZkdError('usage', '--for is only for the fault "isolate"');
-    if (container !== undefined && kind) throw new ZkdError('usage', '--container is only for the fault "expire"');
+    if (forMs !== undefined && kind !== 'isolate')
+      throw new ZkdError('usage', '--for can only be used with the fault "isolate"');
+    if (container !== undefined && kind)
+      throw new ZkdError('usage', '--container can only be used with the fault "expire"');
     if (!kind && args.target !== undefined)
-      throw new ZkdError('usage', 'The fault "expire" hits clients, not members', {
+      throw new ZkdError('usage', 'The fault "expire" takes no target, because it affects clients, not members', {
         suggestions: ['--container NAME'],
       });
     const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? DEFAULT_ISOLATION_MS };
@@ -86,6 +88,6 @@ function parseTarget(input = ''): FaultTarget {
   const target = /^[1-9]\d{0,2}$/.test(input) ? Number(input) : FAULT_ROLES.find((role) => role === input);
   if (target !== undefined) return target;
   const expected = 'leader, follower, majority, or the id of a member';
-  if (input === '') throw new ZkdError('usage', `No target is given: give ${expected}`);
+  if (input === '') throw new ZkdError('usage', `A target is required: use ${expected}`);
   throw invalidValue('Target', input, expected);
 }

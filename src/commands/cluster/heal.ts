@@ -22,7 +22,7 @@ A member that is still looking for its leader after 8 seconds is restarted, beca
     const parsed = await this.parse(ClusterHeal);
     const name = this.requireClusterName(parsed);
     const result = await heal({ name, timeoutMs: parsed.flags.timeout }, await this.upContext(parsed.flags));
-    this.print(`${name}: ready; ${result.changed ? result.steps.join('; ') : 'there was no fault'}`);
+    this.print(`${name}: ready; ${result.changed ? result.steps.join('; ') : 'no fault was found'}`);
     return result;
   }
 }

@@ -72,7 +72,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
       found = await unlessAborted(identifySlowTargets(found, probe, { timeoutMs: flags.timeout, signal }), signal);
     const targets = selectTargets(found, ids);
     for (const { address } of targets.filter(({ isBalanced }) => isBalanced))
-      this.printWarning(`${address} leads to several servers in turn, and only one of them gets the word`);
+      this.printWarning(`${address} is a load balancer for several servers, and only one of them receives "${word}"`);
     const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
@@ -80,7 +80,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     await this.#printResponses(members);
     await this.#reportFailures(result, ensemble);
     if (word.startsWith('wch'))
-      this.printInfo(`"${word}" leaves out child watches. zk_watch_count in "mntr" includes them.`);
+      this.printInfo(`"${word}" does not list child watches. zk_watch_count in "mntr" includes them.`);
     if (this.isChanging) this.printInfo(this.withTarget(`Sent "${word}"`));
     return result;
   }
@@ -107,7 +107,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
 async function noResponseError(result: QueryResult, ensemble: Ensemble): Promise<ZkdError> {
   const { word, members } = result;
   const isForbidden = members.every(({ status }) => status === 'not-allowed');
-  const message = [`No member has answered "${word}"`, ...members.map(describeFailure)].join('\n');
+  const message = [`No member responded to "${word}"`, ...members.map(describeFailure)].join('\n');
   return new ZkdError(isForbidden ? 'denied' : 'zookeeper-unavailable', message, {
     suggestions: await suggestFixes(result, ensemble),
     details: { word, members },

@@ -119,10 +119,13 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     const cluster = flags['from-cluster'];
     const from = cluster === undefined ? dataOriginOf(locations) : { cluster };
     if (from && name !== undefined)
-      throw new ZkdError('usage', 'Give either a FILE, or flags that say where the data is');
+      throw new ZkdError(
+        'usage',
+        'FILE cannot be used with --from-cluster, --from-dir, --from-volume or --from-container',
+      );
     if (from) return { from, argument: file };
     if (file !== undefined) return { from: { file }, argument: name };
-    throw new ZkdError('usage', 'No backup is named', { suggestions: [cmd`zkd cluster restore FILE`] });
+    throw new ZkdError('usage', 'No backup was specified', { suggestions: [cmd`zkd cluster restore FILE`] });
   }
 
   #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
@@ -134,7 +137,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     this.print([
       ...renderUp({ cluster, changed, outages }, this.style.stdout),
       data,
-      ...(saved === null ? [] : [`the data before: ${saved}`]),
+      ...(saved === null ? [] : [`backup of the previous data: ${saved}`]),
     ]);
     this.suggestNext(cmd`zkd cluster status ${cluster.name}`);
   }

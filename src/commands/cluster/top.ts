@@ -48,7 +48,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
     const finished = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {
       const loads = await watchLoad({
-        ...this.inspectorOptions(flags, 'the containers of sessions are unknown'),
+        ...this.inspectorOptions(flags, 'The containers of the sessions are unknown'),
         findEnsemble: () => this.findEnsemble(flags),
         intervalMs: flags.interval,
         count: flags.count ?? Infinity,

@@ -23,7 +23,7 @@ function parseSession(input: string): string[] {
   if (candidateIds.length > 0) return candidateIds;
   throw new ZkdError(
     'usage',
-    `${JSON.stringify(input)} is not a session id: give it in hex, as "zkd session ls" prints it, or in decimal`,
+    `${JSON.stringify(input)} is not a session id: pass it in hex, as "zkd session ls" prints it, or in decimal`,
   );
 }
 
@@ -57,12 +57,12 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
     const [entry] = args.id.flatMap((candidateId) => sessions.filter((session) => session.id === candidateId));
     const id = entry?.id ?? args.id[0] ?? '';
     if (!entry && !view.hasAllSessions)
-      throw new ZkdError('partial', `zkd cannot know whether session ${id} exists: no server lists all sessions`, {
+      throw new ZkdError('partial', `Cannot determine whether session ${id} exists: no server lists all sessions`, {
         details: { session: id },
-        suggestions: ['Add dump to 4lw.commands.whitelist, or give the --admin-url of the leader'],
+        suggestions: ['Add dump to 4lw.commands.whitelist, or pass the --admin-url of the leader'],
       });
     if (!entry) {
-      throw new ZkdError('not-found', `There is no session ${id}`, {
+      throw new ZkdError('not-found', `Session ${id} does not exist`, {
         details: { session: id },
         suggestions: [cmd`zkd session ls`],
       });
@@ -87,7 +87,7 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
       ['Owner', describeOwner(owner)],
       ['Container', owner.container ? `${owner.container.id.slice(0, 12)} ${owner.container.image}` : '-'],
       ['Job', owner.declared?.job ?? '-'],
-      ['Note', containerGone ? style.bad('its container does not run any more') : '-'],
+      ['Note', containerGone ? style.bad('its container is no longer running') : '-'],
       ...listRows('Ephemerals', ephemeralPaths ?? ['not known']),
       ...(watchedPaths === null ? [] : listRows('Watches', [...watchedPaths, ...describeChildWatches(childWatches)])),
     ];

@@ -16,11 +16,12 @@ import {
 } from '../finding.js';
 import { hostOf } from '../../sessions/index.js';
 import { bufferLimit, suggestLargerBuffer } from './tree.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 const MAX_USUAL_WATCHES = 10_000;
 
 export const checkConnections = checkEachServer((server) => {
-  if (server.isKeeper) return pass('Keeper has no limit for one address');
+  if (server.isKeeper) return pass('Keeper has no connection limit per address');
   if (!server.status && !server.isAtLimit) return NO_RESPONSE;
   const limit = numericSetting(server, 'maxClientCnxns');
   if (!server.connections || limit === undefined)
@@ -41,27 +42,27 @@ export const checkConnections = checkEachServer((server) => {
   const rejected = server.ownSession && server.interval?.increase('connection_rejected');
   if (rejected)
     return warn(
-      `it rejected ${rejected} connections of other clients during the check`,
+      `it rejected ${formatCount(rejected, 'connection')} of other clients during the check`,
       ...(limit > 0 ? fixes : ['Look for a client that does not close its sessions, or raise maxCnxns']),
     );
-  return pass(limit === 0 ? 'no limit for one address' : `no address is near its limit of ${limit}`);
+  return pass(limit === 0 ? 'there is no connection limit per address' : `no address is near its limit of ${limit}`);
 });
 
 export const checkWatches = checkEachServer((server) => {
   const count = metricOf(server, 'watch_count');
   if (count === undefined) return unknownWithoutWord(server, 'mntr');
   return count > MAX_USUAL_WATCHES
-    ? warn(`${count} watches, which is normal only for some systems`, cmd`zkd session ls --watches`)
-    : pass(`at most ${MAX_USUAL_WATCHES}`);
+    ? warn(`there are ${count} watches, which is unusually many for most systems`, cmd`zkd session ls --watches`)
+    : pass(`there are at most ${MAX_USUAL_WATCHES} watches`);
 });
 
 export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
   const key = server.isKeeper ? 'session_timeout_ms' : 'maxSessionTimeout';
   const longestMs = numericSetting(server, key) ?? server.ownSession?.longestTimeoutMs;
   if (longestMs === undefined) return unknownWithoutWord(server, 'conf');
-  const longest = `the longest timeout, ${formatDurationMs(longestMs)}`;
+  const longest = `the maximum timeout of ${formatDurationMs(longestMs)}`;
   if (!server.connections)
-    return { ...unknownWithoutWord(server, 'cons'), message: `needs "cons" to see who has got ${longest}` };
+    return { ...unknownWithoutWord(server, 'cons'), message: `requires "cons" to see which sessions have ${longest}` };
   const [first, ...others] = server.connections.filter(({ timeoutMs }) => timeoutMs === longestMs);
   if (!first) return pass(`no session has ${longest}`);
   const more = others.length > 0 ? ` and ${others.length} more` : '';
@@ -72,8 +73,8 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
     : suggestSetting(server, key, longer);
   // Only a leader expires sessions.
   const expired = Math.max(...servers.map((member) => metricOf(member, 'stale_sessions_expired') ?? 0));
-  const effect = expired > 0 ? `; sessions that have expired since the start: ${expired}` : '';
-  return warn(`${sessions} got ${longest}, and may have asked for more${effect}`, fix);
+  const effect = expired > 0 ? `; ${formatCount(expired, 'session')} expired since the server started` : '';
+  return warn(`${sessions} got ${longest}, and may have requested more${effect}`, fix);
 });
 
 /** Checks the total size of each session's ephemeral paths, which must fit into the one transaction that closes it. */
@@ -83,9 +84,9 @@ export const checkEphemerals: Check = (facts) => {
   const limit = bufferLimit(facts);
   if (bytes <= limit / 2)
     return facts.ephemeralBytes || facts.tree?.isComplete
-      ? pass(`the paths of no session exceed ${formatSize(limit / 2)}`)
-      : unknownWithoutTree(facts, 'no server answers "dump"');
-  const message = `the paths of session ${session} have ${formatSize(bytes)}: beyond jute.maxbuffer, its end can stop all servers`;
+      ? pass(`no session has more than ${formatSize(limit / 2)} of ephemeral paths`)
+      : unknownWithoutTree(facts, 'no server responds to "dump"');
+  const message = `session ${session} has ${formatSize(bytes)} of ephemeral paths: if they exceed jute.maxbuffer, closing it can stop all servers`;
   const report = bytes > limit ? fail : warn;
-  return report(message, 'Delete its znodes before it ends, or:', ...suggestLargerBuffer(facts, bytes));
+  return report(message, "Delete the session's znodes before it ends, or:", ...suggestLargerBuffer(facts, bytes));
 };

@@ -27,8 +27,8 @@ import { formatCount } from '../../runtime/text/plural.js';
 
 const RECENT_ELECTION_MS = 300_000;
 const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s';
-const LIST_ALL_MEMBERS = 'Name all members with --connect';
-const NEEDS_LEADER_METRICS = unknown('needs the figures of the leader', LIST_ALL_MEMBERS);
+const LIST_ALL_MEMBERS = 'Pass all members to --connect';
+const NEEDS_LEADER_METRICS = unknown('requires the metrics of the leader', LIST_ALL_MEMBERS);
 
 /** Lists each cause once, prefixed with the servers that have it. */
 export function describeCauses(servers: readonly ServerFacts[]): string {
@@ -64,7 +64,7 @@ function explainFailure(server: ServerFacts, facts: Facts): Explanation {
   if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };
   if (probedCause.includes(logged.cause)) return { ...logged, cause: probedCause };
   // If the port does not respond, the cause from the probes is only a guess, so the log replaces it.
-  const state = server.isLooking || server.status ? probedCause : 'it does not answer';
+  const state = server.isLooking || server.status ? probedCause : 'it does not respond';
   return { ...logged, cause: `${state}, and its log shows that ${logged.cause}` };
 }
 
@@ -106,8 +106,9 @@ function checkVoterCount({ servers, voters }: Facts): Finding {
   const size = Math.max(voters + 1, 3);
   const growth = { flags: ['--size', String(size), '--yes'], general: `Run ${size} voting members` };
   const fixes = servers.slice(0, 1).map((server) => suggestChange(server, growth));
-  if (voters < 3) return warn(`with ${formatCount(voters, 'voting member')}, none may fail`, ...fixes);
-  if (voters % 2 === 0) return warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...fixes);
+  if (voters < 3)
+    return warn(`with ${formatCount(voters, 'voting member')}, the ensemble tolerates no failure`, ...fixes);
+  if (voters % 2 === 0) return warn(`${voters} voting members tolerate no more failures than ${voters - 1}`, ...fixes);
   return pass(message);
 }
 
@@ -115,11 +116,11 @@ export const checkNonMembers: Check = ({ servers, nonMembers: found }) => {
   if (found && found.count > 0) return warn(describeNonMembers(found), found.fix);
   const leader = servers.find(isLeader);
   if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
-  if (found) return pass('the leader counts no follower or observer beyond its members');
+  if (found) return pass('the leader has no followers or observers other than its members');
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
   if (!leader) return NEEDS_LEADER_METRICS;
   return leader.metrics
-    ? unknown('needs one leader that lists its members and followers')
+    ? unknown('requires a single leader that lists its members and followers')
     : unknownWithoutWord(leader, 'mntr');
 };
 
@@ -127,7 +128,7 @@ export const checkWrites = checkEachServer((server, facts) => {
   if (server.loginError !== undefined)
     return warn(
       `it commits writes, but rejects your credentials: ${server.loginError}`,
-      'Check ZKD_AUTH or --auth-file, and see "log"',
+      'Check ZKD_AUTH or --auth-file, and see the check "log"',
     );
   const writeMs = server.ownSession?.writeMs ?? 0;
   if (writeMs >= SLOW_WRITE_MS)
@@ -143,21 +144,21 @@ export const checkWrites = checkEachServer((server, facts) => {
     );
   if (!server.status?.mode || server.isAtLimit) return NO_RESPONSE;
   return fail(
-    `it reports mode ${server.status.mode}, but commits no write in time`,
+    `it reports mode ${server.status.mode}, but did not commit a write in time`,
     ...suggestRepairs(facts, [server]),
   );
 });
 
-const NO_RECENT_ELECTION = pass('none in the last five minutes, apart from the start');
+const NO_RECENT_ELECTION = pass('no election in the last five minutes, apart from the one at startup');
 
 export const checkElections = checkEachServer((server, { servers }) => {
-  if (server.status?.mode === 'standalone') return pass('a single server has none');
+  if (server.status?.mode === 'standalone') return pass('a single server has no elections');
   const fixes = [
     'Unless members were restarted, look at "slow-disk" and "load", or allow more time:',
     suggestSetting(server, 'syncLimit', 2 * (numericSetting(server, 'syncLimit') ?? 5), 'ZOO_SYNC_LIMIT'),
   ];
   const epochs = new Set(server.samples.map(({ zxid }) => epochOf(zxid ?? 0n)));
-  if (epochs.size > 1) return warn('there was one during the check', ...fixes);
+  if (epochs.size > 1) return warn('there was an election during the check', ...fixes);
   const count = metricOf(server, 'looking_count');
   const [agoMs] = servers.flatMap((other) => metricOf(other, 'leader_uptime') ?? []);
   if (count === undefined) return unknownWithoutWord(server, 'mntr');
@@ -165,8 +166,8 @@ export const checkElections = checkEachServer((server, { servers }) => {
   if (agoMs === undefined) return NEEDS_LEADER_METRICS;
   if (agoMs >= RECENT_ELECTION_MS) return NO_RECENT_ELECTION;
   const expired = metricOf(server, 'stale_sessions_expired') ?? 0;
-  const effect = expired > 0 ? `; expired sessions: ${expired}` : '';
-  return warn(`${count} since its start, the last ${formatDurationMs(agoMs)} ago${effect}`, ...fixes);
+  const effect = expired > 0 ? `; ${formatCount(expired, 'session')} expired` : '';
+  return warn(`${count} elections since it started, the last one ${formatDurationMs(agoMs)} ago${effect}`, ...fixes);
 });
 
 /** Returns the peak of a metric, or else its average: the Prometheus provider drops its quantiles after ten minutes. */
@@ -176,18 +177,18 @@ function longestDurationOf({ metrics }: ServerFacts, name: string): number | und
 }
 
 export const checkCatchUp = checkEachServer((server, { servers }) => {
-  if (server.status?.mode === 'standalone') return pass('a single server need not');
+  if (server.status?.mode === 'standalone') return pass('a single server does not have to catch up');
   const initLimit = numericSetting(server, 'initLimit') ?? 10;
   const raiseLimit = suggestSetting(server, 'initLimit', 3 * initLimit, 'ZOO_INIT_LIMIT');
   if (server.isLooking && servers.some(({ hasCommitted }) => hasCommitted))
-    return warn('it does not join the leader', 'If its log shows timeouts while it gets the data:', raiseLimit);
+    return warn('it does not join the leader', 'If its log shows timeouts while it syncs with the leader:', raiseLimit);
   const syncMs = longestDurationOf(server, 'follower_sync_time');
   const limitMs = tickLimitMs(server, 'initLimit');
   if (syncMs === undefined || limitMs === undefined)
     return unknownWithoutWord(server, syncMs === undefined ? 'mntr' : 'conf');
   const tookMs = Math.max(syncMs, longestDurationOf(server, 'dbinittime') ?? 0);
-  const allowed = `of the ${formatDurationMs(limitMs)} that are allowed`;
+  const allowed = `of the allowed ${formatDurationMs(limitMs)}`;
   return tookMs > limitMs / 2
-    ? warn(`getting the data took ${formatDurationMs(tookMs)} ${allowed}`, raiseLimit)
-    : pass(`getting the data took less than half ${allowed}`);
+    ? warn(`loading and syncing the data took ${formatDurationMs(tookMs)} ${allowed}`, raiseLimit)
+    : pass(`loading and syncing the data took less than half ${allowed}`);
 });

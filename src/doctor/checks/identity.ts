@@ -15,9 +15,10 @@ import {
   isNoResponse,
 } from '../finding.js';
 import { describeCauses } from './ensemble.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 const USE_SAME_SERVER_LINES =
-  'Give all members the same server.N lines (ZOO_SERVERS), or name only the servers of one ensemble';
+  'Use the same server.N lines (ZOO_SERVERS) on all members, or pass only the servers of one ensemble';
 
 export const checkOneEnsemble: Check = ({ servers, identity }) => {
   const { ensembles, balancers } = identity ?? { ensembles: [], balancers: [] };
@@ -41,13 +42,13 @@ export const checkOneEnsemble: Check = ({ servers, identity }) => {
       withMemberList.map(({ name, members }) => `${name} lists ${members}`).join('; '),
       USE_SAME_SERVER_LINES,
     );
-  if (leaders[0]?.status?.mode === 'standalone') return pass('a single server');
+  if (leaders[0]?.status?.mode === 'standalone') return pass('there is only one server');
   if (withMemberList.length < servers.length) return unknown('not every server lists its members');
   const isVerified =
     !identity || servers.length + balancers.length === 1 || (ensembles?.[0]?.length ?? 0) >= servers.length;
   return isVerified
-    ? pass(`all list the members ${withMemberList[0]?.members}`)
-    : unknown(`all list the members ${withMemberList[0]?.members}, but their writes could not be compared`);
+    ? pass(`all servers list the members ${withMemberList[0]?.members}`)
+    : unknown(`all servers list the members ${withMemberList[0]?.members}, but their writes could not be compared`);
 };
 
 /** The checks whose evidence does not depend on which server responds. */
@@ -63,7 +64,7 @@ export function explainBalancers(id: string, finding: Finding, { servers, identi
     servers.length > 0 && servers.every(({ name }) => balancers.some((balancer) => balancer.name === name));
   if (!isOnlyBalancers || finding.status !== 'unknown') return finding;
   if (SERVER_INDEPENDENT_CHECKS.includes(id) && !isNoResponse(finding)) return finding;
-  return unknown('the address reaches another server with each connection', PASS_EACH_SERVER);
+  return unknown('the address reaches a different server with each connection', PASS_EACH_SERVER);
 }
 
 export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, chroot }) => {
@@ -72,12 +73,12 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
   const fix =
     identity && !identity.ensembles
       ? 'Check that the servers are members of the same ensemble'
-      : 'Stop the member that is wrong, move its folders version-2 away, and start it';
+      : 'Stop the member with the wrong data, move its version-2 folders aside, and start it again';
   if (differing.length > 0) return fail(describeCauses(differing), ...(statusFixes.length > 0 ? statusFixes : [fix]));
   const [orphan] = orphans ?? [];
   if (orphans && orphan !== undefined)
     return fail(
-      `ephemeral znodes without a session: ${orphans.length}, such as ${orphan}`,
+      `found ${formatCount(orphans.length, 'ephemeral znode')} without a session, such as ${orphan}`,
       suggestRemoval(orphan, chroot),
     );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');

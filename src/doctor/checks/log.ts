@@ -26,8 +26,8 @@ const NOTHING_FOUND = `no known problem was logged in the last ${RECENT_LOG_MS /
 export const checkLog = checkEachServer((server, facts) => {
   if (!server.log)
     return unknown(
-      "needs the server's log",
-      'Give the engine of its container with --docker-host, or save the log to a file and pass it with --log',
+      "requires the server's log",
+      'Pass the engine of its container to --docker-host, or save the log to a file and pass it with --log',
     );
   const findings = server.log.findings.map((found) => evaluate(found, suggestFixes(found, server, facts)));
   if (findings.length > 0) return combineFindings(findings);
@@ -40,21 +40,21 @@ export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
     // At log level WARN, a successful start looks like the first part of one that fails again.
     if (state === undefined && found.explainsOutage && found.precedesLastStart)
       return warn(
-        `before its last start, ${found.cause}; the log does not show whether it serves now`,
+        `before its last start, ${found.cause}; the log does not show whether it is serving now`,
         found.fix.general,
       );
     return evaluate(found, [found.fix.general]);
   });
   if (findings.some(({ explainsOutage }) => explainsOutage)) return combineFindings(evaluated);
   if (state === 'stopped' || state === 'not-serving') {
-    const ending = state === 'stopped' ? 'has exited' : 'does not serve';
+    const ending = state === 'stopped' ? 'has exited' : 'is not serving';
     const message = `the server ${ending} at the end of its log, which does not show why`;
     return combineFindings([warn(message, 'Check the logs of the other members too'), ...evaluated]);
   }
   if (evaluated.length > 0) return combineFindings(evaluated);
   if (state === 'serving') return pass(`${NOTHING_FOUND} of the log`);
   return unknown(
-    'the log has no known problem, but does not show whether the server serves',
+    'the log has no known problem, but does not show whether the server is serving',
     'Save more of the log, at level INFO, or query the server with --connect',
   );
 }

@@ -20,7 +20,7 @@ import { reportsFullDisk, reportsFullHeap } from './log.js';
 import { MIB } from '../../runtime/bytes.js';
 
 export const checkDisk = checkEachServer((server) => {
-  const freeSpaceFix = 'Make room on the disk of the data';
+  const freeSpaceFix = 'Free up space on the disk that holds the data';
   if (!server.hasCommitted && reportsFullDisk(server))
     return fail('its log says "No space left on device"', freeSpaceFix);
   if (!server.disks) return unknownWithoutContainer(server);
@@ -28,7 +28,7 @@ export const checkDisk = checkEachServer((server) => {
     const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
     const message = `${folder} is ${percent} % full, ${formatSize(freeBytes)} are free`;
     if (freeBytes < 128 * MIB) return fail(message, freeSpaceFix);
-    return percent > 80 ? warn(message, freeSpaceFix) : pass('at most 80 % full');
+    return percent > 80 ? warn(message, freeSpaceFix) : pass('the disk is at most 80 % full');
   });
   const purge = suggestSetting(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
   return combineFindings([
@@ -53,7 +53,7 @@ export const checkPersistence = checkEachServer((server, { statusFixes }) => {
   const volumes = volatileDisks.map(({ folder }) => `--volume NAME:${folder}`).join(' ');
   const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
   return warn(
-    `a new container loses data: ${locations.join(', ')}`,
+    `recreating the container would lose data: ${locations.join(', ')}`,
     container.labels['zkd.cluster']
       ? 'Restore a backup into an ensemble without --ephemeral'
       : `Copy the files to named volumes, and create the container with ${volumes}`,
@@ -94,16 +94,17 @@ export const checkMemory = checkEachServer((server) => {
   const limit = container?.memoryBytes ?? 0;
   const largerHeap = suggestLargerHeap(server, heap);
   const largerLimit = suggestLargerLimit(server, limit, heap);
-  if (container?.outOfMemory) return fail(`the engine has killed it at its limit of ${formatSize(limit)}`, largerLimit);
+  if (container?.outOfMemory)
+    return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
   if (reportsFullHeap(server)) {
     const report = server.hasCommitted ? warn : fail;
-    return report('its log has an OutOfMemoryError', largerHeap);
+    return report('its log shows an OutOfMemoryError', largerHeap);
   }
   if (maxHeap && usedHeap > 0.8 * maxHeap)
     return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
   if (!container || heap === undefined) return unknownWithoutContainer(server);
-  const limitText = limit === 0 ? 'no limit' : `a limit of ${formatSize(limit)}`;
-  const message = `a heap of ${formatSize(heap)}, and ${limitText}`;
+  const limitText = limit === 0 ? 'no memory limit' : `a memory limit of ${formatSize(limit)}`;
+  const message = `it has a heap of ${formatSize(heap)} and ${limitText}`;
   const isLimitTight = limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES;
   return isLimitTight ? warn(`${message}: the engine may kill it`, largerLimit) : pass(message);
 });
@@ -112,7 +113,7 @@ export const checkFileDescriptors = checkEachServer((server) => {
   const open = metricOf(server, 'open_file_descriptor_count');
   const limit = metricOf(server, 'max_file_descriptor_count');
   if (open === undefined || limit === undefined || open < 0 || limit <= 0) return unknownWithoutWord(server, 'mntr');
-  if (open < 0.8 * limit) return pass('less than 80 % are in use');
+  if (open < 0.8 * limit) return pass('less than 80 % of the file descriptors are in use');
   const higherLimit = Math.max(65_536, 4 * limit);
   const report = open >= 0.95 * limit ? fail : warn;
   return report(

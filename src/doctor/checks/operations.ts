@@ -29,10 +29,10 @@ export const checkOpenAccess = checkEachServer((server) => {
   if (!isExposed)
     return unknown(
       'any client can write, and it is unknown whether other machines reach it',
-      'Name the server by its address on the network',
+      "Pass the server's network address to --connect",
     );
   const general =
-    'Publish the port on 127.0.0.1 only, close it with a firewall, or demand TLS with client certificates';
+    'Publish the port on 127.0.0.1 only, close it with a firewall, or require TLS with client certificates';
   return warn(
     'every machine that reaches its port can write, without credentials',
     suggestChange(server, { flags: ['--secure'], general }),
@@ -52,8 +52,8 @@ export const checkCertificates: Check = ({ certificates, servers, nowMs }) => {
   const unreachable = servers.filter(({ status }) => !status);
   const serverFindings = unreachable.map(({ name, causeKind }) =>
     causeKind === 'certificate-expired'
-      ? fail(`that of ${name} has expired`, 'Renew it')
-      : unknown(`${name} has shown none`),
+      ? fail(`the certificate of ${name} has expired`, 'Renew the certificate')
+      : unknown(`${name} did not present a certificate`),
   );
   return combineFindings([...serverFindings, ...certificates.map((certificate) => checkExpiry(certificate, nowMs))]);
 };
@@ -61,9 +61,9 @@ export const checkCertificates: Check = ({ certificates, servers, nowMs }) => {
 function checkExpiry({ subject, expiresAt, fix }: Certificate, nowMs: number): Finding {
   const remainingMs = Date.parse(expiresAt) - nowMs;
   const day = expiresAt.slice(0, 10);
-  if (remainingMs < 0) return fail(`that of ${subject} has expired on ${day}`, fix);
-  if (remainingMs < EXPIRY_WARNING_MS) return warn(`that of ${subject} expires on ${day}`, fix);
-  return pass('none expires within 30 days');
+  if (remainingMs < 0) return fail(`the certificate of ${subject} expired on ${day}`, fix);
+  if (remainingMs < EXPIRY_WARNING_MS) return warn(`the certificate of ${subject} expires on ${day}`, fix);
+  return pass('no certificate expires within 30 days');
 }
 
 export const checkSecurity: OptionalCheck = ({ security: warnings }) => {
@@ -91,16 +91,16 @@ const DATA_LOSS_BUGS = [
 
 export const checkRelease = checkEachServer((server) => {
   const { version, mode } = server.status ?? {};
-  if (!version) return server.status ? unknown('it names no release of ZooKeeper') : NO_RESPONSE;
+  if (!version) return server.status ? unknown('it does not report a ZooKeeper version') : NO_RESPONSE;
   const bugs = DATA_LOSS_BUGS.filter(
     ({ from, fixed }) =>
       mode !== 'standalone' && compareVersions(version, from) >= 0 && compareVersions(version, fixed) < 0,
   );
   if (bugs.length === 0)
-    return pass(`zkd knows of no loss of data in ${version}${mode === 'standalone' ? ' as a single server' : ''}`);
+    return pass(`no data-loss bug is known in ${version}${mode === 'standalone' ? ' as a single server' : ''}`);
   const issues = bugs.map(({ id }) => `ZOOKEEPER-${id}`).join(', ');
   return warn(
-    `a member of ${version} can lose writes in rare cases (${issues})`,
+    `a member running ${version} can lose writes in rare cases (${issues})`,
     suggestChange(server, {
       flags: ['--image', 'zookeeper:3.9', '--pull', 'always'],
       general: 'Upgrade to 3.9.4 or later',
@@ -110,11 +110,9 @@ export const checkRelease = checkEachServer((server) => {
 
 export const checkMonitoring = checkEachServer((server) => {
   const { rejectedWords } = server;
-  const missingWords = `the whitelist lacks ${rejectedWords.join(', ')}`;
+  const missingWords = `the whitelist does not allow ${rejectedWords.join(', ')}`;
   if (rejectedWords.includes('mntr'))
-    return warn(`${missingWords}, so most exporters and Solr's status page see nothing`, suggestWhitelist(server));
+    return warn(`${missingWords}, so most exporters and Solr's status page get no data`, suggestWhitelist(server));
   if (!server.status || !server.metrics) return NO_RESPONSE;
-  return pass(
-    rejectedWords.length > 0 ? `"mntr" is answered; ${missingWords}, which Solr needs` : '"mntr" is answered',
-  );
+  return pass(rejectedWords.length > 0 ? `"mntr" is allowed; ${missingWords}, which Solr needs` : '"mntr" is allowed');
 });

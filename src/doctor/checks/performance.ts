@@ -24,7 +24,7 @@ const RECENT_START_MS = 600_000;
 const MAX_QUEUE_LENGTH = 10;
 /** The minimum number of requests for a meaningful average. Fewer may be just the doctor's own. */
 const MIN_REQUESTS = 10;
-const USE_FASTER_DISK = 'Give the transaction logs (dataLogDir) a fast disk of their own';
+const USE_FASTER_DISK = 'Put the transaction logs (dataLogDir) on a fast, dedicated disk';
 
 /** Returns the peak of a metric, unless it may be old: a maximum is not reset until the server restarts. */
 function findRecentPeak(server: ServerFacts, name: string): number | undefined {
@@ -48,7 +48,8 @@ export const checkSlowDisk = checkEachServer((server) => {
   if (recentMs >= LONG_STALL_MS)
     return reportSlowFsync(server, `a recent fsync took ${formatDurationMs(recentMs)}`, recentMs);
   const longestMs = metrics.peak('fsynctime') ?? 0;
-  const history = longestMs >= LONG_STALL_MS ? `; the longest since its start took ${formatDurationMs(longestMs)}` : '';
+  const history =
+    longestMs >= LONG_STALL_MS ? `; the longest since the server started took ${formatDurationMs(longestMs)}` : '';
   if (averageMs !== undefined) return pass(`an fsync now takes less than ${SLOW_FSYNC_MS} ms${history}`);
   // With forceSync=no, a server commits without any fsync.
   if (interval && server.ownSession) return pass(`writes were committed without a slow fsync${history}`);
@@ -91,7 +92,7 @@ function describeOverload({ interval, samples, status }: ServerFacts): string | 
   if (waiting > MAX_QUEUE_LENGTH) return `${waiting} or more requests are waiting in each of ${samples.length} samples`;
   const sinceStartMs = status?.latencyMs?.avg ?? 0;
   if (latencyMs === undefined && sinceStartMs > SLOW_REQUEST_MS)
-    return `requests have taken ${formatDurationMs(sinceStartMs)} on average since its start`;
+    return `requests have taken ${formatDurationMs(sinceStartMs)} on average since the server started`;
   return undefined;
 }
 

@@ -12,7 +12,7 @@ function checkSource({ analysis, memberIds }: SavedLog): Finding {
   const finding = checkSavedLog(analysis);
   if (memberIds.length <= 1 || finding.status !== 'pass') return finding;
   return unknown(
-    `the log mixes lines with the ids ${memberIds.join(', ')}, so one server may hide the fault of another`,
+    `the log mixes lines from servers with the ids ${memberIds.join(', ')}, so one server may hide the fault of another`,
     'Save one file for each server, or use "kubectl logs --prefix"',
   );
 }

@@ -48,11 +48,11 @@ export const checkLargeZnodes: Check = (facts) => {
   const { tree, servers } = facts;
   const limit = bufferLimit(facts);
   const maxResponseBytes = Math.max(...servers.map((server) => metricOf(server, 'max_client_response_size') ?? 0));
-  const describeSize = (bytes: number): string => `${bytes} bytes, of a jute.maxbuffer of ${limit}`;
+  const describeSize = (bytes: number): string => `${bytes} bytes, and jute.maxbuffer is ${limit}`;
   if (!tree)
     return maxResponseBytes > 0.8 * limit
-      ? warn(`an answer had ${describeSize(maxResponseBytes)}`, cmd`zkd doctor --deep`)
-      : unknownWithoutTree(facts, 'no large answer is known');
+      ? warn(`a response had ${describeSize(maxResponseBytes)}`, cmd`zkd doctor --deep`)
+      : unknownWithoutTree(facts, 'no large response was reported');
   const nearLimit = [
     { part: 'data', ...tree.largestData },
     { part: 'list of children', ...tree.largestList },
@@ -60,19 +60,19 @@ export const checkLargeZnodes: Check = (facts) => {
   if (nearLimit.length === 0)
     return tree.isComplete
       ? pass('no data and no list of children is near jute.maxbuffer')
-      : unknownWithoutTree(facts, 'none was seen');
+      : unknownWithoutTree(facts, 'no large znode was found');
   const findings = nearLimit.map(({ part, path, value }) => {
     const report = value > limit ? fail : warn;
     return report(
       `the ${part} of ${path} has ${describeSize(value)}`,
-      'Split or clean it up, or raise the limit, also in Java clients:',
+      'Split or clean up the znode, or raise the limit, also in Java clients:',
       ...suggestLargerBuffer(facts, value),
     );
   });
   return combineFindings(findings);
 };
 
-const RESET_COUNTER = 'Stop its clients, delete the znode, and create it again';
+const RESET_COUNTER = "Stop the znode's clients, delete it, and create it again";
 
 export const checkCounters: Check = (facts) => {
   const { tree, servers } = facts;
@@ -85,14 +85,14 @@ export const checkCounters: Check = (facts) => {
     );
   if (tree && tree.highestCounter.value > 0.9 * 2 ** 31)
     return warn(
-      `a version or sequence number of ${tree.highestCounter.path} is ${tree.highestCounter.value}, and the last one is 2147483647`,
+      `a version or sequence number of ${tree.highestCounter.path} is ${tree.highestCounter.value}, and the maximum is 2147483647`,
       RESET_COUNTER,
     );
   const percent = Math.floor((100 * Number(BigInt.asUintN(32, zxid))) / 2 ** 32);
   const message = `${percent} % of the epoch's zxids are used`;
   if (percent >= 90 && servers[0]?.status?.mode !== 'standalone')
-    return warn(`${message}; at their end there is an election`, 'Restart the leader at a quiet time');
+    return warn(`${message}; running out of them forces an election`, 'Restart the leader at a quiet time');
   return tree?.isComplete
-    ? pass(`${message}, and no counter of a znode is near its end`)
+    ? pass(`${message}, and no counter of a znode is near its maximum`)
     : unknownWithoutTree(facts, message);
 };

@@ -19,7 +19,7 @@ it.each([
   ['drill zk --yes --junit /dev/null/x', 2, '--junit'],
   ['drill zk --yes --', 2, 'No command'],
   ['drill zk --yes --wait-ready', 2, '--wait-ready requires a command'],
-  ['fault kill --cluster zk', 2, 'No target'],
+  ['fault kill --cluster zk', 2, 'A target is required'],
   ['fault kill boss --cluster zk', 2, '"boss"'],
   ['fault kill 9 --cluster zk', 3, 'no member 9'],
   ['fault kill 1 --cluster other', 3, 'does not exist'],

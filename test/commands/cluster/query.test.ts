@@ -57,7 +57,7 @@ describe('cluster query', () => {
     ['zk mntr', 2, 'Put "mntr" before the name'],
     ['stmk zk', 2, 'set_trace_mask'],
     ['ruok zk --connect zoo:2181', 2, 'Two ensembles are named'],
-    ['ruok zk --member 7', 3, 'There is no member 7'],
+    ['ruok zk --member 7', 3, 'Member 7 does not exist'],
     ['srst zk', 2, '--yes'],
     ['crst zk --dry-run', 0, 'nothing was changed'],
   ])('"%s" exits with %i and sends nothing', async (line, code, message) => {

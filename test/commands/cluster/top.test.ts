@@ -166,7 +166,7 @@ describe('cluster top', () => {
     ['127.0.0.1:2181', [], 'The sessions and reads of members 2, 3 are missing'],
     ['127.0.0.1:2181,127.0.0.1:2183', [], 'The sessions and reads of member 2 are missing'],
     ['127.0.0.1:2181', ['conf'], "of the ensemble's other members are missing"],
-    ['127.0.0.1:2183', ['conf'], 'cannot know whether there are other members'],
+    ['127.0.0.1:2183', ['conf'], 'cannot determine whether there are other members'],
   ])('says that members are missing with --connect %s and without %j', async (connect, forbids, note) => {
     for (const server of servers) server.forbids = forbids;
     const [load] = await measure(`--connect ${connect} --count 1`);

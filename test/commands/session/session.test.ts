@@ -139,10 +139,7 @@ describe('session ls', () => {
   it('does not call sessions disconnected whose members were not named', async () => {
     const env = { ZKD_CONNECT: world.connect.split(',')[0] ?? '' };
     const { exitCode, stderr, document } = await world.json('session:ls', [], { env });
-    expect([exitCode, stderr]).toEqual([
-      9,
-      'Warning: not all members are named: the connections of the others are unknown\n',
-    ]);
+    expect([exitCode, stderr]).toEqual([9, expect.stringMatching(/^Warning: .* does not list all members.*\n$/)]);
     expect(document['sessions']).toMatchObject([
       { id: client.id, address: null, connected: null },
       { connected: true },
@@ -155,7 +152,7 @@ describe('session ls', () => {
     world.members.setMisbehaviour('zkd-zk-1', { forbids: ['wchc'] });
     const { exitCode, stderr, document } = await world.json('session:ls', [], { env: { ZKD_WATCHES: 'true' } });
     expect([exitCode, document['sessions']]).toMatchObject([0, [{ watches: null }, { watches: null }]]);
-    expect(stderr).toBe('Warning: watches are unknown: not every member allows the four-letter word wchc\n');
+    expect(stderr).toMatch(/^Warning: The watches are unknown: .* wchc\n$/);
   });
 });
 
@@ -224,7 +221,7 @@ Watches     /app
       3,
       {
         error: {
-          message: 'There is no session 0xbeef',
+          message: 'Session 0xbeef does not exist',
           suggestions: ['zkd session ls'],
           details: { session: '0xbeef' },
         },

@@ -60,7 +60,7 @@ describe('a backup', () => {
     const request = { name: 'zk', verify: true, isRepeatable: true };
     const manifest = await backUp(request, (bytes) => writeBackupFile(file, bytes), world.context);
     expect(await readBackup(file)).toEqual(manifest);
-    expect(world.progressLines.join()).toContain('member 1 is unfit, trying member 2');
+    expect(world.progressLines.join()).toContain('Member 1 cannot be backed up, so zkd tries member 2');
   });
 
   it('fails, and does not hang, if the engine stops taking the data for the check', async () => {
@@ -146,7 +146,7 @@ describe('a backup file', () => {
     changed.write('TREE', changed.indexOf('the tree'));
     const cases = [
       [whole.subarray(0, whole.length / 2), /damaged or incomplete/],
-      [gzipSync(changed), /snapshot\.0 has another checksum/],
+      [gzipSync(changed), /snapshot\.0 does not match the checksum/],
       [Buffer.from('no archive'), /damaged or incomplete/],
       [gzipSync(Buffer.alloc(1024)), /is not a backup/],
     ] as const;
@@ -159,7 +159,7 @@ describe('a backup file', () => {
     }
     // After the word "damaged", people would look for an older backup.
     for (const [name, why] of [
-      ['missing', 'there is no such file'],
+      ['missing', 'the file does not exist'],
       ['', 'it is a folder'],
     ] as const)
       expect(await failureOf(readBackup(inFolder(name)))).toMatchObject({

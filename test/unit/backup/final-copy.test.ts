@@ -76,7 +76,7 @@ describe('a restore that replaces data', () => {
   it('continues after that failure if the loss is accepted, and says what the file lacks', async () => {
     const world = await createBusy(atFinalCopy(fail));
     const { saved } = await replace(world, true);
-    expect(world.progressLines.join('\n')).toContain(`${saved} may lack the writes after 0x100000007`);
+    expect(world.progressLines.join('\n')).toContain(`${saved} may be missing the writes after 0x100000007`);
   });
 
   it('keeps other commands from starting the stopped members', async () => {

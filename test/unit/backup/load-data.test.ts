@@ -80,7 +80,7 @@ describe('incomplete data', () => {
     [{ ...FILES, 'log.5': flipped(FILES['log.5'], 8 * (40 + 3 * RECORD_BYTES)) }, 'log.5 is damaged at byte 202', '7'],
     [without('log.1', 'snapshot.4'), 'between 0x0 and 0x5 (in log.5) are missing', '0'],
     [without('log.5'), 'the logs end at 0x4, but the server had reached 0x6', '4'],
-    [without('log.5', 'log.1'), 'the snapshot has parts of later ones', '6'],
+    [without('log.5', 'log.1'), 'the snapshot contains parts of later ones', '6'],
     [{ ...FILES, 'log.100000002': logOf(0x1_0000_0002n, 1) }, 'between 0x9 and 0x100000002', '9'],
     [{ ...FILES, 'snapshot.c': Buffer.of(1), 'log.100000001': logOf(0x1_0000_0001n, 1) }, 'between 0x9 and', '9'],
   ])('is refused, or taken as far as it is whole: $1', async (files, message, value) => {
@@ -95,7 +95,7 @@ describe('incomplete data', () => {
     const torn = Buffer.from(FILES['log.5']).fill(0, 50 + 4 * RECORD_BYTES);
     expect(await load({ ...FILES, 'log.5': torn })).toEqual({
       value: '8',
-      warnings: ['log.5 ends within a record, at byte 264'],
+      warnings: ['log.5 ends in the middle of a record, at byte 264'],
     });
     expect(await load({ ...FILES, 'log.5': torn, 'log.9': logOf(9n, 2) })).toEqual({ value: '10', warnings: [] });
     expect(await load({ ...FILES, 'log.300000001': logOf(0x3_0000_0001n, 1) })).toMatchObject({ warnings: [] });
@@ -104,7 +104,7 @@ describe('incomplete data', () => {
 
   it('is suspected if the last log ends right after a record', async () => {
     const { warnings } = await load({ ...FILES, 'log.5': FILES['log.5'].subarray(0, 16 + 3 * RECORD_BYTES) });
-    expect(warnings).toEqual([expect.stringContaining('log.5 may be cut off')]);
+    expect(warnings).toEqual([expect.stringContaining('log.5 may be truncated')]);
   });
 
   it('is not a log that its server writes to while it is read', async () => {

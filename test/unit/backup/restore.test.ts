@@ -178,7 +178,7 @@ describe('a restore', () => {
         code: 'refused',
         suggestions: [
           ...(folder.endsWith('missing') ? [expect.stringContaining('Change to a folder') as string] : []),
-          'The same command with --accept-data-loss',
+          expect.stringContaining('--accept-data-loss') as string,
         ],
       });
       expect(await world.inventory()).toEqual(before);
@@ -327,7 +327,7 @@ it('a dry run loads the data, and changes nothing', async () => {
   const before = await world.inventory();
   const { plan, cluster, saved } = await world.restore({ file, replace: true, dryRun: true });
   expect({ cluster, saved }).toEqual({ cluster: null, saved: null });
-  expect(plan).toContain('give all members snapshot.0, log.1');
+  expect(plan).toContain('copy snapshot.0, log.1 to all members');
   expect(world.progressLines).toContain('done: load the data in a temporary server');
   expect(await world.inventory()).toEqual(before);
 });
@@ -402,8 +402,8 @@ describe('the data of other servers', () => {
     });
     const before = await world.inventory();
     for (const [name, code, message] of [
-      ['one', 'usage', 'There is no transaction log'],
-      ['logs', 'usage', 'There is no snapshot'],
+      ['one', 'usage', 'No ZooKeeper transaction log'],
+      ['logs', 'usage', 'No ZooKeeper snapshot'],
       ['none', 'usage', 'no such file'],
       ['', 'usage', `--from-dir ${root}/two/version-2: up to snapshot.0 and log.1`],
       ['two', 'refused', 'log.1 is damaged at byte 16'],
@@ -439,7 +439,7 @@ describe('the data of other servers', () => {
       const world = await createBackupWorld();
       await world.restore({ from, name: 'copy', settings });
       expect(await dataOf(world, 'copy')).toEqual([TREE.toString()]);
-      expect(world.progressLines.join()).toContain('without logs');
+      expect(world.progressLines.join()).toContain('Without transaction logs');
     }
   });
 

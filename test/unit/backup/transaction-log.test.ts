@@ -85,7 +85,7 @@ it('is damaged if anything overwrites its middle', () => {
 it('does not wait for the 128 MB that a wrong length announces', () => {
   const reader = new LogReader('log.1');
   for (const chunk of inChunks(flipped(logOf(1n, 3), 24 * 8 + 3), 10)) reader.push(chunk);
-  expect(reader.end).toEqual({ kind: 'damaged', reason: 'a record has a wrong length' });
+  expect(reader.end).toEqual({ kind: 'damaged', reason: 'a record has an invalid length' });
 });
 
 it('needs its magic number, unless nothing was written yet', () => {

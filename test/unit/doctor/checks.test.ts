@@ -52,16 +52,16 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ],
   ['quorum', 'warn', 'only on the loopback', { ...DOWN, listensOnLoopback: true }],
   ['writes', 'warn', 'rejects your credentials: bad', { loginError: 'bad' }],
-  ['watches', 'unknown', 'no answer to "mntr"', NO_METRICS],
-  ['watches', 'unknown', 'needs the answer', { ...NO_METRICS, rejectedWords: ['mntr'] }],
+  ['watches', 'unknown', 'no response to "mntr"', NO_METRICS],
+  ['watches', 'unknown', 'requires the response', { ...NO_METRICS, rejectedWords: ['mntr'] }],
   ['certificates', 'unknown', 'port 2281', settings({ secureClientPort: 2281 })],
   [
     'session-timeouts',
     'warn',
-    'expired since the start: 15',
+    '15 sessions expired',
     { ...clients(1, 40_000), ...metricsWith({ stale_sessions_expired: 15 }) },
   ],
-  ['monitoring', 'pass', 'lacks ruok', { rejectedWords: ['ruok'] }],
+  ['monitoring', 'pass', 'does not allow ruok', { rejectedWords: ['ruok'] }],
   ['quorum', 'unknown', '3 of 5', {}, { voters: 5 }],
   ['quorum', 'warn', '4 of 5', metricsWith({ synced_followers: 3 }), { voters: 5 }],
   ['quorum', 'warn', 'no more failures than 3', metricsWith({ synced_followers: 3 }), { voters: 4 }],
@@ -71,7 +71,7 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ['non-members', 'unknown', 'lists its members', {}, { nonMembers: undefined }],
   ['security', 'pass', 'no warning', {}, { security: [] }],
   ['writes', 'fail', 'read-only mode', { hasCommitted: false, ...status({ mode: null, isReadOnly: true }) }],
-  ['writes', 'fail', 'commits no write', { hasCommitted: false }],
+  ['writes', 'fail', 'did not commit a write', { hasCommitted: false }],
   ['same-data', 'fail', 'differs', { cause: 'its data differs from that of the majority', causeKind: 'data-differs' }],
   [
     'persistence',
@@ -82,9 +82,9 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ],
   ['same-data', 'fail', 'such as /lock', {}, { orphans: ['/lock'] }],
   ['same-data', 'unknown', 'compared', { sameData: null }],
-  ['elections', 'warn', '3 since its start', metricsWith({ looking_count: 3, leader_uptime: 299_000 })],
-  ['elections', 'pass', 'none', metricsWith({ looking_count: 3, leader_uptime: 300_000 })],
-  ['catch-up', 'warn', 'getting the data took', metricsWith({ max_follower_sync_time: 5001 })],
+  ['elections', 'warn', '3 elections', metricsWith({ looking_count: 3, leader_uptime: 299_000 })],
+  ['elections', 'pass', 'no election', metricsWith({ looking_count: 3, leader_uptime: 300_000 })],
+  ['catch-up', 'warn', 'syncing the data took', metricsWith({ max_follower_sync_time: 5001 })],
   ['catch-up', 'warn', 'does not join', { ...DOWN, isLooking: true }],
   ['disk', 'warn', '/data is 82 % full', { disks: [{ ...DISK, usedBytes: 4100 * MB }] }],
   ['disk', 'fail', 'are free', { disks: [{ ...DISK, freeBytes: 127 * MB }] }],
@@ -106,8 +106,13 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ['slow-disk', 'fail', 'syncLimit', metricsWith({}, { cnt_fsynctime: 1001, sum_fsynctime: 5000 })],
   ['slow-disk', 'warn', 'a recent fsync took 1 s', metricsWith({}, { max_fsynctime: 1000 })],
   ['slow-disk', 'warn', 'a recent fsync took 1 s', metricsWith({ max_fsynctime: 1000, uptime: 60_000 })],
-  ['slow-disk', 'pass', 'since its start took 4 s', metricsWith({ max_fsynctime: 4000 })],
-  ['slow-disk', 'pass', 'since its start', metricsWith({ max_fsynctime: 4000, uptime: 60_000, looking_count: 2 })],
+  ['slow-disk', 'pass', 'since the server started took 4 s', metricsWith({ max_fsynctime: 4000 })],
+  [
+    'slow-disk',
+    'pass',
+    'since the server started',
+    metricsWith({ max_fsynctime: 4000, uptime: 60_000, looking_count: 2 }),
+  ],
   ['slow-disk', 'warn', 'took 3 s', metricsWith({ max_fsynctime: undefined, 'fsynctime{quantile="0.5"}': '3000.0' })],
   ['slow-disk', 'unknown', 'no fsync was observed', { ownSession: undefined }],
   ['slow-disk', 'unknown', 'does not report', metricsWith({ cnt_fsynctime: undefined })],
@@ -118,7 +123,12 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
     metricsWith({}, { cnt_updatelatency: 1010, sum_updatelatency: 2010, cnt_readlatency: 9000 }),
   ],
   ['load', 'pass', 'now take at most', status({ latencyMs: { min: 0, avg: 101, max: 200 } })],
-  ['load', 'warn', 'since its start', { ...NO_METRICS, ...status({ latencyMs: { min: 0, avg: 101, max: 200 } }) }],
+  [
+    'load',
+    'warn',
+    'since the server started',
+    { ...NO_METRICS, ...status({ latencyMs: { min: 0, avg: 101, max: 200 } }) },
+  ],
   ['load', 'warn', 'paused for 2 s', metricsWith({ max_jvm_pause_time_ms: 0 }, { max_jvm_pause_time_ms: 2000 })],
   ['load', 'pass', 'do not queue up', metricsWith({ max_jvm_pause_time_ms: 2000 })],
   [
@@ -155,14 +165,14 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ['tree-size', 'warn', '1000000 znodes', status({ nodeCount: 1_000_000 })],
   ['tree-size', 'warn', '5 znodes', metricsWith({ approximate_data_size: 1024 * MB })],
   ['large-znodes', 'fail', 'list of children of /a', {}, { tree: { ...TREE, largestList: peakOf(2 * MB) } }],
-  ['large-znodes', 'warn', 'an answer had', metricsWith({ max_client_response_size: 900_000 }), { tree: undefined }],
+  ['large-znodes', 'warn', 'a response had', metricsWith({ max_client_response_size: 900_000 }), { tree: undefined }],
   ['counters', 'warn', '93 %', status({ zxid: 0x1_f000_0000n })],
   ['counters', 'fail', 'are left in /a, /b:', {}, { tree: { ...TREE, exhaustedParents: ['/a', '/b'] } }],
   ['counters', 'warn', 'of /a is 2000000000', {}, { tree: { ...TREE, highestCounter: peakOf(2e9) } }],
   ['open-access', 'warn', 'every machine', { isExposed: true, allowsAnonymousWrites: true }],
   ['open-access', 'unknown', 'unknown whether', { isExposed: undefined, allowsAnonymousWrites: true }],
   ['certificates', 'warn', 'expires on 2030-01-30', {}, ending('2030-01-30')],
-  ['certificates', 'fail', 'has expired', {}, ending('2029-12-31')],
+  ['certificates', 'fail', 'expired on 2029-12-31', {}, ending('2029-12-31')],
   ['release', 'warn', '(ZOOKEEPER-4925)', status({ version: '3.9.3' })],
   ['monitoring', 'warn', 'mntr', { rejectedWords: ['mntr'] }],
 ])('%s is %s: %s', (id, expected, evidence, first, more) => {
@@ -174,7 +184,7 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
 it.each([
   [{ ...CONTAINER, labels: { 'zkd.cluster': 'zk' } }, 'zkd cluster up zk --set autopurge.purgeInterval=1'],
   [CONTAINER, 'Create the container with ZOO_AUTOPURGE_PURGEINTERVAL=1'],
-  [{ ...CONTAINER, env: {} }, 'In zoo.cfg: autopurge.purgeInterval=1'],
+  [{ ...CONTAINER, env: {} }, 'In zoo.cfg, set autopurge.purgeInterval=1'],
 ])("has a cure in the user's terms: $1", (container, cure) => {
   const checks = diagnose(factsWith({ container, ...settings({ 'autopurge.purgeInterval': 0 }) }));
   expect(checks.find(({ id }) => id === 'disk')?.cures).toEqual([cure]);
@@ -186,7 +196,7 @@ it.each<[string, Partial<ServerFacts>]>([
     settings({ '4lw.commands.whitelist': 'ruok, stat, mntr' }),
   ],
   ['ZOO_4LW_COMMANDS_WHITELIST=srvr,mntr,conf,cons,dump,ruok', {}],
-  ['In zoo.cfg: 4lw.commands.whitelist=srvr,mntr', settings({ 'provided config': '/conf/zoo.cfg' })],
+  ['In zoo.cfg, set 4lw.commands.whitelist=srvr,mntr', settings({ 'provided config': '/conf/zoo.cfg' })],
   ['Add mntr,conf,cons,dump,ruok to 4lw.commands.whitelist', { container: undefined, disks: undefined }],
   ['Add mntr,conf,cons,dump,ruok to four_letter_word_allow_list', { isKeeper: true, disks: undefined }],
 ])('a suggested whitelist keeps the present words: %s', (fix, server) => {
@@ -198,6 +208,6 @@ it('a suggested setting extends a variable that has others, without repeating th
   const container = { ...CONTAINER, env: { ...CONTAINER.env, ZOO_CFG_EXTRA: 'ssl.keyStore.password=secret' } };
   const checks = diagnose(factsWith({ container, ...clients(1, 40_000) }));
   expect(checks.find(({ id }) => id === 'session-timeouts')?.cures).toEqual([
-    "Add maxSessionTimeout=120000 to the container's ZOO_CFG_EXTRA, and create the container again",
+    "Add maxSessionTimeout=120000 to the container's ZOO_CFG_EXTRA, and recreate the container",
   ]);
 });

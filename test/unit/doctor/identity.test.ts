@@ -57,7 +57,7 @@ describe('a balancer', () => {
   const facts = factsWith({}, { servers: [HEALTHY], identity: { ensembles: [], balancers: [balancer] } });
 
   it('is named as the reason for an unknown result', () => {
-    expect(explainBalancers('load', NO_RESPONSE, facts).message).toContain('another server with each connection');
+    expect(explainBalancers('load', NO_RESPONSE, facts).message).toContain('a different server with each connection');
   });
 
   it('makes the quorum a warning if a server behind it does not serve', () => {

@@ -70,7 +70,7 @@ describe('the owner of a connected session', () => {
   });
 
   it.each<[string, string, string, Clients | undefined]>([
-    ['unknown -: no container engine was asked', 'without an engine', '172.18.0.5', undefined],
+    ['unknown -: no container engine was queried', 'without an engine', '172.18.0.5', undefined],
     [
       'unknown -: no container of this engine has the address 172.18.0.9',
       'of another engine',
@@ -134,7 +134,7 @@ describe('what a client says of itself', () => {
   it('never counts more than what was seen', () => {
     expect(told(viewOf('172.18.0.5:1'), clientsOf({}), declared(ID))).toBe('exact job-1');
     expect(told(viewOf('172.18.0.5:1'), clientsOf({}), declared(OTHER))).toBe(
-      `exact job-1: the client names another container, ${'b'.repeat(12)}`,
+      `exact job-1: the client reports a different container, ${'b'.repeat(12)}`,
     );
   });
 });
@@ -145,7 +145,7 @@ describe('the owner of a session without a connection', () => {
     ['disconnected, expires within 0 ms', { expiries: new Map([['0x1', CONNECTED_AT - 500]]) }],
     ['disconnected, expires within 30 s', {}],
     ['disconnected, expires within the session timeout', { timeouts: new Map([['0x1', null]]) }],
-    ['the session is over', { timeouts: new Map() }],
+    ['the session has ended', { timeouts: new Map() }],
   ])('is unknown, whatever it has said: %s', (cause, given) => {
     expect(told(viewOf(null, given), clientsOf({}), declared(ID))).toBe(`unknown -: ${cause}`);
   });
@@ -155,7 +155,7 @@ describe('the owner of a session without a connection', () => {
     expect(told(view, clientsOf({}))).toBe('unknown -: b:2181 did not list its connections: no answer');
     expect(told(view, clientsOf({}), declared(ID))).toMatch(/^declared job-1: b:2181 /);
     expect(told(viewOf(null, { isComplete: false }), undefined)).toBe(
-      'unknown -: not every member was asked for its connections',
+      'unknown -: not every member was queried for its connections',
     );
   });
 

@@ -96,7 +96,7 @@ describe('the fault of a drill', () => {
   });
 
   it.each<[string, Script]>([
-    ['exited with 0 before it created $ZKD_DRILL_READY', { readyAtMs: Infinity, exitsAtMs: 1000 }],
+    ['exited with code 0 before it created $ZKD_DRILL_READY', { readyAtMs: Infinity, exitsAtMs: 1000 }],
     ['did not create $ZKD_DRILL_READY within 40 s', { readyAtMs: Infinity }],
   ])('is not started if the command %s', async (cause, script) => {
     const outcome = await run(script);
@@ -128,12 +128,12 @@ describe('a scenario with a command', () => {
   });
 
   it.each<[string, Script, string]>([
-    ['only a writer is connected', {}, 'opened none within 40 s'],
+    ['only a writer is connected', {}, 'did not open one within 40 s'],
     ['the session ends before the fault', { sessions: between(100, 900), readyAtMs: 1000 }, 'no application session'],
     ['a probe is still closing', { sessions: between(100, Infinity, 'CLOS'), readyAtMs: 500 }, 'no application'],
     ['a session is never granted', { sessions: between(100, Infinity, 'NA'), readyAtMs: 500 }, 'no application'],
     ['only a writer reconnects', { opened: everySecond, isWriterConnecting: true, readyAtMs: 0 }, 'no application'],
-    ['the command ends first, and leaves no session', { exitsAtMs: 100 }, 'ended before the fault'],
+    ['the command ends first, and leaves no session', { exitsAtMs: 100 }, 'exited before the fault'],
   ])('fails if %s', async (_, script, cause) => {
     expect((await run(script)).causes).toEqual([expect.stringContaining(cause)]);
   });
