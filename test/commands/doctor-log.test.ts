@@ -35,7 +35,7 @@ it('names the pod in a log of several on stdin, and ignores other programs', asy
   expect(stdout).not.toMatch(/zk-0|open files/);
 });
 
-it("names the cause behind Docker Desktop's prefix", async () => {
+it("finds the cause in lines with Docker Desktop's prefix", async () => {
   const input = withPrefix('2024-07-04 19:23:21 ', 'port-in-use');
   expect((await runCommand('doctor', ['--log', '-'], NO_ENGINE, { input })).stdout).toMatch(/^fail .*already in use/);
 });

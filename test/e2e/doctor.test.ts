@@ -27,7 +27,7 @@ beforeAll(async () => {
   await session.create('/large/worker', Buffer.alloc(0), { mode: 'ephemeral' });
 });
 
-it('finds the defaults that hurt, through the container and its AdminServer', async () => {
+it('warns about harmful defaults, using the container and its AdminServer', async () => {
   const found = await readDoctorFindings([...at, '--deep']);
   expect(found).toMatchObject(
     objectMatching({
@@ -43,7 +43,7 @@ it('finds the defaults that hurt, through the container and its AdminServer', as
   expect(await zkd(['doctor', ...at, '--strict'], NO_ENGINE)).toMatchObject({ exitCode: 10 });
 });
 
-it('says what it cannot know from srvr and a session, and takes the AdminServer by its address', async () => {
+it('reports checks as unknown with only srvr and a session, and uses --admin-url', async () => {
   expect(await readDoctorFindings(at, NO_ENGINE)).toMatchObject(
     objectMatching({
       writes: /^pass/,
@@ -59,7 +59,7 @@ it('says what it cannot know from srvr and a session, and takes the AdminServer 
   );
 });
 
-it('shows sessions with the default whitelist, and calls none absent that it cannot see', async () => {
+it('lists sessions with the default whitelist, and does not claim that an invisible session is absent', async () => {
   const inspect = ['session', 'inspect', BigInt(session.id).toString(), ...at];
   expect(await succeed(inspect)).toMatchObject({
     session: { id: session.id, timeoutMs: 40_000, connected: true, ephemeralPaths: ['/large/worker'] },
@@ -81,7 +81,7 @@ it('counts none of its own connections, and gives a single server the same id ev
   expect(await succeed(['session', 'inspect', session.id, ...at])).toMatchObject({ session: { member: 1 } });
 });
 
-it('has the server count subtrees', async () => {
+it('znode du --count lets the server count subtrees', async () => {
   expect(await succeed(['znode', 'du', '/', '--count', ...at])).toMatchObject({
     root: { nodes: 6 },
     entries: [
@@ -91,7 +91,7 @@ it('has the server count subtrees', async () => {
   });
 });
 
-it('works as the examples of the help say', async () => {
+it('the examples in the help work', async () => {
   await writeFile('zk-0.log', await docker('logs', server.containers.join()));
   let last = '';
   for (const example of examplesOf('doctor')) {
@@ -109,7 +109,7 @@ it('works as the examples of the help say', async () => {
   ).toEqual([]);
 });
 
-it('judges the members of an ensemble by their addresses, all of them or some', async () => {
+it('evaluates all or some members of an ensemble by their addresses', async () => {
   const { cluster } = await ensembles.share(3);
   const statusOf = (connect: string) => zkd(['cluster', 'status', '--connect', connect], NO_ENGINE);
   expect(await statusOf(cluster.connect)).toMatchObject({

@@ -1,4 +1,4 @@
-/** The doctor measures the present of real servers, and does not disturb them. */
+/** The doctor measures the current state of real servers, and does not disturb them. */
 // @module-tag linux
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -93,12 +93,12 @@ it('the load check names the busiest client', async () => {
   const server = await runPlainServers(ensembles, 1, ...ALL_WORDS);
   await server.open();
   const busy = await server.open();
-  const over = new AbortController();
+  const stop = new AbortController();
   const reading = (async () => {
-    while (!over.signal.aborted) await busy.exists('/');
+    while (!stop.signal.aborted) await busy.exists('/');
   })();
   const { load } = await readDoctorFindings(['--connect', server.connect]);
-  over.abort();
+  stop.abort();
   await reading;
   expect(load).toContain(`(session ${busy.id})`);
 });
@@ -115,7 +115,7 @@ it('with a mounted zoo.cfg, the fixes name its lines instead of variables', asyn
   );
 });
 
-it('a client port on the loopback address of its container fails, although the AdminServer answers', async () => {
+it('a client port on the loopback address of its container fails, although the AdminServer responds', async () => {
   const name = ensembles.name();
   ensembles.later(() => docker('rm', '--force', '--volumes', name));
   const servers = 'ZOO_SERVERS=server.1=localhost:2888:3888;127.0.0.1:2181';
@@ -126,7 +126,7 @@ it('a client port on the loopback address of its container fails, although the A
     .toMatchObject(objectMatching({ quorum: /^fail: .*only on the loopback address/ }));
 });
 
-it("promtool objects only to ZooKeeper's own names of metrics", async () => {
+it("promtool objects only to ZooKeeper's own metric names", async () => {
   const folder = await makeFolder();
   await execa('sh', ['-c', 'apt-get download prometheus && dpkg --extract prometheus*.deb .'], { cwd: folder });
   const server = await runPlainServers(ensembles, 1);

@@ -1,4 +1,4 @@
-/** The doctor's findings, caused on real servers that zkd did not make. */
+/** The doctor's findings for faults that are caused on real, external servers. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,8 +24,8 @@ const forOneTest: Pick<Ensembles, 'name' | 'later'> = {
     }),
 };
 const NOTHING = Buffer.alloc(0);
-const env = (...variables: string[]): string[] => variables.flatMap((one) => ['--env', one]);
-const sees = (
+const env = (...variables: string[]): string[] => variables.flatMap((variable) => ['--env', variable]);
+const expectFindings = (
   { connect }: Pick<PlainServers, 'connect'>,
   patterns: Readonly<Record<string, RegExp>>,
   ...args: string[]
@@ -34,7 +34,7 @@ const sees = (
     .poll(() => readDoctorFindings(['--connect', connect, ...args]), { timeout: 90_000, interval: 500 })
     .toMatchObject(objectMatching(patterns));
 
-it('a paused leader, an election, and members that stop', async () => {
+it('reports a paused leader, an election, and stopped members', async () => {
   const servers = await runPlainServers(
     forOneTest,
     3,
@@ -43,21 +43,26 @@ it('a paused leader, an election, and members that stop', async () => {
   const status = ['cluster', 'status', '--connect', servers.addresses.toReversed().join()];
   const { cluster } = await succeed<StatusDocument>(status);
   expect(cluster.members.map(({ id }) => id)).toEqual([3, 2, 1]);
-  await sees(servers, { quorum: /^pass/, 'one-ensemble': /^pass/, 'same-data': /^pass/, 'catch-up': /^pass/ });
+  await expectFindings(servers, {
+    quorum: /^pass/,
+    'one-ensemble': /^pass/,
+    'same-data': /^pass/,
+    'catch-up': /^pass/,
+  });
   expect((await zkd(['session', 'ls', '--connect', servers.connect])).exitCode).toBe(0);
   const leader = servers.containers[(cluster.leader ?? 0) - 1] ?? '';
   await docker('pause', leader);
-  await sees(servers, { writes: /^fail: .*reports mode follower/ });
-  await sees(servers, { quorum: /^warn: .*does not answer/ });
+  await expectFindings(servers, { writes: /^fail: .*reports mode follower/ });
+  await expectFindings(servers, { quorum: /^warn: .*does not answer/ });
   await docker('unpause', leader);
-  await sees(servers, { quorum: /^pass/, elections: /^warn/, log: /^warn: .*paused for/ });
+  await expectFindings(servers, { quorum: /^pass/, elections: /^warn/, log: /^warn: .*paused for/ });
   await docker('kill', servers.containers[0] ?? '');
   expect(await zkd(status)).toMatchObject({
     exitCode: 10,
     stdout: expect.stringContaining('member 1: its client port cannot be reached') as string,
   });
   await docker('kill', servers.containers[1] ?? '');
-  await sees(servers, { quorum: /^fail: .*part of no quorum/ });
+  await expectFindings(servers, { quorum: /^fail: .*part of no quorum/ });
   expect((await zkd(['cluster', 'wait', '--connect', servers.connect, '--timeout', '1s'])).exitCode).toBe(7);
 });
 
@@ -73,18 +78,18 @@ it.each([
     { memory: /^fail: .*killed it at its memory limit/ },
   ],
   [env('ZK_SERVER_HEAP=48'), { quorum: /^warn/ }, { memory: /^fail: .*OutOfMemoryError/ }],
-])('a server with %j, before and after large writes end it', async (options, before, after) => {
+])('reports a server with %j before and after large writes crash it', async (options, before, after) => {
   const server = await runPlainServers(forOneTest, 1, ...options);
-  await sees(server, before);
+  await expectFindings(server, before);
   const session = await server.open(4000);
   const fill = async (): Promise<void> => {
     for (let count = 0; count < 400; count += 1) await session.create(`/${count}`, Buffer.alloc(900_000, 1));
   };
   await expect(fill()).rejects.toMatchObject({ name: 'ZkdError' });
-  await sees(server, after);
+  await expectFindings(server, after);
 });
 
-it('too many ephemeral znodes, watches and connections', async () => {
+it('reports too many ephemeral znodes, watches and connections', async () => {
   const server = await runPlainServers(forOneTest, 1, ...env('ZOO_CFG_EXTRA=forceSync=no'));
   const session = await server.open();
   await forEachConcurrently(
@@ -95,7 +100,7 @@ it('too many ephemeral znodes, watches and connections', async () => {
       await session.watchChildren(path);
     },
   );
-  await sees(
+  await expectFindings(
     server,
     {
       ephemerals: new RegExp(`^fail: .*${session.id}`),
@@ -105,10 +110,10 @@ it('too many ephemeral znodes, watches and connections', async () => {
     '--deep',
   );
   for (let count = 1; count < 60; count += 1) await server.open();
-  await sees(server, { connections: /^fail: .* has 60 of 60.*ZOO_MAX_CLIENT_CNXNS/, quorum: /^unknown/ });
+  await expectFindings(server, { connections: /^fail: .* has 60 of 60.*ZOO_MAX_CLIENT_CNXNS/, quorum: /^unknown/ });
 });
 
-it('a million znodes, with the last zxids of an epoch', async () => {
+it('reports a million znodes, and an epoch that is running out of zxids', async () => {
   const server = await runPlainServers(
     forOneTest,
     1,
@@ -125,11 +130,11 @@ it('a million znodes, with the last zxids of an epoch', async () => {
       })),
     );
   const startedAt = performance.now();
-  await sees(server, { 'tree-size': /^warn: 1000005 znodes/, counters: /^warn: 97 %/ });
+  await expectFindings(server, { 'tree-size': /^warn: 1000005 znodes/, counters: /^warn: 97 %/ });
   process.stdout.write(`doctor on a million znodes: ${Math.round(performance.now() - startedAt)} ms\n`);
 });
 
-it('a certificate near its end, by the name of the ensemble and with the files of a user', async () => {
+it("reports a certificate that expires soon, by the ensemble's name and with a user's files", async () => {
   const { cluster } = await up(ensembles.name(), '--secure', '--size', '1', '--image', IMAGE, '--client-port', 'auto');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-doctor-'));
   ensembles.later(() => rm(folder, { recursive: true }));

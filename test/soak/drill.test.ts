@@ -52,7 +52,7 @@ async function keepWriting(address: string): Promise<void> {
   writers.delete(address);
 }
 
-/** In parts, because a string cannot hold a large backup. */
+/** Returns the znodes in a backup. It reads in parts, because a string cannot hold a large backup. */
 async function znodesIn(backup: string): Promise<string[]> {
   const found = new Set<string>();
   let text = '';
@@ -63,7 +63,7 @@ async function znodesIn(backup: string): Promise<string[]> {
   return [...found];
 }
 
-/** Works through any member that answers. */
+/** Runs `work` in a session with any member that responds. */
 function inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
   return through(addresses.join(), work);
 }
@@ -73,7 +73,7 @@ async function writeMuch(): Promise<void> {
   await inSession((session) => Promise.all(Array.from({ length: 1500 }, () => session.set('/', Buffer.from('busy')))));
 }
 
-/** Restarts all members at the same zxid, so that the one with the highest id leads, and lacks old writes. */
+/** Restarts all members at the same zxid, so that the one with the highest id leads although it lost old writes. */
 async function divergeLeader(leader: Member, all: readonly Member[]): Promise<void> {
   const written = addresses;
   addresses = [];
@@ -95,7 +95,7 @@ function realEnvironment(name: string): DrillEnvironment {
     (await session.children('/')).children;
 
   async function partition({ container, id }: Member, all: readonly Member[]): Promise<void> {
-    const others = all.filter((one) => one.id !== id).map((one) => one.container);
+    const others = all.filter((other) => other.id !== id).map((other) => other.container);
     const cut = async (from: string, to: readonly string[]) =>
       cuts.push(await cutOff(from, ...(await Promise.all(to.map(addressOf))).filter(Boolean)));
     await Promise.allSettled([cut(container, others), ...others.map((other) => cut(other, [container]))]);
@@ -106,8 +106,8 @@ function realEnvironment(name: string): DrillEnvironment {
     acknowledged,
     backupFile,
     async zkd(verb, ...args) {
-      const patience = ['up', 'restart', 'start'].includes(verb) ? ['--timeout', '15s'] : [];
-      const result = await run(['cluster', verb, ...args, ...patience]);
+      const timeout = ['up', 'restart', 'start'].includes(verb) ? ['--timeout', '15s'] : [];
+      const result = await run(['cluster', verb, ...args, ...timeout]);
       if (verb !== 'status') return result;
       addresses = (result.document as StatusDocument).cluster.members.map(({ address }) => address);
       for (const address of addresses) if (!writers.has(address)) writers.set(address, keepWriting(address));
@@ -115,7 +115,7 @@ function realEnvironment(name: string): DrillEnvironment {
     },
     async injectFault(fault, member, all) {
       const { container, id } = member;
-      // These fail if an earlier fault has ended the container, or the quorum.
+      // These fail if an earlier fault has stopped the container, or broken the quorum.
       const ignore = (): undefined => undefined;
       switch (fault) {
         case 'kill':
@@ -130,7 +130,7 @@ function realEnvironment(name: string): DrillEnvironment {
           return changeFiles(DAMAGE.logs, container);
         case 'unlink-all':
         case 'wipe':
-          return changeFiles(DAMAGE.logs, ...all.map((one) => one.container));
+          return changeFiles(DAMAGE.logs, ...all.map((other) => other.container));
         case 'diverge':
           return divergeLeader(member, all);
         case 'damage':
@@ -159,20 +159,33 @@ function realEnvironment(name: string): DrillEnvironment {
   };
 }
 
-it('no mix of faults and commands makes zkd lie or lose a write', async () => {
-  const ground = realEnvironment(ensembles.name());
-  // Frequent snapshots and small logs stand for an ensemble that has run for long.
-  const files = ['snapCount=1000', 'preAllocSize=512', 'autopurge.snapRetainCount=30'].flatMap((one) => ['--set', one]);
-  await up(ground.name, '--image', IMAGE, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC, ...files);
-  await ground.zkd('status', ground.name);
+it('no mix of faults and commands makes zkd report a false state or lose a write', async () => {
+  const environment = realEnvironment(ensembles.name());
+  // Frequent snapshots and small logs simulate an ensemble that has run for a long time.
+  const files = ['snapCount=1000', 'preAllocSize=512', 'autopurge.snapRetainCount=30'].flatMap((setting) => [
+    '--set',
+    setting,
+  ]);
+  await up(
+    environment.name,
+    '--image',
+    IMAGE,
+    '--client-port',
+    'auto',
+    '--tick-time',
+    '500ms',
+    ...WITHOUT_SYNC,
+    ...files,
+  );
+  await environment.zkd('status', environment.name);
   onTestFinished(async () => {
     addresses = [];
     await Promise.all(writers.values());
   });
   const endsAt = Date.now() + Number(process.env['ZKD_DRILL_MINUTES'] ?? 20) * 60_000;
-  const wanted = process.env['ZKD_SEED'] ?? 1;
-  for (let seed = wanted === 'random' ? Date.now() % 1e9 : Number(wanted); Date.now() < endsAt; seed += 1)
+  const firstSeed = process.env['ZKD_SEED'] ?? 1;
+  for (let seed = firstSeed === 'random' ? Date.now() % 1e9 : Number(firstSeed); Date.now() < endsAt; seed += 1)
     process.stderr.write(
-      `Round ${seed}, after ${acknowledged.size} writes\n${(await drill(ground, seed)).join('\n')}\n`,
+      `Round ${seed}, after ${acknowledged.size} writes\n${(await drill(environment, seed)).join('\n')}\n`,
     );
 });

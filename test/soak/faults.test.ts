@@ -1,4 +1,4 @@
-/** Drills find what they are for, and every fault ends, whatever happens to zkd. */
+/** Drills detect the failures that they are meant to, and every fault ends, whatever happens to zkd. */
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
 import type { DrillResult } from '../../src/cluster/index.js';
@@ -112,13 +112,13 @@ it('a session on a paused member counts, and so do short sessions and those olde
   expect(
     await drillScript(name, 'kill-leader', `touch "$ZKD_DRILL_READY"; ${UNTIL_HEALED}`, '--wait-ready'),
   ).toMatchObject({ exitCode: 0 });
-  const doubt = expect.stringContaining('sessions older than the command') as string;
+  const warning = expect.stringContaining('sessions older than the command') as string;
   expect(await drillScript(name, 'pause-follower', 'true')).toMatchObject({
-    scenarios: [{ status: 'passed', warnings: expect.arrayContaining([doubt]) as unknown }],
+    scenarios: [{ status: 'passed', warnings: expect.arrayContaining([warning]) as unknown }],
   });
 });
 
-it('writes that are taken from one member are reported as lost', async () => {
+it('writes that are removed from one member are reported as lost', async () => {
   // Later releases do not start with a gap in their log.
   const name = await create(IMAGE_3_9_3, '--set', 'snapCount=10');
   const drilling = drill(name, 'pause-follower,kill-leader', '--hold', '4s');
@@ -129,7 +129,7 @@ it('writes that are taken from one member are reported as lost', async () => {
   expect(scenarios[1]?.causes[0]).toMatch(new RegExp(`^member ${scenarios[1]?.members.join()} is missing \\d+`));
 });
 
-it('an interrupted drill of a secure ensemble heals; a second one is refused, and finishes a killed one', async () => {
+it('an interrupted drill heals a secure ensemble; a second drill is rejected, but cleans up after a killed one', async () => {
   const name = await create(IMAGE, '--secure');
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     const first = startDrill(name, 'pause-majority', '--hold', '5m');
@@ -167,7 +167,7 @@ it('on 3.8, a partition ends by its timer, by up and by down, and the trace foll
   await expectNothingLeft(name);
 });
 
-it('without perl, cuts are refused beforehand, and a drill lists them as not run', async () => {
+it('without perl, partitions are rejected in advance, and a drill lists them as not run', async () => {
   const bare = ensembles.name();
   await docker('run', '--name', bare, '--network', 'none', '--user', '0', IMAGE, 'rm', '/usr/bin/perl');
   await docker('commit', '--change', 'CMD ["zkServer.sh", "start-foreground"]', bare, `${bare}:3.9`);
@@ -185,7 +185,7 @@ it('without perl, cuts are refused beforehand, and a drill lists them as not run
   });
 });
 
-it('a run removes what a killed one has left', async () => {
+it('cluster run removes the ensemble that a killed run has left behind', async () => {
   const name = ensembles.name();
   const run = (script: string) =>
     startZkd(['cluster', 'run', name, '--size', '1', '--image', IMAGE, '--', 'sh', '-c', script]);
@@ -198,7 +198,7 @@ it('a run removes what a killed one has left', async () => {
   await expectNothingLeft(name);
 });
 
-it('the examples of the help work as they stand', async () => {
+it('the examples in the help work unchanged', async () => {
   const name = await create();
   for (const example of ['fault', 'heal', 'drill'].flatMap((verb) => examplesOf(`cluster:${verb}`))) {
     const { exitCode, said } = await typing.type(withNames(example, () => name));

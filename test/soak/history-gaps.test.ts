@@ -8,7 +8,7 @@ const ensembles = useEnsembles();
 const typing = useTyping(() => ({}));
 const QUICK = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', ...WITHOUT_SYNC];
 const X = Buffer.from('x');
-const PATIENT = { timeout: 120_000, interval: 500 };
+const LONG_POLL = { timeout: 120_000, interval: 500 };
 
 async function connect(to: string): Promise<ZooKeeperSession> {
   const session = await openSession({ servers: parseConnectString(to).servers });
@@ -22,7 +22,7 @@ async function run(line: string): Promise<string> {
   return stdout;
 }
 
-it('has the committed changes only, whichever member is read first', async () => {
+it('the history has only the committed changes, whichever member is read first', async () => {
   const { cluster } = await up(ensembles.name(), ...QUICK, '--java-options=-Dzookeeper.forceSnapshotSync=true');
   const { name, members } = cluster;
   const target = `--cluster ${name}`;
@@ -38,12 +38,12 @@ it('has the committed changes only, whichever member is read first', async () =>
   await docker('pause', ...others.map(containerOf));
   void early.create('/app/ghost', X).catch(() => undefined);
   const search = ['exec', containerOf(leader), 'grep', '-rac', '/app/ghost', '/datalog'];
-  await expect.poll(() => docker(...search), PATIENT).toContain(':1');
+  await expect.poll(() => docker(...search), LONG_POLL).toContain(':1');
   await docker('kill', ...members.map(containerOf));
   void early.close().catch(() => undefined);
 
   await docker('start', ...others.map(containerOf));
-  await expect.poll(async () => (await typing.type(`zkd znode get /app ${target}`)).exitCode, PATIENT).toBe(0);
+  await expect.poll(async () => (await typing.type(`zkd znode get /app ${target}`)).exitCode, LONG_POLL).toBe(0);
   await run(`zkd znode create /app/missed x ${target}`);
   await run(`zkd znode rm /app/kept --yes ${target}`);
   await run(`zkd cluster up ${name}`);

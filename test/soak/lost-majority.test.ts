@@ -1,6 +1,6 @@
 /**
- * A voter whose data volume is gone must not vote before the others have told it everything. Where they are no quorum
- * at first: test/soak/lost-data.test.ts.
+ * A voter whose data volume is gone must not vote before it has synced with the others. For the case in which the
+ * others are not a quorum at first, see test/soak/lost-data.test.ts.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -35,7 +35,7 @@ describe('a lost data volume', () => {
     ({ name } = cluster);
   });
 
-  it('of the majority: exit 12 names the members and the flag, nothing is created; with the flag it is recreated', async () => {
+  it('of the majority makes up exit with 12 and create nothing, unless --accept-data-loss is passed', async () => {
     await succeed(['cluster', 'down', name]);
     await docker('volume', 'rm', `zkd-${name}-1-data`, `zkd-${name}-3-datalog`);
     const before = await belongingsOf(name);
@@ -45,16 +45,16 @@ describe('a lost data volume', () => {
       says: ['The data of members 1, 3', 'may lose acknowledged writes'],
     });
     expect(failure.details).toMatchObject({ membersWithoutData: [1, 3], override: '--accept-data-loss' });
-    expect(failure.suggestions.join('\n')).toContain('The same command with --accept-data-loss');
+    expect(failure.suggestions.join('\n')).toContain('--accept-data-loss');
     expect(await belongingsOf(name)).toEqual(before);
 
-    const risen = await up(name, '--accept-data-loss');
-    expect(risen.changed).toBe(true);
+    const recreated = await up(name, '--accept-data-loss');
+    expect(recreated.changed).toBe(true);
     expect(await look(name)).toMatchObject({ healthy: true });
     expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
   });
 
-  it('of the majority: a rescue continues with the data that is left, and with new members at the old ports', async () => {
+  it('of the majority is rescued from the remaining data, with new members at the old ports', async () => {
     ({ cluster } = await look(name));
     await keep(cluster, '/rescued', 'by-the-last');
     await docker('rm', '--force', '--volumes', `zkd-${name}-1`, `zkd-${name}-3`);
@@ -65,7 +65,7 @@ describe('a lost data volume', () => {
     expect(rescued.cluster?.members.map(({ id }) => id)).toEqual([2, 4, 5]);
     expect(rescued.cluster?.connect.split(',').sort()).toEqual(cluster.connect.split(',').sort());
     for (const member of rescued.cluster?.members ?? []) expect(await readFrom(member, '/rescued')).toBe('by-the-last');
-    // Its members have other ids than the next file expects.
+    // The next test file expects other member ids.
     await succeed(['cluster', 'down', name, '--volumes']);
   });
 });

@@ -1,4 +1,4 @@
-/** The ways out when no voting member has usable data. On fakes: test/unit/cluster/actions/rescue.test.ts. */
+/** Recovery when no voting member has usable data. The same on fakes: test/unit/cluster/actions/rescue.test.ts. */
 import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
@@ -11,7 +11,7 @@ import { zkd } from '../support/zkd.js';
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
 
-const HOW = ['--client-port', 'auto', '--heap', '64m', '--timeout', '5m'];
+const UP_FLAGS = ['--client-port', 'auto', '--heap', '64m', '--timeout', '5m'];
 const LONG = { timeout: 600_000 };
 
 const rescue = (name: string) =>
@@ -25,7 +25,7 @@ it(
   LONG,
   async () => {
     const name = ensembles.name();
-    const { cluster } = await up(name, ...HOW, '--image', IMAGE_3_8, '--observers', '1');
+    const { cluster } = await up(name, ...UP_FLAGS, '--image', IMAGE_3_8, '--observers', '1');
     const session = await openSession({ servers: parseConnectString(cluster.connect).servers, timeoutMs: 40_000 });
     onTestFinished(() => session.close());
     await session.create('/held', Buffer.alloc(0), { mode: 'ephemeral' });
@@ -54,27 +54,33 @@ it(
   },
 );
 
-it('a single server that crashes at its newest snapshot gets all data back by the advice of status', LONG, async () => {
-  const name = ensembles.name();
-  onTestFinished(async () => {
-    for (const file of await readdir('.')) if (file.startsWith(`${name}-before-restore-`)) await rm(file);
-  });
-  const { cluster } = await up(name, ...HOW, '--image', IMAGE_3_9_3, '--size', '1');
-  await keep(cluster, '/app', '');
-  await keep(cluster, '/app/config', 'blue');
-  const snapshot = snapshotWithoutAcl('/app').toString('base64');
-  await damage(`echo ${snapshot} | base64 -d >/data/version-2/snapshot.1`, `zkd-${name}-1`);
-  await expect.poll(async () => (await look(name)).suggestions, { timeout: 90_000, interval: 500 }).toHaveLength(3);
-  const refusal = { exitCode: 12, code: 'refused', says: [] };
-  const { suggestions } = await expectFailure(['cluster', 'rescue', name], refusal);
-  expect((await expectFailure(['cluster', 'up', name, '--rebuild', '1'], refusal)).suggestions).toEqual(suggestions);
+it(
+  'a single server that crashes on its newest snapshot recovers all data with the suggested commands',
+  LONG,
+  async () => {
+    const name = ensembles.name();
+    onTestFinished(async () => {
+      for (const file of await readdir('.')) if (file.startsWith(`${name}-before-restore-`)) await rm(file);
+    });
+    const { cluster } = await up(name, ...UP_FLAGS, '--image', IMAGE_3_9_3, '--size', '1');
+    await keep(cluster, '/app', '');
+    await keep(cluster, '/app/config', 'blue');
+    const snapshot = snapshotWithoutAcl('/app').toString('base64');
+    await damage(`echo ${snapshot} | base64 -d >/data/version-2/snapshot.1`, `zkd-${name}-1`);
+    await expect.poll(async () => (await look(name)).suggestions, { timeout: 90_000, interval: 500 }).toHaveLength(3);
+    const rejection = { exitCode: 12, code: 'refused', says: [] };
+    const { suggestions } = await expectFailure(['cluster', 'rescue', name], rejection);
+    expect((await expectFailure(['cluster', 'up', name, '--rebuild', '1'], rejection)).suggestions).toEqual(
+      suggestions,
+    );
 
-  const commands = suggestions.slice(1).map((line) => line.slice(line.indexOf('cluster ')).split(' '));
-  onTestFinished(async () => {
-    await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes']);
-  });
-  for (const command of commands) await succeed(command);
-  const { healthy, cluster: cured } = await look(name);
-  expect(healthy).toBe(true);
-  for (const member of cured.members) expect(await readFrom(member, '/app/config')).toBe('blue');
-});
+    const commands = suggestions.slice(1).map((line) => line.slice(line.indexOf('cluster ')).split(' '));
+    onTestFinished(async () => {
+      await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes']);
+    });
+    for (const command of commands) await succeed(command);
+    const { healthy, cluster: recovered } = await look(name);
+    expect(healthy).toBe(true);
+    for (const member of recovered.members) expect(await readFrom(member, '/app/config')).toBe('blue');
+  },
+);

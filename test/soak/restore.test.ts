@@ -9,38 +9,38 @@ import { docker, IMAGE, look, up, useEnsembles } from '../support/story.js';
 import { endOf, startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
-const HOW = '--pull never --client-port auto --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
+const RESTORE_FLAGS = '--pull never --client-port auto --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
 
 /**
- * Kills it when the engine has made this change, before zkd has the answer. Answers false where it ended before. A kill
- * after a call that only reads would leave the same behind.
+ * Kills zkd when the engine has made this change, before zkd gets the response. Returns false if zkd exited earlier.
+ * Killing it after a read-only call would leave the same state behind.
  */
 async function killAfter(args: readonly string[], change: number): Promise<boolean> {
   const engine = await openCountingEngine();
   try {
     const child = startZkd(args, { env: { DOCKER_HOST: engine.url } });
-    const killed = { isSo: false };
+    const state = { isKilled: false };
     let changes = 0;
     engine.onAnswer = async ({ what }) => {
       if (!/^(GET|HEAD) /.test(what)) changes += 1;
-      if (changes === change && !killed.isSo) killed.isSo = child.kill('SIGKILL');
-      // What was asked at the same time gets no answer either.
-      if (killed.isSo) await child;
+      if (changes === change && !state.isKilled) state.isKilled = child.kill('SIGKILL');
+      // Concurrent requests get no response either.
+      if (state.isKilled) await child;
     };
     const { exitCode, stderr } = endOf(await child);
-    expect(exitCode, stderr).toBe(killed.isSo ? 137 : 0);
-    return killed.isSo;
+    expect(exitCode, stderr).toBe(state.isKilled ? 137 : 0);
+    return state.isKilled;
   } finally {
     await engine.close();
   }
 }
 
-it('a new ensemble is whole, after whichever change the restore was killed', async () => {
+it('a repeated restore yields a healthy ensemble, whichever change the first one was killed after', async () => {
   let change = 1;
   let conflicts = 0;
   for (; ; change += 1) {
     const name = ensembles.name();
-    const args = ['cluster', 'restore', SAMPLE_BACKUP, name, ...HOW];
+    const args = ['cluster', 'restore', SAMPLE_BACKUP, name, ...RESTORE_FLAGS];
     if (!(await killAfter(args, change))) break;
     const { exitCode, stderr } = await zkd(args);
     // The ensemble was complete.
@@ -57,7 +57,7 @@ it('a new ensemble is whole, after whichever change the restore was killed', asy
   expect(conflicts).toBeLessThanOrEqual(1 + 3 * 3);
 });
 
-it('a backup goes on if the leader is killed meanwhile', async () => {
+it('a backup continues if the leader is killed meanwhile', async () => {
   const name = ensembles.name();
   const { cluster } = await up(
     name,

@@ -1,4 +1,4 @@
-/** What the doctor finds out about a healthy ensemble of three, and ways to change it. */
+/** The doctor's facts about a healthy ensemble of three, and helpers that vary them. */
 import type { Facts, TreeFacts } from '../../src/doctor/facts.js';
 import type { ServerFacts } from '../../src/doctor/server-facts.js';
 import { measureInterval, Metrics, type ServerStatus } from '../../src/zookeeper/index.js';
@@ -67,7 +67,7 @@ function metricsAt(atMs: number, values: object): Metrics {
   return new Metrics(lines.join('\n'), { requestedAtMs: atMs, receivedAtMs: atMs });
 }
 
-/** Two answers to `mntr` a second apart. Both have `always`, and only the later one has `later`. */
+/** Returns two responses to `mntr` a second apart. Both have `always`, and only the later one has `later`. */
 export function metricsWith(always: object = {}, later: object = {}) {
   const before = { ...METRICS, ...always };
   const after = { ...before, uptime: before.uptime + 1000, ...later };
@@ -126,7 +126,7 @@ export const HEALTHY: ServerFacts = {
 };
 export const DOWN: ServerFacts = {
   ...HEALTHY,
-  cause: 'it is away',
+  cause: 'it is unavailable',
   hasCommitted: false,
   sameData: null,
   members: undefined,

@@ -1,4 +1,4 @@
-/** The short form of test/soak/drill.test.ts. */
+/** The short version of test/soak/drill.test.ts, on fakes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { findBackupMembers } from '../../../src/cluster/index.js';
@@ -57,7 +57,7 @@ function fakeEnvironment(world: World): DrillEnvironment {
       if (fault === 'gap') loseFirstWrite();
       else container.files.delete(SNAPSHOT);
       if (fault === 'empty') container.files.delete(LOG);
-      // Fake servers know no `db.autocreate`, so an emptied one is left to zkd.
+      // Fake servers do not support `db.autocreate`, so zkd has to start a member that was emptied.
       else await engine.startContainer(name);
     },
     async heal() {
@@ -80,12 +80,15 @@ function fakeEnvironment(world: World): DrillEnvironment {
   };
 }
 
-it.each(Array.from({ length: ROUNDS }, (_, index) => index + 1))('round %i keeps all writes', async (seed) => {
-  const world = createWorld();
-  await world.up();
-  for (const id of [1, 2, 3]) setLastZxid(world, id, '0x100000001');
-  world.zooKeeper.snapshotSyncAfter = SNAPSHOT_AFTER;
-  const ground = fakeEnvironment(world);
-  await ground.pass();
-  expect((await drill(ground, seed)).at(-1)).toContain('healthy');
-});
+it.each(Array.from({ length: ROUNDS }, (_, index) => index + 1))(
+  'round %i of random faults and commands loses no write',
+  async (seed) => {
+    const world = createWorld();
+    await world.up();
+    for (const id of [1, 2, 3]) setLastZxid(world, id, '0x100000001');
+    world.zooKeeper.snapshotSyncAfter = SNAPSHOT_AFTER;
+    const environment = fakeEnvironment(world);
+    await environment.pass();
+    expect((await drill(environment, seed)).at(-1)).toContain('healthy');
+  },
+);

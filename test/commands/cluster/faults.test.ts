@@ -1,4 +1,4 @@
-/** What faults, drills and runs refuse, and which ensembles a run takes for abandoned. */
+/** Tests what `fault`, `drill` and `run` reject, and which ensembles `run` considers abandoned. */
 import { expect, it } from 'vitest';
 import { renderJunit } from '../../../src/cli/render/drill.js';
 import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
@@ -31,7 +31,7 @@ it.each([
   ['run --logs here', 2, '--logs'],
   ['run --', 2, 'No command'],
   ['trace --from-dir /dev/null', 2, '--export'],
-])('cluster %s ends with %i, and changes nothing', async (line, exitCode, text) => {
+])('cluster %s exits with %i and changes nothing', async (line, exitCode, text) => {
   const world = createWorld();
   await world.up();
   const before = await world.engine.listContainers({});
@@ -46,10 +46,10 @@ it.each([
 it.each([
   ['kill', 'exited'],
   ['pause', 'paused'],
-])('%s majority hits the same two again, and heal ends it', async (fault, state) => {
+])('repeating "fault %s majority" affects the same two members, and heal ends the fault', async (fault, state) => {
   const world = createWorld();
   await world.up();
-  const states = async () => (await world.engine.listContainers({})).map((one) => one.state).sort();
+  const states = async () => (await world.engine.listContainers({})).map((container) => container.state).sort();
   for (const _ of [1, 2]) await runCommand('cluster:fault', [fault, 'majority'], world, { env: { ZKD_CLUSTER: 'zk' } });
   expect(await states()).toEqual([state, state, 'running']);
   for (const changed of [true, false])
@@ -68,7 +68,7 @@ it.each<[string, Partial<ProcessOwner> | undefined, string[]]>([
   ['has process ids of its own', { pid: NO_PROCESS, namespace: 'other' }, ['zk']],
   ['is a newer zkd', { pid: NO_PROCESS, version: 2 }, ['zk']],
   ['is not named', undefined, ['zk']],
-])('a run beside an ensemble whose owner %s', async (_, owner, left) => {
+])('cluster run removes another ensemble only if it is abandoned: its owner %s', async (_, owner, remaining) => {
   const world = createWorld();
   await world.up(owner ? { owner: JSON.stringify({ ...(await describeCurrentProcess(world.engine)), ...owner }) } : {});
   const argv = ['--size', '1', '--', '/bin/sh', '-c', '[ "$ZKD_CLUSTER" != zk ] && exit 5'];
@@ -76,7 +76,7 @@ it.each<[string, Partial<ProcessOwner> | undefined, string[]]>([
     exitCode: 5,
     stdout: '',
   });
-  expect((await listClusters(world.engine)).map(({ name }) => name)).toEqual(left);
+  expect((await listClusters(world.engine)).map(({ name }) => name)).toEqual(remaining);
 });
 
 it.each([
@@ -84,9 +84,9 @@ it.each([
   [[-500, 10, 70, 80], 60],
   [[90], 90],
   [[5, 900], 95],
-])('the outage of writes at %j is %i', (moments, gap) => expect(longestGap(moments, 0, 100)).toBe(gap));
+])('with writes at %j, the outage is %i ms', (timestamps, gap) => expect(longestGap(timestamps, 0, 100)).toBe(gap));
 
-it('a cause stays text in the report', () => {
+it('the JUnit report escapes a cause', () => {
   const scenarios = [notRunResult({ name: 'expire', kind: 'expire' }, '"/><a>&\u0000')];
   expect(renderJunit({ cluster: 'zk', scenarios, tookMs: 1 })).toContain(
     String.raw`<skipped message="&#34;/&#62;&#60;a&#62;&#38;\u0000"/>`,

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 
 const query = (line: string, options?: RunOptions) => world.run('cluster:query', line.split(' '), options);
-const sent = (word: string): string[] => world.members.queries.filter((question) => question.startsWith(word));
+const sent = (word: string): string[] => world.members.queries.filter((entry) => entry.startsWith(word));
 
 describe('cluster query', () => {
   it.each(['srvr zk', 'srvr'])('"%s" starts each line with its member', async (line) => {
@@ -21,7 +21,7 @@ describe('cluster query', () => {
     expect(stdout.match(/^\S+ \| Mode/gm)).toEqual(['member-1 | Mode', 'member-2 | Mode', 'member-3 | Mode']);
   });
 
-  it.each(['mntr zk --member 2', 'mntr --member 2'])('"%s" prints one answer unchanged', async (line) => {
+  it.each(['mntr zk --member 2', 'mntr --member 2'])('"%s" prints a single response unchanged', async (line) => {
     const { stdout } = await query(line);
     expect(sent('mntr')).toEqual(['mntr 127.0.0.1:2182']);
     expect(stdout).toBe(await world.members.probe({ host: '127.0.0.1', port: 2182 }, 'mntr', { timeoutMs: 1 }));
@@ -39,12 +39,12 @@ describe('cluster query', () => {
     expect(sent('srvr')).not.toContain('srvr 127.0.0.1:2181');
   });
 
-  it('exits with 6 if no member answers', async () => {
+  it('exits with 6 if no member responds', async () => {
     world.members.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     expect(await query('srvr zk --member 1')).toMatchObject({ exitCode: 6, stdout: '' });
   });
 
-  it('exits with 11 for a word that is not allowed, and suggests a whitelist that keeps the present words', async () => {
+  it('exits with 11 for a word that is not allowed, and suggests a whitelist that keeps the current words', async () => {
     await world.run('cluster:up', ['zk', '--set', '4lw.commands.whitelist=isro']);
     world.members.setMisbehaviour('zkd-zk-1', { forbids: ['dirs'] });
     const { exitCode, stderr } = await query('dirs zk --member 1');
@@ -66,7 +66,7 @@ describe('cluster query', () => {
     expect(stderr).toContain(message);
   });
 
-  it('resets counters only after a question that names the ensemble', async () => {
+  it('resets counters only after a prompt that names the ensemble', async () => {
     const questions: string[] = [];
     const answerWith = (isConfirmed: boolean) => (question: string) => {
       questions.push(question);

@@ -76,7 +76,7 @@ beforeEach(async () => {
   words = [];
 });
 
-const ask: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
+const fakeProbe: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
   words.push(word);
   const delayMs = servers[port - 2181]?.delayMs ?? 0;
   if (delayMs > 0) await sleep(Math.min(delayMs, timeoutMs), undefined, { signal });
@@ -86,13 +86,13 @@ const ask: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
 };
 
 const top = (line: string, options: RunOptions = {}) =>
-  world.run('cluster:top', line.split(' '), { queryServer: world.members.probeWith(ask), ...options });
+  world.run('cluster:top', line.split(' '), { queryServer: world.members.probeWith(fakeProbe), ...options });
 
 async function measure(line: string, options?: RunOptions): Promise<LoadReport[]> {
   const { stdout, stderr, exitCode } = await top(`${line} --json`, options);
   expect(exitCode, stdout + stderr).toBe(0);
   const lines = stdout.trimEnd().split('\n');
-  return lines.map((one) => JSON.parse(one) as LoadReport);
+  return lines.map((json) => JSON.parse(json) as LoadReport);
 }
 
 const about = (value: number): number => expect.closeTo(value, -0.5) as number;
@@ -128,7 +128,7 @@ describe('cluster top', () => {
     ]);
   });
 
-  it('with only srvr shows the request rate without its own probes, and says what is missing', async () => {
+  it('shows the request rate without its own probes if only srvr is allowed, and reports what is missing', async () => {
     for (const server of servers) server.forbids = ['mntr', 'cons', 'conf'];
     const loads = await measure('--count 2 --interval 200ms');
     expect(ratesOf(loads, 0)).toEqual([about(100), about(100)]);
@@ -152,11 +152,11 @@ describe('cluster top', () => {
     expect(loads[1]?.sessions?.map(({ id }) => id)).toEqual(['0x3']);
   });
 
-  it('does not measure an address that leads to several servers', async () => {
+  it('does not measure the address of a load balancer', async () => {
     let turn = 0;
     const queryServer = world.members.probeWith((address, ...rest) => {
       turn += 1;
-      return ask({ ...address, port: 2181 + (turn % 3) }, ...rest);
+      return fakeProbe({ ...address, port: 2181 + (turn % 3) }, ...rest);
     });
     const { exitCode, stderr } = await top('--connect 127.0.0.1:2181 --count 1', { queryServer });
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining("each server's own address")]);
@@ -167,7 +167,7 @@ describe('cluster top', () => {
     ['127.0.0.1:2181,127.0.0.1:2183', [], 'The sessions and reads of member 2 are missing'],
     ['127.0.0.1:2181', ['conf'], "of the ensemble's other members are missing"],
     ['127.0.0.1:2183', ['conf'], 'cannot determine whether there are other members'],
-  ])('says that members are missing with --connect %s and without %j', async (connect, forbids, note) => {
+  ])('reports missing members with --connect %s and without %j', async (connect, forbids, note) => {
     for (const server of servers) server.forbids = forbids;
     const [load] = await measure(`--connect ${connect} --count 1`);
     expect(load?.notes).toEqual([expect.stringContaining(note)]);
@@ -185,7 +185,7 @@ describe('cluster top', () => {
     expect([exitCode, stderr]).toEqual([6, expect.stringContaining('silent for 2500 ms (--timeout)')]);
   });
 
-  it.each([1, 20])('measures a slow member among quick ones in %i intervals', async (count) => {
+  it.each([1, 20])('measures a slow member among fast ones in %i intervals', async (count) => {
     servers[0].delayMs = 4000;
     servers[1].isDown = true;
     const loads = await measure(`zk --count ${count}`);
@@ -193,7 +193,7 @@ describe('cluster top', () => {
     expect(ratesOf(loads, 2)).toEqual(loads.map(() => about(100)));
   });
 
-  it('keeps its pace while a member hangs', async () => {
+  it('keeps its interval while a member hangs', async () => {
     const hang = stepByStep(() => (servers[0].delayMs = Infinity));
     const loads = await measure('zk --count 20 --interval 1s', hang);
     const times = loads.map(({ time }) => Date.parse(time));
@@ -203,9 +203,9 @@ describe('cluster top', () => {
     expect(loads.at(-1)?.members[0]?.error).toBe('silent for 10000 ms (--timeout)');
   });
 
-  it('shows why a server cannot be asked, as cluster query does', async () => {
+  it('shows why a server cannot be queried, as cluster query does', async () => {
     servers[0].failure = new ZkdError('zookeeper-unavailable', 'requires TLS', { details: { reason: 'tls-failed' } });
-    const queryServer = world.members.probeWith(ask);
+    const queryServer = world.members.probeWith(fakeProbe);
     for (const flags of [[], ['--member', '1']]) {
       const query = await world.run('cluster:query', ['ruok', '--connect', '127.0.0.1:2181', ...flags], {
         queryServer,
@@ -218,11 +218,11 @@ describe('cluster top', () => {
   it('lets cluster query select a slow server by its id', async () => {
     servers[0].delayMs = 3000;
     const argv = ['srvr', '--connect', '127.0.0.1:2181,127.0.0.1:2183', '--member', '1'];
-    const { stdout } = await world.run('cluster:query', argv, { queryServer: world.members.probeWith(ask) });
+    const { stdout } = await world.run('cluster:query', argv, { queryServer: world.members.probeWith(fakeProbe) });
     expect(stdout).toContain('Mode: follower');
   });
 
-  it('exits with 6 if no server answers at the start', async () => {
+  it('exits with 6 if no server responds at the start', async () => {
     for (const server of servers) server.isDown = true;
     expect(await top('zk')).toMatchObject({ exitCode: 6, stdout: '' });
   });
@@ -240,7 +240,7 @@ describe('cluster top', () => {
     expect(exitCode).toBe(3);
   });
 
-  it('ends quietly when its reader leaves, and on Ctrl-C', async () => {
+  it('exits quietly when stdout is closed, and on Ctrl-C', async () => {
     expect(await top('zk', { readerLeavesAfter: 1 })).toMatchObject({ exitCode: 0, stderr: '' });
     const send = signalsFromNow();
     const interrupted = await top(

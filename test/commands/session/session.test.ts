@@ -52,7 +52,7 @@ const entry = () => ({
 });
 
 describe('session ls', () => {
-  it('sends no word during its session if a server has room for only one more connection', async () => {
+  it('sends no four-letter word during its session if a server accepts only one more connection', async () => {
     const { probe, probeWith } = world.members;
     const queryServer = probeWith(async (server, word, options) => {
       const answer = await probe(server, word, options);
@@ -63,7 +63,7 @@ describe('session ls', () => {
     expect([exitCode, document['sessions']]).toMatchObject([0, [{ id: client.id, watches: 1 }]]);
   });
 
-  it('answers the documented fields, its own session among them', async () => {
+  it('returns the documented fields, and includes its own session', async () => {
     const { exitCode, stderr, document } = await world.json('session:ls', []);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     expect(document).toEqual({
@@ -82,7 +82,7 @@ describe('session ls', () => {
     ]);
   });
 
-  it('lists them in every form', async () => {
+  it('lists the sessions in every output format', async () => {
     const lines = async (...argv: string[]) =>
       (await world.run('session:ls', argv)).stdout
         .split('\n')
@@ -125,7 +125,7 @@ describe('session ls', () => {
     ]);
   });
 
-  it('ends with 9 where a member does not tell, and says which', async () => {
+  it('exits with 9 if a member does not respond, and names that member', async () => {
     world.members.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const { exitCode, stderr, stdout } = await world.run('session:ls', []);
     expect([exitCode, stderr]).toEqual([
@@ -136,7 +136,7 @@ describe('session ls', () => {
     expect((await world.json('session:ls', ['--quiet'])).stderr).toBe('');
   });
 
-  it('does not call sessions disconnected whose members were not named', async () => {
+  it('does not report a session as disconnected if its member is not in the connection string', async () => {
     const env = { ZKD_CONNECT: world.connect.split(',')[0] ?? '' };
     const { exitCode, stderr, document } = await world.json('session:ls', [], { env });
     expect([exitCode, stderr]).toEqual([9, expect.stringMatching(/^Warning: .* does not list all members.*\n$/)]);
@@ -148,7 +148,7 @@ describe('session ls', () => {
     expect((await world.run('session:inspect', [client.id], { env })).stdout).toContain('Address     not known\n');
   });
 
-  it('does without watches where a member does not allow the word', async () => {
+  it('omits the watches if a member does not allow wchc', async () => {
     world.members.setMisbehaviour('zkd-zk-1', { forbids: ['wchc'] });
     const { exitCode, stderr, document } = await world.json('session:ls', [], { env: { ZKD_WATCHES: 'true' } });
     expect([exitCode, document['sessions']]).toMatchObject([0, [{ watches: null }, { watches: null }]]);
@@ -189,7 +189,7 @@ describe('child watches', () => {
 });
 
 describe('session inspect', () => {
-  it('answers all that is known', async () => {
+  it('returns everything that is known about a session', async () => {
     const { document } = await world.json('session:inspect', [client.id, '--watches']);
     expect(document).toEqual({
       session: { ...entry(), watches: 1, childWatches: 0, ephemeralPaths: [node], watchedPaths: ['/app'] },
@@ -199,7 +199,7 @@ describe('session inspect', () => {
     });
   });
 
-  it('shows it to a person', async () => {
+  it('prints the details as text', async () => {
     const { stdout } = await world.run('session:inspect', [client.id.slice(2).toUpperCase(), '--watches']);
     expect(stdout.replace(/(\d+\.){3}\d+:\d+/, 'IP')).toBe(`Session     ${client.id}
 Address     IP
@@ -215,7 +215,7 @@ Watches     /app
 `);
   });
 
-  it('is 3 for one that is not there, 2 for what is no id', async () => {
+  it('exits with 3 for a session that does not exist, and with 2 for an invalid id', async () => {
     const { exitCode, document } = await world.json('session:inspect', ['0x00BEEF']);
     expect([exitCode, document]).toMatchObject([
       3,

@@ -19,7 +19,7 @@ const before = process.cwd();
 let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-backup-'));
-  // `--replace` saves the present data in the current folder.
+  // `--replace` saves the current data in the working directory.
   process.chdir(folder);
 });
 afterAll(async () => {
@@ -33,19 +33,19 @@ interface Restored extends UpDocument {
   readonly saved: string | null;
 }
 
-/** Writes until it is told to end; `done` has the paths of all acknowledged writes. */
+/** Writes until `end` is called. `done` has the paths of all acknowledged writes. */
 async function startWriter(connect: string): Promise<{ readonly done: string[]; end(): Promise<void> }> {
   const session = await openSession({ servers: parseConnectString(connect).servers });
   const done: string[] = [];
-  const over = new AbortController();
+  const stop = new AbortController();
   const work = (async () => {
-    while (!over.signal.aborted)
+    while (!stop.signal.aborted)
       done.push(await session.create('/written-', Buffer.from('x'), { mode: 'persistent-sequential' }));
   })();
   return {
     done,
     async end() {
-      over.abort();
+      stop.abort();
       await work;
       await session.close();
     },
@@ -58,7 +58,7 @@ async function childrenIn(connect: string, path = '/'): Promise<string[]> {
 
 let copy = '';
 
-it('has every write that was acknowledged before, and makes an ensemble of another size', async () => {
+it('a backup has every acknowledged write, and can be restored into an ensemble of another size', async () => {
   const { cluster } = await ensembles.share(3);
   const writer = await startWriter(cluster.connect);
   await expect.poll(() => writer.done.length, { timeout: 60_000 }).toBeGreaterThan(20);
@@ -77,7 +77,7 @@ it('has every write that was acknowledged before, and makes an ensemble of anoth
   });
 });
 
-it('of the first version takes the place of other data, which is saved before', async () => {
+it('a backup in format 1 replaces the data of an ensemble, which is saved first', async () => {
   const args = ['cluster', 'restore', SAMPLE_BACKUP, copy, '--replace', '--timeout', '120s'];
   const { cluster, saved } = await succeed<Restored>(args);
   const { connect = '' } = cluster ?? {};
@@ -88,14 +88,14 @@ it('of the first version takes the place of other data, which is saved before', 
   expect(backup).toMatchObject({ cluster: copy, zxid: expect.stringMatching(/^0x/) as string });
 });
 
-itInSoak('that was killed keeps its members from starting, until the same command finishes it', async () => {
+itInSoak('a killed restore keeps the members from starting until the same command finishes it', async () => {
   const name = ensembles.name();
   const args = ['cluster', 'restore', SAMPLE_BACKUP, name, '--pull', 'never', ...QUICK];
   const engine = await openCountingEngine();
   try {
     const child = startZkd(args, { env: { DOCKER_HOST: engine.url } });
     let isKilled = false;
-    // The first member has its data, and the others have not.
+    // Kill zkd when the first member has its data and the others do not.
     engine.onAnswer = async ({ what }) => {
       const written = engine.calls.filter((call) => /^PUT .*\/archive$/.test(call.what)).length;
       if (!isKilled && what.endsWith('/archive') && written > 6) isKilled = child.kill('SIGKILL');
@@ -116,17 +116,17 @@ itInSoak('that was killed keeps its members from starting, until the same comman
   for (const { address } of cluster.members) expect(await childrenIn(address)).toContain('app');
 });
 
-it('fails on a full disk', { tags: ['linux'] }, async () => {
+it('a backup fails on a full disk', { tags: ['linux'] }, async () => {
   const { cluster } = await ensembles.share(3);
   const args = ['cluster', 'backup', '/dev/full', '--no-verify', '--cluster', cluster.name];
   await expectFailure(args, { exitCode: 1, code: 'failure', says: ['/dev/full', 'no space left on device'] });
 });
 
-itInSoak('takes over the data of a server that docker compose has started', async () => {
+itInSoak('a restore imports the data of a server that docker compose has started', async () => {
   const project = ensembles.name();
   const port = await freePort();
   const file = join(folder, 'compose.yaml');
-  // As the documentation of the official image writes it, without the other two.
+  // This is the example from the documentation of the official image, without the other two servers.
   const zoo1 = {
     image: IMAGE,
     restart: 'always',
@@ -136,7 +136,7 @@ itInSoak('takes over the data of a server that docker compose has started', asyn
   };
   await writeFile(file, JSON.stringify({ services: { zoo1 } }));
   const compose = (...args: string[]) => execa(COMPOSE, ['--project-name', project, '--file', file, ...args]);
-  // The file is gone by then.
+  // The compose file no longer exists when this clean-up runs.
   ensembles.later(() => execa(COMPOSE, ['--project-name', project, 'down', '--volumes']));
   await compose('up', '--detach');
   const create = ['znode', 'create', '/of-compose', 'x', '--connect', `127.0.0.1:${port}`];

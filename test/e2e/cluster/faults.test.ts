@@ -1,4 +1,4 @@
-/** Faults, drills and traces on real servers. The long stories are in test/soak/faults.test.ts. */
+/** Faults, drills and traces on real servers. The long scenarios are in test/soak/faults.test.ts. */
 import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
 import type { DrillResult, FaultResult } from '../../../src/cluster/index.js';
@@ -30,7 +30,7 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
   const [old] = fault.members;
   expect(await isolate()).toEqual(fault);
   expect(await run(['cluster', 'fault', 'kill', '1', '--cluster', name])).toMatchObject({ exitCode: 12 });
-  // An up that is rejected leaves the fault in force.
+  // A rejected `up` leaves the fault in effect.
   expect(await run(['cluster', 'up', name, '--size', '2'])).toMatchObject({ exitCode: 12 });
   await expect.poll(async () => (await look(name)).cluster.leader ?? old, { timeout: 60_000 }).not.toBe(old);
   expect(await look(name)).toMatchObject({
@@ -46,7 +46,7 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
         's',
       ),
     );
-  // Its routes stay.
+  // Removing the sidecar container leaves its routes in place.
   await docker('rm', '--force', `zkd-${name}-${old}.cut`);
   expect((await zkd(['cluster', 'heal', name])).stdout).toContain(
     `removed routes that a fault had left in member ${old}`,
@@ -79,7 +79,7 @@ it('measures the outage in a drill, reads the writes back, and leaves no znode',
   await expect.poll(() => zkd(['znode', 'stat', '/zkd-drill', '--cluster', name])).toMatchObject({ exitCode: 3 });
 });
 
-it('runs a command with an ensemble of its own, passes signals on, and ends as the command does', async () => {
+it("cluster run gives a command its own ensemble, forwards signals, and exits with the command's code", async () => {
   const script = 'trap "exit 42" TERM; echo $ZKD_CLUSTER; kill -TERM $PPID; while :; do sleep 0.1; done';
   const args = [
     'cluster',

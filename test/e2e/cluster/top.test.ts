@@ -35,12 +35,12 @@ it('top finds the busy session and path, and counts each write once', async () =
   expect(load.members[2]?.writeLatencyMs).not.toBeNull();
 });
 
-it('query returns the answer of each member', async () => {
+it('query returns the response of each member', async () => {
   const { members } = await succeed<{ members: MemberResponse[] }>(['cluster', 'query', 'conf', name]);
   expect(members.map(({ answer }) => /^serverId=(\d+)/m.exec(answer ?? '')?.[1])).toEqual(['1', '2', '3']);
 });
 
-it('session ls counts a child watch, which wchc leaves out', async () => {
+it('session ls counts a child watch, which wchc does not list', async () => {
   await client.watchChildren('/busy_app');
   const { sessions } = await succeed<{ sessions: SessionEntry[] }>(['session', 'ls', '--watches', '--cluster', name]);
   expect(sessions.find(({ id }) => id === client.id)).toMatchObject({ watches: 0, childWatches: 1 });

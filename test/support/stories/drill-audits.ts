@@ -10,7 +10,7 @@ import type { RoundAudit } from './drill.js';
 export interface AuditEnvironment {
   readonly name: string;
   readonly acknowledged: Set<string>;
-  /** Works in a session with any member. */
+  /** Runs `work` in a session with any member. */
   inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T>;
   readonly znodesIn: (backup: string) => Promise<string[]>;
   readonly fileOf: (name: string) => string;
@@ -19,7 +19,7 @@ export interface AuditEnvironment {
 const JOBS = 20;
 const WRITE = /^w\d+x$/;
 
-/** Follows one round. It begins and ends while the ensemble is healthy. */
+/** Audits one round. It starts and ends while the ensemble is healthy. */
 export class Audit implements RoundAudit {
   #since = '';
   #earlier = new Set<string>();
@@ -41,7 +41,7 @@ export class Audit implements RoundAudit {
           await session.create(`${this.tree}/job-`, Buffer.from(`${count}`), { mode: 'persistent-sequential' }),
         );
     });
-    // By another session than the recursive delete, so that only the counter tells of this job.
+    // A separate session deletes this job, so that only the sequence counter shows that it existed.
     await this.environment.inSession((session) => session.delete(this.#jobs.pop() ?? ''));
     await this.environment.inSession((session) => session.set(this.tree, Buffer.from('kept')));
     // Writes that were in flight when the round began may be older than its first zxid.
@@ -49,7 +49,7 @@ export class Audit implements RoundAudit {
     this.#earlier = new Set(this.environment.acknowledged);
   }
 
-  /** Deletes the tree in the middle of the faults. It is left alone later if that does not succeed at once. */
+  /** Deletes the tree during the faults. If that does not succeed at once, the undo is not checked. */
   async deleteTree(): Promise<void> {
     const deleting = this.environment.inSession(async (session) => {
       for (const path of [...this.#jobs, this.tree]) await session.delete(path);
@@ -60,7 +60,9 @@ export class Audit implements RoundAudit {
     );
   }
 
-  /** Returns what it has checked. `wasReset`: a rescue or restore has left a gap, and may have dropped writes. */
+  /**
+   * Returns what was checked. `wasReset` means that a rescue or restore has left a gap, and may have dropped writes.
+   */
   async end(wasReset: boolean): Promise<string[]> {
     const isComplete = await this.#checkHistory();
     const notes = [`history: ${isComplete ? 'complete' : 'reports a gap'}`];
@@ -92,7 +94,9 @@ export class Audit implements RoundAudit {
       listed.filter((znode) => !existing.has(znode)).slice(0, 5),
       'writes in the history that never took effect',
     ).toEqual([]);
-    expect(recent.filter((znode) => !listed.includes(znode)).slice(0, 5), 'writes that the history lacks').toEqual([]);
+    expect(recent.filter((znode) => !listed.includes(znode)).slice(0, 5), 'writes missing from the history').toEqual(
+      [],
+    );
     return true;
   }
 

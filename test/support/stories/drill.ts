@@ -1,7 +1,7 @@
 /**
- * Random rounds of faults and commands on one ensemble, real or fake. Each round ends with the commands that zkd
- * suggests. It checks that "healthy" is true, that a backup has all earlier writes, that no command takes writes from
- * an undamaged member, and that only a command with consent loses one.
+ * Runs random rounds of faults and commands on one ensemble, real or fake. Each round ends with the commands that zkd
+ * suggests. It checks that "healthy" is true, that a backup has all earlier writes, that no command removes writes from
+ * an undamaged member, and that only a confirmed command loses any.
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -12,8 +12,8 @@ const OUTAGES = ['kill', 'pause', 'partition', 'lag'] as const;
 /** `damage` keeps the server from loading its data. `unlink` removes the logs of a server that keeps running. */
 const LOSSES = ['empty', 'damage', 'unlink'] as const;
 /**
- * Only outages follow these, or ZooKeeper itself could lose the last good copy. With a `gap` a member starts, and lacks
- * old writes; with `diverge` it also leads. `unlink-all` hits all running servers.
+ * Only outages follow these, or ZooKeeper itself could lose the last good copy. After `gap`, a member starts without
+ * some old writes; after `diverge` it also leads. `unlink-all` affects all running servers.
  */
 const SPREADING = ['gap', 'diverge', 'unlink-all'] as const;
 const COMMANDS = ['up', 'restart', 'settings', 'resize', 'stop', 'start', 'down', 'backup'] as const;
@@ -23,7 +23,7 @@ const MAX_FIXES = 12;
 export type Fault = (typeof OUTAGES | typeof LOSSES | typeof SPREADING)[number] | 'wipe';
 type Command = (typeof COMMANDS)[number];
 
-/** Further checks, which follow one round. */
+/** Additional checks that accompany one round. */
 export interface RoundAudit {
   start(): Promise<void>;
   deleteTree(): Promise<void>;
@@ -34,7 +34,7 @@ export interface DrillEnvironment {
   readonly name: string;
   /** Names of the znodes whose creation was acknowledged. */
   readonly acknowledged: Set<string>;
-  /** The faults that it cannot produce. */
+  /** The faults that this environment cannot produce. */
   readonly without?: readonly Fault[];
   /** The file that `backUp` writes. */
   readonly backupFile?: string;
@@ -47,9 +47,9 @@ export interface DrillEnvironment {
   pass(): Promise<void>;
   /** Writes through the member, and returns the znodes that it has then. */
   writeAndRead(member: Member): Promise<readonly string[]>;
-  /** The znodes of a member that serves; undefined if it does not answer. */
+  /** Returns the znodes of a serving member, or undefined if it does not respond. */
   read(member: Member): Promise<readonly string[] | undefined>;
-  /** The znodes in a new backup; undefined if it has failed. */
+  /** Makes a backup and returns its znodes, or undefined if it has failed. */
   backUp(): Promise<readonly string[] | undefined>;
   audit?(seed: number): RoundAudit;
 }
@@ -63,22 +63,22 @@ const faults: fc.Arbitrary<[Fault, number][]> = fc.oneof(
   { weight: 1, arbitrary: steps(['wipe'] as const, 1, 1) },
 );
 
-/** One round, which begins and ends with a healthy ensemble. A failure tells all its steps. */
+/** Runs one round, which starts and ends with a healthy ensemble. A failure lists all steps of the round. */
 export async function drill(environment: DrillEnvironment, seed: number): Promise<string[]> {
   const round = new Round(environment);
   try {
     await round.play(seed);
-    return round.story;
+    return round.transcript;
   } catch (cause) {
-    throw new Error([`Round ${seed}:`, ...round.story].join('\n'), { cause });
+    throw new Error([`Round ${seed}:`, ...round.transcript].join('\n'), { cause });
   }
 }
 
 class Round {
-  readonly story: string[] = [];
-  /** The writes that all members had when the round began. */
+  readonly transcript: string[] = [];
+  /** The writes that all members had when the round started. */
   #everywhere: readonly string[] = [];
-  /** Members that may lack some of these through no fault of zkd. */
+  /** The members that may be missing some of those writes through no fault of zkd. */
   readonly #damaged = new Set<number>();
   /** The writes in the backup that was made before all logs were removed. */
   #backedUp: readonly string[] | undefined;
@@ -89,7 +89,7 @@ class Round {
   async play(seed: number): Promise<void> {
     const { environment } = this;
     const possible = faults.filter((all) => all.every(([fault]) => !environment.without?.includes(fault)));
-    const [[harms, commands] = [[], []]] = fc.sample(fc.tuple(possible, steps(COMMANDS, 1, 2)), {
+    const [[chosenFaults, commands] = [[], []]] = fc.sample(fc.tuple(possible, steps(COMMANDS, 1, 2)), {
       seed,
       numRuns: 1,
       unbiased: true,
@@ -100,9 +100,9 @@ class Round {
     const { members } = (await this.#status()).cluster;
     this.#everywhere = earlier;
     const pick = (number: number): Member => members[number % members.length] as Member;
-    for (const [fault, number] of harms) {
+    for (const [fault, number] of chosenFaults) {
       // Of members with the same zxid, the one with the highest id is elected.
-      await this.#harm(fault, pick(fault === 'diverge' ? members.length - 1 : number), members);
+      await this.#injectFault(fault, pick(fault === 'diverge' ? members.length - 1 : number), members);
       await this.#status();
     }
     await audit?.deleteTree();
@@ -112,12 +112,12 @@ class Round {
       await this.#status();
     }
     await environment.heal();
-    await this.#cure();
-    this.story.push(...((await audit?.end(this.#wasReset)) ?? []));
+    await this.#repair();
+    this.transcript.push(...((await audit?.end(this.#wasReset)) ?? []));
   }
 
-  async #harm(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
-    this.story.push(`${fault} ${member.mode} ${member.id}`);
+  async #injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
+    this.transcript.push(`${fault} ${member.mode} ${member.id}`);
     if (fault === 'wipe') {
       this.#backedUp = await this.environment.backUp();
       await this.#run('stop', this.environment.name);
@@ -143,7 +143,7 @@ class Round {
     }
   }
 
-  async #cure(): Promise<void> {
+  async #repair(): Promise<void> {
     for (let tries = 0; ; tries += 1) {
       const { healthy, suggestions, cluster } = await this.#status();
       if (healthy) return;
@@ -154,7 +154,7 @@ class Round {
     }
   }
 
-  /** Takes the advice that needs the user's consent, with the least loss. Returns false if there is none. */
+  /** Follows the suggestion that needs the user's consent and loses the least. Returns false if there is none. */
   async #decide(suggestions: readonly string[], members: readonly Member[]): Promise<boolean> {
     const { name, backupFile = '' } = this.environment;
     const choice = await this.#choose(suggestions, members);
@@ -199,18 +199,22 @@ class Round {
     return verb === 'logs' ? [] : this.#run(verb, ...args);
   }
 
-  /** Returns what a failure suggests. */
+  /** Runs a command, and returns its suggestions if it fails. */
   async #run(verb: string, ...args: string[]): Promise<readonly string[]> {
     const { exitCode, document } = await this.environment.zkd(verb, ...args);
     const { error } = document as { error?: { message: string; suggestions: string[] } };
-    this.story.push(`${verb} ${args.slice(1).join(' ')}: ${exitCode} ${error?.message.replace(/\n +\|.*/g, '') ?? ''}`);
+    this.transcript.push(
+      `${verb} ${args.slice(1).join(' ')}: ${exitCode} ${error?.message.replace(/\n +\|.*/g, '') ?? ''}`,
+    );
     expect([1, 2], 'a failure that zkd has not foreseen').not.toContain(exitCode);
     return error?.suggestions ?? [];
   }
 
   async #status(): Promise<StatusDocument> {
     const status = (await this.environment.zkd('status', this.environment.name)).document as StatusDocument;
-    this.story.push(`  ${status.causes.map(({ member, cause }) => `${member}: ${cause}`).join('; ') || 'healthy'}`);
+    this.transcript.push(
+      `  ${status.causes.map(({ member, cause }) => `${member}: ${cause}`).join('; ') || 'healthy'}`,
+    );
     const { members } = status.cluster;
     if (status.healthy)
       for (const member of members)
@@ -224,7 +228,7 @@ class Round {
   #backUp(): Promise<void> {
     return this.#expectAll('the backup', async () => {
       const znodes = await this.environment.backUp();
-      this.story.push(`backup: ${znodes?.length ?? 'failed'}`);
+      this.transcript.push(`backup: ${znodes?.length ?? 'failed'}`);
       return znodes;
     });
   }
@@ -235,6 +239,6 @@ class Round {
     expected: readonly string[] = [...this.environment.acknowledged],
   ): Promise<void> {
     const found = new Set((await read()) ?? expected);
-    expect(expected.filter((znode) => !found.has(znode)).slice(0, 5), `writes that ${where} lacks`).toEqual([]);
+    expect(expected.filter((znode) => !found.has(znode)).slice(0, 5), `writes missing from ${where}`).toEqual([]);
   }
 }

@@ -1,11 +1,11 @@
-/** Members of a fake ensemble that lose their data, while the others write into their log how recent theirs is. */
+/** Makes members of a fake ensemble lose their data, while the others log how recent their own data is. */
 import type { World } from '../worlds/ensemble-world.js';
 
 /** What a server writes into its log when it looks for a leader. */
 export const electionLine = (id: number, zxid: string): string =>
   `[QuorumPeer] - INFO - New election. My id = ${id}, proposed zxid=${zxid}`;
 
-/** The member writes these lines now, and some time after each start. */
+/** Makes the member log these lines now, and shortly after each start. */
 export function writeAtStart({ engine }: World, id: number, lines: readonly string[]): void {
   const container = `zkd-zk-${id}`;
   const { onStart } = engine;

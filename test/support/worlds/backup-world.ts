@@ -19,7 +19,7 @@ import { logOf, snapshotOf } from '../data-files.js';
 import { createWorld, type World } from './ensemble-world.js';
 import type { ActionContext } from '../../../src/action-context.js';
 
-/** What the first version of `cluster backup` has made. */
+/** A backup that the first version of `cluster backup` wrote. */
 export const SAMPLE_BACKUP = fileURLToPath(new URL('../../released/backup-1.tar.gz', import.meta.url));
 
 /** The last change that the members have. */
@@ -29,7 +29,7 @@ export const MEMBER_LOG = logOf(0x1_0000_0001n, 7);
 
 export interface BackupWorld extends World {
   readonly context: ActionContext;
-  /** What the temporary server answers to `srvr`. */
+  /** The temporary server's response to `srvr`. */
   answer: string;
   backUp(file: string, options?: { readonly verify?: boolean; readonly name?: string }): Promise<BackupManifest>;
   restore(request: Partial<RestoreRequest> & { readonly file?: string }): Promise<RestoreResult>;
@@ -42,12 +42,9 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   const { engine, zooKeeper, observer } = created;
   const context = {
     engine: seen.engine ?? engine,
-    // Their logs never grow, so the members stay in the first epoch after an election.
-    probe: zooKeeper.probeWith(async (...question) =>
-      (await zooKeeper.probe(...question)).replace(
-        /^Zxid: 0x\w+(\w{8})$/m,
-        (_, counter: string) => `Zxid: 0x1${counter}`,
-      ),
+    // The members' logs never grow, so they report the first epoch even after an election.
+    probe: zooKeeper.probeWith(async (...args) =>
+      (await zooKeeper.probe(...args)).replace(/^Zxid: 0x\w+(\w{8})$/m, (_, counter: string) => `Zxid: 0x1${counter}`),
     ),
     observer,
     signal: new AbortController().signal,
@@ -55,7 +52,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   const { onExec } = engine;
   engine.onExec = (container, options) => {
     const { command } = options;
-    // The members answer for themselves.
+    // The members use the default fake.
     if (!container.name.includes('-backup-')) return onExec?.(container, options) ?? {};
     return {
       stdout: Buffer.from(command.join(' ').includes('srvr') ? world.answer : 'zk_digest_mismatches_count\t0\n'),
@@ -99,7 +96,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   return world;
 }
 
-/** Does what a shell does with the commands of a backup. */
+/** Simulates the shell that runs the commands of a backup. */
 async function runShell({ files }: FakeContainer, { input, write }: FakeProgram): Promise<number> {
   for await (const text of input)
     for (const line of text.toString().trim().split('\n')) {
@@ -120,7 +117,7 @@ async function runShell({ files }: FakeContainer, { input, write }: FakeProgram)
   return 0;
 }
 
-/** What `ls -lnR` prints. */
+/** Returns what `ls -lnR` would print. */
 function listing(files: FakeContainer['files'], root: string): string {
   const folders = new Map<string, string>();
   for (const [path, { length }] of files.files(root)) {
@@ -133,7 +130,7 @@ function listing(files: FakeContainer['files'], root: string): string {
   return [...folders.values()].join('\n');
 }
 
-/** A folder for the files of a test file. */
+/** Creates a temporary folder for a test file, and returns a function that builds paths in it. */
 export function useFolder(): (name: string) => string {
   let folder = '';
   beforeAll(async () => {

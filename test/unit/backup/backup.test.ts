@@ -54,7 +54,7 @@ describe('a backup', () => {
     expect(new Set(read)).toEqual(new Set([world.engine.container('zkd-zk-1').id]));
   });
 
-  it('comes from another member if the files of the first are unfit', async () => {
+  it('comes from another member if the files of the first are unusable', async () => {
     world.put('zkd-zk-1', '/data/version-2/snapshot.0', 'cut short');
     const file = inFolder('second.tar.gz');
     const request = { name: 'zk', verify: true, isRepeatable: true };
@@ -63,7 +63,7 @@ describe('a backup', () => {
     expect(world.progressLines.join()).toContain('Member 1 cannot be backed up, so zkd tries member 2');
   });
 
-  it('fails, and does not hang, if the engine stops taking the data for the check', async () => {
+  it('fails instead of hanging if the engine stops accepting the data for the verification', async () => {
     const full = await createBackupWorld((engine) =>
       interceptEngine(engine, async ({ method }) => {
         if (method !== 'writeArchive') return;
@@ -71,7 +71,7 @@ describe('a backup', () => {
         throw new Error('the disk is full');
       }),
     );
-    // More than the streams between the two containers hold.
+    // This is more than the streams between the two containers can buffer.
     for (const id of [1, 2, 3])
       full.put(`zkd-zk-${id}`, '/data/version-2/snapshot.0', snapshotOf('x'.repeat(4 * 1024 ** 2)));
     await expect(full.backUp(inFolder('full.tar.gz'))).rejects.toThrow('the disk is full');
@@ -110,7 +110,7 @@ describe('a backup', () => {
     expect(await killed.inventory()).toEqual([]);
   });
 
-  it('takes the snapshot before the newest one, too, while that is being written', async () => {
+  it('also includes the previous snapshot while the newest one is being written', async () => {
     for (const [zxid, content] of [
       ['100000005', snapshotOf('before')],
       ['100000006', 'half'],
@@ -120,7 +120,7 @@ describe('a backup', () => {
     expect(files.map(({ path }) => basename(path))).toEqual(['snapshot.100000006', 'snapshot.100000005', 'log.1']);
   });
 
-  it('fails where the server does not load all of it, and leaves the older file', async () => {
+  it('fails if the server cannot load all of it, and keeps the existing file', async () => {
     const file = inFolder('kept.tar.gz');
     await writeFile(file, 'older');
     world.answer = world.answer.replace(/Zxid: .*/, 'Zxid: 0x100000001');
@@ -138,7 +138,7 @@ describe('a backup', () => {
 });
 
 describe('a backup file', () => {
-  it('that is cut off, changed or something else is refused', async () => {
+  it('is rejected if it is truncated, modified or not a backup', async () => {
     const file = inFolder('damaged.tar.gz');
     await world.backUp(file);
     const whole = await readFile(file);
@@ -157,18 +157,18 @@ describe('a backup file', () => {
         message: expect.stringMatching(message) as string,
       });
     }
-    // After the word "damaged", people would look for an older backup.
-    for (const [name, why] of [
+    // These must not be called damaged, or people would look for an older backup.
+    for (const [name, reason] of [
       ['missing', 'the file does not exist'],
       ['', 'it is a folder'],
     ] as const)
       expect(await failureOf(readBackup(inFolder(name)))).toMatchObject({
         code: 'usage',
-        message: expect.stringMatching(`cannot be read: ${why}$`) as string,
+        message: expect.stringMatching(`cannot be read: ${reason}$`) as string,
       });
   });
 
-  it('is read without its compression, unpacked, and packed again', async () => {
+  it('can be read after it was decompressed, unpacked or repacked', async () => {
     const manifest = await world.backUp(inFolder('packed.tar.gz'));
     const again =
       'gunzip --keep packed.tar.gz && mkdir open && tar xf packed.tar -C open && tar czf dot.tgz -C open . && tar cf top.tar open';
@@ -179,7 +179,7 @@ describe('a backup file', () => {
     }
   });
 
-  it('of a newer zkd is refused', async () => {
+  it('is rejected if a newer zkd wrote it', async () => {
     const file = inFolder('newer.tar.gz');
     await world.backUp(file);
     const text = gunzipSync(await readFile(file));
@@ -197,7 +197,7 @@ describe('a backup file', () => {
     expect(await findBackupsToRemove(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
   });
 
-  it('stays if older ones have a later time in their names, because the clock was wrong', async () => {
+  it('is kept if older backups have later times in their names because of a wrong clock', async () => {
     const named = (year: number): string => `clock-${year}1224T031500Z.tar.gz`;
     for (const year of [2025, 2026, 2098, 2099]) await writeFile(inFolder(named(year)), '');
     expect(await findBackupsToRemove(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
@@ -208,7 +208,7 @@ describe('a backup file', () => {
     ]);
   });
 
-  it('that a killed process has left unfinished goes with the next one', async () => {
+  it('that a killed process left unfinished is removed by the next backup', async () => {
     const part = inFolder('zk-20261201T031500Z.tar.gz.0123abcd.part');
     const other = inFolder('zk-20261202T031500Z.tar.gz.0123abcd.part');
     for (const path of [part, other]) await writeFile(path, '');

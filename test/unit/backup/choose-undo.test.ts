@@ -14,7 +14,7 @@ const build = (jobs = JOBS): Step[] => ['/app/jobs', ...jobs].map((path) => app.
 const remove = (paths: readonly string[], by = admin): Step[] => paths.map((path) => by.delete(path));
 const churn = (...paths: string[]): Step[] => paths.flatMap((path) => [app.create(path), app.delete(path)]);
 
-/** A step, a pause in milliseconds, the place where the restore should go back to, or a transaction that is lost. */
+/** A step, a pause in milliseconds, the expected restore point, a lost transaction, or the start of the period. */
 type Item = Step | number | 'here' | 'gap' | 'since';
 
 /** Returns the advice, with the zxid after `here` replaced by HERE. */
@@ -48,10 +48,10 @@ describe('the suggested restore', () => {
     ['the application writes in between', ['here', ...START, app.set('/app', 'x'), ...REST]],
     ['the same session writes in between', ['here', ...START, admin.set('/app', 'x'), ...REST]],
     ['the application creates and deletes znodes', [...churn('/app/s'), 'here', ...START, ...churn('/app/t'), ...REST]],
-    ['the application goes on afterwards', ['here', ...START, ...REST, ...churn('/app/t')]],
+    ['the application continues afterwards', ['here', ...START, ...REST, ...churn('/app/t')]],
     ['the application recreates a part', ['here', ...START, ...REST, ...build(JOBS.slice(3))]],
     ['an election interrupts it', ['here', ...START, 30_000, ...REST]],
-    ['--since cuts into it', ['here', ...START, 'since', ...REST]],
+    ['--since starts in the middle of it', ['here', ...START, 'since', ...REST]],
     ['the session deleted something an hour earlier', [admin.delete('/app/old'), HOUR, 'here', ...START, ...REST]],
     ['the tree was deleted and rebuilt before', [...START, ...REST, 61_000, ...build(), 'here', ...START, ...REST]],
     ['a single znode is deleted', ['here', admin.delete('/app/jobs/a')]],
@@ -63,7 +63,7 @@ describe('the suggested restore', () => {
     expect((await adviceFor([...build(), ...items])).next).toBe(RESTORE);
   });
 
-  it('is among the choices for a loop of commands, each with a session of its own', async () => {
+  it('is among the choices for a loop of commands that each have their own session', async () => {
     const trees = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => [`/app/${name}`, `/app/${name}/child`]);
     const loop = trees.flatMap((paths, index) => remove(paths.toReversed(), stepsOf(BigInt(100 + index))));
     const { notes } = await adviceFor([...trees.flat().map((path) => app.create(path)), 'here', ...loop]);
@@ -83,7 +83,7 @@ describe('the suggested restore', () => {
   it.each<[string, Item[]]>([
     ['a consumer empties a queue', [...build(QUEUE), ...remove(QUEUE, other)]],
     ['the application keeps replacing znodes', churn('/app/a', '/app/b', '/app/c')],
-    ['it does so slowly', ['a', 'b', 'c'].flatMap((name) => [...churn(`/app/${name}`), HOUR])],
+    ['the application replaces znodes slowly', ['a', 'b', 'c'].flatMap((name) => [...churn(`/app/${name}`), HOUR])],
     ['the deletion is before the period', [...build(), ...START, ...REST, 'since', app.set('/app', 'x')]],
   ])('is missing if %s', async (_, items) => {
     expect(await adviceFor(items)).toEqual({ notes: '', next: undefined });
@@ -105,7 +105,7 @@ describe('the suggested restore', () => {
     expect(notes.match(/--before/g)).toHaveLength(2);
   });
 
-  it('is qualified if the deletion may have started in a gap', async () => {
+  it('comes with a warning if the deletion may have started in a gap', async () => {
     const { notes, next } = await adviceFor([...build(), 'gap', 'here', ...REST], 'snapshot.9');
     expect(next).toBeUndefined();
     expect(notes).toContain(`may have started earlier, where the logs are missing.\nTo undo the part that is known`);

@@ -38,11 +38,11 @@ const member = (...parts: Files[]): DataSource => server(snapshot('0.0'), ...par
 const ensemble = (until: string, ...members: DataSource[]): Promise<DataSource> =>
   combineMembers(members, { zxid: zxid(until), timeMs: timeOf(until) });
 
-/** Returns the zxids, and the kind of each fault in its place. */
+/** Returns the zxids, with the kind of each fault at its position. */
 async function read(source: DataSource): Promise<string> {
   const words: string[] = [];
   for await (const { fault, transactions } of readLogs(source))
-    words.push(...(fault ? [fault.kind] : []), ...transactions.map((one) => textOf(one.zxid)));
+    words.push(...(fault ? [fault.kind] : []), ...transactions.map((transaction) => textOf(transaction.zxid)));
   return words.join(' ');
 }
 
@@ -72,7 +72,7 @@ describe("an ensemble's logs", () => {
     expect(await read(await ensemble('2.3', first, complete))).toBe(ALL);
   });
 
-  it('leave out a whole epoch that was never committed', async () => {
+  it('omit an epoch that was never committed', async () => {
     const first = member(log('1.1 2.1 2.2'), snapshot('3.1'), log('3.2'));
     expect(await read(await ensemble('3.2', first, member(log('1.1 3.1 3.2'))))).toBe('1.1 3.1 3.2');
   });
@@ -135,7 +135,7 @@ describe("one server's logs", () => {
     expect(await read(source)).toBe(expected);
   });
 
-  it('cover no point in what an earlier restore discarded', async () => {
+  it('do not cover the period that an earlier restore discarded', async () => {
     const { name, content } = createRestoreLog(9, [], timeOf('9.1'));
     const source = member(log('1.1 1.2'), { [name]: content }, log('10.1'));
     expect(await read(source)).toBe('1.1 1.2 restore 9.1 10.1');

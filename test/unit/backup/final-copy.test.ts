@@ -73,7 +73,7 @@ describe('a restore that replaces data', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('continues after that failure if the loss is accepted, and says what the file lacks', async () => {
+  it('continues after a failed final copy if the loss is accepted, and reports what the file is missing', async () => {
     const world = await createBusy(atFinalCopy(fail));
     const { saved } = await replace(world, true);
     expect(world.progressLines.join('\n')).toContain(`${saved} may be missing the writes after 0x100000007`);
@@ -98,23 +98,27 @@ describe('a restore that replaces data', () => {
     expect(await runningIn(world)).toHaveLength(3);
   });
 
-  it('saves them too if it is killed before it removes a member, and run again', { timeout: 60_000 }, async () => {
-    for (let point = 0; ; point += 1) {
-      let left: number | undefined;
-      const calls: string[] = [];
-      let isArmed = true;
-      const world = await createBusy(({ method, args }) => {
-        if (method === 'createVolume' && String(args[0]).includes('-restore-')) left ??= point;
-        if (!isArmed || left === undefined) return;
-        if (!isReadOnlyCall(method)) left -= 1;
-        if (left < 0) throw new Error('killed');
-        calls.push(method);
-      });
-      await failureOf(replace(world));
-      isArmed = false;
-      const { saved } = await replace(world);
-      expect((await readBackup(saved ?? '')).zxid, `killed before change ${point}`).toBe(LAST_ZXID);
-      if (calls.includes('removeVolume')) break;
-    }
-  });
+  it(
+    'saves the last writes also if it is killed before it removes a member, and run again',
+    { timeout: 60_000 },
+    async () => {
+      for (let point = 0; ; point += 1) {
+        let left: number | undefined;
+        const calls: string[] = [];
+        let isArmed = true;
+        const world = await createBusy(({ method, args }) => {
+          if (method === 'createVolume' && String(args[0]).includes('-restore-')) left ??= point;
+          if (!isArmed || left === undefined) return;
+          if (!isReadOnlyCall(method)) left -= 1;
+          if (left < 0) throw new Error('killed');
+          calls.push(method);
+        });
+        await failureOf(replace(world));
+        isArmed = false;
+        const { saved } = await replace(world);
+        expect((await readBackup(saved ?? '')).zxid, `killed before change ${point}`).toBe(LAST_ZXID);
+        if (calls.includes('removeVolume')) break;
+      }
+    },
+  );
 });

@@ -28,7 +28,7 @@ function quiet() {
   return { warnings, observer, signal: new AbortController().signal };
 }
 
-/** The value of `/app`, which is the number of its last change. */
+/** Returns the value of `/app`, which is the number of its last change, and the warnings. */
 async function load(files: Files, { before = '', acceptDataLoss = false, source = sourceWith(files) } = {}) {
   const context = quiet();
   const request = { acceptDataLoss, before: before ? parseLogPoint(before) : undefined };
@@ -37,7 +37,7 @@ async function load(files: Files, { before = '', acceptDataLoss = false, source 
   return { value: root?.data?.toString(), warnings: context.warnings };
 }
 
-/** The second snapshot was begun after change 4, and has got change 6. */
+/** The second snapshot was started after change 4, and contains change 6. */
 const FILES = {
   'snapshot.0': snapshotOf('0'),
   'log.1': logOf(1n, 4),
@@ -52,7 +52,7 @@ const RECORD_BYTES = 62;
 describe('a snapshot', () => {
   const whole = FILES['snapshot.4'];
 
-  it('is damaged by any wrong bit and any cut', async () => {
+  it('counts as damaged after any flipped bit or truncation', async () => {
     for (let bit = 0; bit < whole.length * 8; bit += 1)
       for (const content of [flipped(whole, bit), whole.subarray(0, bit >> 3)])
         expect(await readSnapshot(Readable.from([content])).catch(catchDamage), `bit ${bit}`).toBeInstanceOf(
@@ -65,7 +65,7 @@ describe('a snapshot', () => {
     ['', whole],
     ['.gz', gzipSync(whole)],
     ['.snappy', Buffer.concat([Buffer.from('82534e41505059000000000100000001', 'hex'), ...blocks])],
-  ])('is read, or an older one takes its place: snapshot.4%s', async (ending, content) => {
+  ])('is read, or replaced by an older one if it is damaged: snapshot.4%s', async (ending, content) => {
     const name = `snapshot.4${ending}`;
     expect(await load({ [name]: content, 'log.5': FILES['log.5'] })).toEqual({ value: '9', warnings: [] });
     expect(await load({ ...without('snapshot.4'), [name]: content.subarray(0, -20) })).toEqual({
@@ -83,7 +83,7 @@ describe('incomplete data', () => {
     [without('log.5', 'log.1'), 'the snapshot contains parts of later ones', '6'],
     [{ ...FILES, 'log.100000002': logOf(0x1_0000_0002n, 1) }, 'between 0x9 and 0x100000002', '9'],
     [{ ...FILES, 'snapshot.c': Buffer.of(1), 'log.100000001': logOf(0x1_0000_0001n, 1) }, 'between 0x9 and', '9'],
-  ])('is refused, or taken as far as it is whole: $1', async (files, message, value) => {
+  ])('is rejected, or loaded as far as it is intact: $1', async (files, message, value) => {
     const failure = await failureOf(load(files));
     expect(failure).toMatchObject({ code: 'refused', message: expect.stringContaining(message) as string });
     const accepted = await load(files, { acceptDataLoss: true });
@@ -91,7 +91,7 @@ describe('incomplete data', () => {
     expect(accepted.warnings.at(-1)).toContain(message);
   });
 
-  it('is not what a crash, an election or a useless old log leaves', async () => {
+  it('is not reported after a crash, an election, or damage to a log that is not needed', async () => {
     const torn = Buffer.from(FILES['log.5']).fill(0, 50 + 4 * RECORD_BYTES);
     expect(await load({ ...FILES, 'log.5': torn })).toEqual({
       value: '8',
@@ -107,7 +107,7 @@ describe('incomplete data', () => {
     expect(warnings).toEqual([expect.stringContaining('log.5 may be truncated')]);
   });
 
-  it('is not a log that its server writes to while it is read', async () => {
+  it('is not reported for a log that its server writes to while it is read', async () => {
     const later = sourceWith(FILES);
     const first = [Buffer.from(FILES['log.5']).fill(0, 202, 230)];
     const read: DataSource['read'] = (folder, name) =>
@@ -116,14 +116,17 @@ describe('incomplete data', () => {
   });
 });
 
-describe('a moment', () => {
-  it.each([2, 4, 5, 6, 7, 9])('gives the state just before change %i, whatever the snapshots have', async (change) => {
-    for (const before of [String(change), `0x${change}`, timeOf(change), timeOf(change - 0.5)])
-      expect(await load(FILES, { before })).toEqual({ value: String(change - 1), warnings: [] });
-  });
+describe('a point in time', () => {
+  it.each([2, 4, 5, 6, 7, 9])(
+    'gives the state just before change %i, whatever the snapshots contain',
+    async (change) => {
+      for (const before of [String(change), `0x${change}`, timeOf(change), timeOf(change - 0.5)])
+        expect(await load(FILES, { before })).toEqual({ value: String(change - 1), warnings: [] });
+    },
+  );
 
   it.each(['0x2', '0x6', '0x20', timeOf(0), timeOf(6), timeOf(20)])(
-    'is refused with the range that is covered: %s',
+    'is rejected with the range that is covered: %s',
     async (before) => {
       expect(await failureOf(load(without('snapshot.0'), { before }))).toMatchObject({
         code: 'refused',
@@ -132,13 +135,13 @@ describe('a moment', () => {
     },
   );
 
-  it('after the last change is covered until the files were taken', async () => {
+  it('after the last change is covered up to the time at which the files were copied', async () => {
     const source = { ...sourceWith(FILES), completeUntil: { zxid: 9n, timeMs: Date.parse(timeOf(30)) } };
     expect(await load({}, { source, before: timeOf(20) })).toMatchObject({ value: '9' });
     expect(await failureOf(load({}, { source, before: timeOf(31) }))).toMatchObject({ code: 'refused' });
   });
 
-  it('is not covered while the server was away', async () => {
+  it('is not covered while the server was down', async () => {
     const files = { ...FILES, 'snapshot.14': snapshotOf('20', { mzxid: 20n }), 'log.15': logOf(21n, 2) };
     expect((await failureOf(load(files, { before: timeOf(15) }))).details).toEqual({
       covered: [
@@ -149,7 +152,7 @@ describe('a moment', () => {
   });
 });
 
-it('knows the sessions that are open at the end', async () => {
+it('the loaded state has the sessions that are open at the end', async () => {
   const files = {
     'snapshot.0': snapshotOf('', { sessions: [1n, 2n] }),
     'log.1': logOf(1n, [stepsOf(1n).close(), stepsOf(0xffn << 56n).open()]),

@@ -47,7 +47,7 @@ describe('the sequence counter of a past znode', () => {
 });
 
 describe('a past tree that does not fit into memory', () => {
-  it('keeps null data apart from empty data, and keeps a time to live', async () => {
+  it('distinguishes null data from empty data, and keeps a TTL', async () => {
     const setNull: Step = { session: 1n, type: OP.set, writeBody: (body) => body.string('/app').int(-1).int(1) };
     const [root, child] = await replay([setNull, steps.createTtl('/app/ttl')]);
     expect(root?.data).toBe(NULL_DATA);
@@ -89,7 +89,7 @@ describe('a past tree that does not fit into memory', () => {
       const parent = parentPath(path) ?? '/';
       if (counter > (nodes.get(parent)?.nextSequence ?? 0)) update(parent, { nextSequence: counter });
     }
-    return [...nodes.values()].sort((one, other) => comparePaths(one.path, other.path));
+    return [...nodes.values()].sort((a, b) => comparePaths(a.path, b.path));
   }
 
   it('is the same as a replay in a Map, whatever the limit', async () => {

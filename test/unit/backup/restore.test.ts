@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 const SNAPSHOT = '/data/version-2/snapshot.0';
 
-/** What each member has as its snapshot. */
+/** Returns the snapshot of each member. */
 async function dataOf({ engine }: BackupWorld, name: string): Promise<string[]> {
   const containers = await engine.listContainers({ 'zkd.cluster': name });
   return containers.map(({ id }) => engine.container(id).files.get(SNAPSHOT)?.content?.toString() ?? 'none');
@@ -34,7 +34,7 @@ async function dataOf({ engine }: BackupWorld, name: string): Promise<string[]> 
 
 const RESTORED = snapshotOf('the tree').toString();
 
-/** The next removal of a member's data fails. */
+/** Makes the next removal of a member's data volume fail. */
 function failAtDataVolume({ engine }: BackupWorld): void {
   const removeVolume = engine.removeVolume.bind(engine);
   engine.removeVolume = async (name) => {
@@ -68,7 +68,7 @@ describe('a restore', () => {
     expect(await dataOf(world, 'copy')).toEqual(Array(3).fill(RESTORED));
   });
 
-  it('begins with a zxid that no client has seen before', async () => {
+  it('starts with a zxid that no client has seen before', async () => {
     const world = await createBackupWorld();
     await world.restore({ file, name: 'copy' });
     const logs = [...world.engine.container('zkd-copy-1').files.files('/datalog').keys()];
@@ -76,7 +76,7 @@ describe('a restore', () => {
     expect(zxid >> 32n).toBeGreaterThan(ZXID >> 32n);
   });
 
-  it('begins with a higher one each time, for clients that go on after the first ensemble was removed', async () => {
+  it('starts with a higher epoch each time, for clients that outlive the first ensemble', async () => {
     const world = await createBackupWorld();
     const epochs: bigint[] = [];
     for (const _ of [1, 2]) {
@@ -84,13 +84,13 @@ describe('a restore', () => {
       const logs = [...world.engine.container('zkd-copy-1').files.files('/datalog').keys()];
       epochs.push(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`) >> 32n);
       await world.down({ name: 'copy', volumes: true });
-      // As long as the fastest restore takes.
+      // This is as long as the fastest restore takes.
       await sleep(5000);
     }
     expect(epochs[1]).toBeGreaterThan(epochs[0] ?? 0n);
   });
 
-  it('begins above the epoch of members that have no quorum', async () => {
+  it('starts above the epoch of members that have no quorum', async () => {
     const world = await createBackupWorld();
     world.put('zkd-zk-1', '/data/version-2/acceptedEpoch', '900000000');
     for (const id of [1, 2]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
@@ -99,7 +99,7 @@ describe('a restore', () => {
     expect(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`) >> 32n).toBeGreaterThan(900_000_000n);
   });
 
-  it('takes the settings of the backup, except for those of its place', async () => {
+  it('uses the settings of the backup, except those about where the original ensemble ran', async () => {
     const world = await createBackupWorld();
     const given: unknown[] = [];
     await world.restore({
@@ -124,7 +124,7 @@ describe('a restore', () => {
     expect(cluster?.members[0]?.address).toBe(`127.0.0.1:${before.firstPort}`);
   });
 
-  it('changes nothing of an ensemble that exists, and says how to go on', async () => {
+  it('does not change an existing ensemble, and suggests --replace', async () => {
     const world = await createBackupWorld();
     const before = await world.inventory();
     const failure = await failureOf(world.restore({ file }));
@@ -168,7 +168,7 @@ describe('a restore', () => {
     expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
   });
 
-  it('does the same if ZooKeeper cannot load the present data, or there is no space for it', async () => {
+  it('requires --accept-data-loss if the current data cannot be loaded or saved', async () => {
     const world = await createBackupWorld();
     const { answer } = world;
     world.answer = answer.replace(/Zxid: .*/, 'Zxid: 0x100000001');
@@ -190,7 +190,7 @@ describe('a restore', () => {
     }
   });
 
-  it('that cannot remove the old data says that it is not finished', async () => {
+  it('reports that it is unfinished if it cannot remove the old data', async () => {
     const world = await createBackupWorld();
     failAtDataVolume(world);
     expect(await failureOf(world.restore({ file, replace: true }))).toMatchObject({
@@ -201,7 +201,7 @@ describe('a restore', () => {
     expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
   });
 
-  it('that fails after the old data was removed says where that is, and so does the one that finishes it', async () => {
+  it('names the backup of the old data if it fails after removing that data, and again when it is repeated', async () => {
     const world = await createBackupWorld();
     let writes = 0;
     const { engine } = world;
@@ -222,7 +222,7 @@ describe('a restore', () => {
     expect(failure.message).toContain(`the data before is in ${saved}`);
   });
 
-  it('refuses an older ZooKeeper than the one of the backup', async () => {
+  it('rejects an image with an older ZooKeeper than that of the backup', async () => {
     const world = await createBackupWorld();
     world.engine.addImage('zookeeper:3.8', {
       labels: { 'zkd.zookeeper.version': '3.8.4' },
@@ -234,7 +234,7 @@ describe('a restore', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('accepts an older ZooKeeper in the backup, and refuses a newer one', async () => {
+  it('accepts a backup from an older ZooKeeper, and rejects one from a newer one', async () => {
     const world = await createBackupWorld();
     const madeBy = async (version: string): Promise<string> => {
       const text = gunzipSync(await readFile(file));
@@ -252,7 +252,7 @@ describe('a restore', () => {
     expect(await dataOf(world, 'older')).toEqual(Array(3).fill(RESTORED));
   });
 
-  it('that fails reports the cause, and that its mark cannot be removed', async () => {
+  it('reports both the cause of a failure, and that its mark cannot be removed', async () => {
     const world = await createBackupWorld((engine) =>
       interceptEngine(engine, ({ method, args }) => {
         if (method === 'removeVolume' && String(args[0]).includes('-restore-')) throw new Error('volume is busy');
@@ -264,7 +264,7 @@ describe('a restore', () => {
     expect(message).toContain('volume is busy');
   });
 
-  it('that fails leaves nothing of a new ensemble', async () => {
+  it('leaves nothing of a new ensemble behind if it fails', async () => {
     const world = await createBackupWorld();
     const before = await world.inventory();
     world.engine.failNext('writeArchive', new Error('the disk is full'));
@@ -290,7 +290,7 @@ describe('a restore that is rejected', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('leaves an ensemble alone that got the name while the data was read', async () => {
+  it('does not touch an ensemble that was created with the same name while the data was read', async () => {
     let meanwhile: (() => Promise<unknown>) | undefined;
     const world = await createBackupWorld((engine) =>
       interceptEngine(engine, async ({ method }) => {
@@ -305,7 +305,7 @@ describe('a restore that is rejected', () => {
   });
 });
 
-it('a dry run is rejected like the restore if the present data cannot be backed up', async () => {
+it('a dry run is rejected like the restore if the current data cannot be backed up', async () => {
   const world = await createBackupWorld();
   const request = { file, replace: true, dryRun: true };
   expect(await failureOf(world.restore({ ...request, folder: inFolder('missing') }))).toMatchObject({
@@ -332,7 +332,7 @@ it('a dry run loads the data, and changes nothing', async () => {
   expect(await world.inventory()).toEqual(before);
 });
 
-it('an ensemble goes back to a moment of its own files, also if these are gone after a first try', async () => {
+it('an ensemble is restored to a point in its own files, even if a first attempt has removed them', async () => {
   const world = await createBackupWorld();
   world.zooKeeper.commit('zk', 6);
   for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.100000006', snapshotOf('newer'));
@@ -369,13 +369,13 @@ it('finishes a restore from its own files although the first member has a gap', 
   expect((await world.restore(request)).backup.zxid).toBe('0x100000002');
 });
 
-describe('the data of other servers', () => {
+describe('the data of external servers', () => {
   const settings = () => ({ size: 1 });
 
   const dirs = (...names: string[]) => ({ places: names.map((name) => ({ kind: 'dir', name }) as const) });
   const TREE = snapshotOf('of a folder');
   let folders = 0;
-  const folderWith = (files: Files) => writeFolder(inFolder(`foreign-${(folders += 1)}`), files);
+  const folderWith = (files: Files) => writeFolder(inFolder(`external-${(folders += 1)}`), files);
 
   it.each([
     ['version-2', 'version-2', ['']],
@@ -384,15 +384,19 @@ describe('the data of other servers', () => {
     ['a/version-2', 'b/version-2', ['a', 'b']],
     ['a/version-2', 'b/version-2', ['b', 'a']],
     ['.', '.', ['']],
-  ])('is found in %s and %s, given %j, and tried in a server', async (data, logs, given) => {
+  ])('is found in %s and %s with the arguments %j, and verified in a server', async (data, logs, given) => {
     const world = await createBackupWorld();
     const root = await folderWith({ [`${data}/snapshot.0.gz`]: gzipSync(TREE), [`${logs}/log.1`]: MEMBER_LOG });
-    const result = await world.restore({ from: dirs(...given.map((one) => join(root, one))), name: 'copy', settings });
+    const result = await world.restore({
+      from: dirs(...given.map((name) => join(root, name))),
+      name: 'copy',
+      settings,
+    });
     expect(result.backup).toMatchObject({ zxid: '0x100000007', znodes: 12 });
     expect(await dataOf(world, 'copy')).toEqual([TREE.toString()]);
   });
 
-  it('is not taken if a part is missing or damaged, or if there are several servers', async () => {
+  it('is rejected if a part is missing or damaged, or if there are several servers', async () => {
     const world = await createBackupWorld();
     const root = await folderWith({
       'one/version-2/snapshot.0': TREE,
@@ -443,7 +447,7 @@ describe('the data of other servers', () => {
     }
   });
 
-  it('gets the settings that it needs, unless the user has given others', async () => {
+  it('gets the settings that it requires, unless the user has set other values', async () => {
     const world = await createBackupWorld();
     const steps = [stepsOf(1n).createTtl('/lease'), stepsOf(1n).set('/app', 'x'.repeat(1_500_000))];
     const from = dirs(await folderWith({ 'snapshot.0': TREE, 'log.1': logOf(1n, steps) }));
@@ -458,7 +462,7 @@ describe('the data of other servers', () => {
     });
   });
 
-  it('is taken from volumes, which stay as they are', async () => {
+  it('is read from volumes without changing them', async () => {
     const world = await createBackupWorld();
     const { engine } = world;
     const mounts = [
@@ -475,7 +479,7 @@ describe('the data of other servers', () => {
     await world.restore({ from, name: 'copy', settings });
     expect(await dataOf(world, 'copy')).toEqual([snapshotOf('of a volume').toString()]);
     expect((await world.inventory()).filter((entry) => !entry.includes('zkd-copy'))).toEqual(before);
-    // A killed command has left this one, which keeps the volumes from being removed.
+    // A killed command has left this container behind, which keeps the volumes from being removed.
     const others = 'zkd-x-source-source-0123abcd';
     for (const name of ['zkd-x-source-0123abcd', others])
       await engine.createContainer({
@@ -491,7 +495,7 @@ describe('the data of other servers', () => {
     ]);
   });
 
-  it('is in no file that would stay if zkd were killed', async () => {
+  it('is not copied to any file that would remain if zkd were killed', async () => {
     const data = inFolder('killed');
     await mkdir(join(data, 'version-2'), { recursive: true });
     await writeFile(join(data, 'version-2/snapshot.0'), snapshotOf('secret'));
@@ -515,7 +519,7 @@ describe('the data of other servers', () => {
 });
 
 describe('a restore that was killed', () => {
-  /** Lets a restore do so many calls that change something, and none after them. */
+  /** Lets a restore make this many calls that change something, and fails all later ones. */
   async function killedAfter(changes: number, replace: boolean): Promise<{ world: BackupWorld; isKilled: boolean }> {
     let left = Infinity;
     let isKilled = false;
@@ -530,7 +534,7 @@ describe('a restore that was killed', () => {
     const result = await world
       .restore({ file, ...(replace ? { replace } : { name: 'copy' }) })
       .catch((error: unknown) => {
-        // Else the test would go on for ever.
+        // Otherwise the test would never end.
         if (!isKilled) throw error;
       });
     left = Infinity;
@@ -541,18 +545,18 @@ describe('a restore that was killed', () => {
     { name: 'copy', replace: false },
     { name: 'zk', replace: true },
   ])('is finished by the same command, and by no other one: $name', { timeout: 60_000 }, async ({ name, replace }) => {
-    let refusals = 0;
+    let rejections = 0;
     // After every call, on a real engine: test/soak/restore.test.ts.
     for (let changes = 0; ; changes += 5) {
       const { world, isKilled } = await killedAfter(changes, replace);
       if (!isKilled) break;
       const hasMark = (await world.inventory()).some((entry) => entry.includes(`zkd-${name}-restore-`));
       if (hasMark) {
-        // Whoever does not know of the restore gets the whole data or none.
+        // An `up` that knows nothing of the restore gets either all of the data or an error.
         const up = await world.up({ name }).catch((error: unknown) => error);
         if (up instanceof Error) {
           expect(up).toMatchObject({ details: { reason: 'unfinished-restore' } });
-          refusals += 1;
+          rejections += 1;
         } else expect(await dataOf(world, name), `after ${changes} calls`).toEqual(Array(3).fill(RESTORED));
         if (!(up instanceof Error)) continue;
       }
@@ -560,7 +564,7 @@ describe('a restore that was killed', () => {
       expect(await dataOf(world, name), `after ${changes} calls`).toEqual(Array(3).fill(RESTORED));
       expect((await world.inventory()).filter((entry) => entry.includes('-restore-'))).toEqual([]);
     }
-    expect(refusals).toBeGreaterThan(1);
+    expect(rejections).toBeGreaterThan(1);
     expect(backup.files).toHaveLength(2);
   });
 });

@@ -10,7 +10,7 @@ function read(log: Buffer, chunkBytes: number) {
   return { ends: transactions.map(({ end }) => end), kind: reader.finish().kind, at: reader.usedBytes };
 }
 
-/** The letter B and zeros are what ends a record and a log. */
+/** The values consist of the letter B and zeros, because these mark the end of a record and of a log. */
 const values = fc.array(fc.string({ unit: fc.constantFrom('B', '\0', 'x'), maxLength: 40 }), {
   minLength: 1,
   maxLength: 6,
@@ -23,7 +23,7 @@ const logs = values.map((all) =>
 );
 const chunks = fc.integer({ min: 1, max: 300 });
 
-it('is read whole, however it arrives', () => {
+it('a log is read completely, whatever the size of its chunks', () => {
   fc.assert(
     fc.property(logs, chunks, (log, size) => {
       expect(read(log, size)).toEqual({
@@ -35,13 +35,14 @@ it('is read whole, however it arrives', () => {
   );
 });
 
-it('that is cut, or ends in zeros too early, has all records before that place, and counts as torn', () => {
+it('a log that is truncated, or ends in zeros too early, has all earlier records and counts as torn', () => {
   fc.assert(
     fc.property(logs, chunks, fc.nat(), fc.boolean(), (log, size, number, isZeroed) => {
       const at = 16 + (number % (log.length - RESERVE_BYTES - 16));
       const ends = read(log, size).ends.filter((end) => end <= at);
       const used = ends.at(-1) ?? 16;
-      const kind = isAllZeros(log.subarray(used, at)) ? (isZeroed || at > used ? 'reserve' : 'bare') : 'torn';
+      const cleanEnd = isZeroed || at > used ? 'reserve' : 'bare';
+      const kind = isAllZeros(log.subarray(used, at)) ? cleanEnd : 'torn';
       expect(read(isZeroed ? Buffer.from(log).fill(0, at) : log.subarray(0, at), size)).toEqual({
         ends,
         kind,
@@ -52,7 +53,7 @@ it('that is cut, or ends in zeros too early, has all records before that place, 
   );
 });
 
-it('is damaged at the record in which a bit is wrong, whichever it is', () => {
+it('a log is damaged at the record that has a flipped bit', () => {
   fc.assert(
     fc.property(logs, chunks, (log, size) => {
       const whole = read(log, size);
@@ -65,7 +66,7 @@ it('is damaged at the record in which a bit is wrong, whichever it is', () => {
   );
 });
 
-it('is damaged if anything overwrites its middle', () => {
+it('a log is damaged if anything overwrites its middle', () => {
   const log = logOf(1n, 10);
   fc.assert(
     fc.property(
@@ -82,18 +83,18 @@ it('is damaged if anything overwrites its middle', () => {
   );
 });
 
-it('does not wait for the 128 MB that a wrong length announces', () => {
+it('the reader does not wait for the 128 MB that a wrong length announces', () => {
   const reader = new LogReader('log.1');
   for (const chunk of inChunks(flipped(logOf(1n, 3), 24 * 8 + 3), 10)) reader.push(chunk);
   expect(reader.end).toEqual({ kind: 'damaged', reason: 'a record has an invalid length' });
 });
 
-it('needs its magic number, unless nothing was written yet', () => {
+it('a log needs its magic number, unless nothing was written yet', () => {
   expect(read(flipped(logOf(1n, 3), 0), 50)).toEqual({ ends: [], kind: 'damaged', at: 0 });
   for (const length of [0, 100]) expect(read(Buffer.alloc(length), 50).kind).toBe('torn');
 });
 
-it('has the same checksum for a long record, whether that is taken whole or in parts', () => {
+it('a long record has the same checksum whether it is read at once or in parts', () => {
   const bytes = Buffer.alloc(100_000, 0xff);
   expect(adler32(bytes, 7, bytes.length, adler32(bytes, 0, 7))).toBe(adler32(bytes));
 });

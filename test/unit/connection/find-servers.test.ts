@@ -72,7 +72,7 @@ describe('the servers of a connection string', () => {
     expect(await find('localhost', servers)).toMatchObject([{ name: 'localhost:2181', address: { host } }]);
   });
 
-  it('include an address that does not answer while another one of its name does', async () => {
+  it('include an address that does not respond while another one of the same name does', async () => {
     expect(await find('headless', { '10.0.0.2': server('leader') })).toMatchObject([
       { name: '10.0.0.1:2181', mayBeUnused: true },
       { name: '10.0.0.2:2181', mayBeUnused: false },
@@ -89,13 +89,13 @@ describe('an address', () => {
     [['follower', 'leader'], roundRobin(server('leader'), server('follower'), () => unavailable('silent'))],
     [['follower', 'leader'], roundRobin(server('leader'), () => unavailable('silent'), server('follower'))],
     [['not-serving', 'read-only'], roundRobin(server('read-only'), withoutQuorum)],
-  ])('is a balancer if its answers alternate between servers: %j', async (states, balancer) => {
+  ])('is a balancer if its responses alternate between servers: %j', async (states, balancer) => {
     expect(await find('localhost', { '::1': balancer, '127.0.0.1': balancer })).toMatchObject([
       { name: 'localhost:2181', isBalanced: true, states },
     ]);
   });
 
-  it('is no balancer because of an election', async () => {
+  it('is not mistaken for a balancer during an election', async () => {
     const follower = server('follower', 500);
     const leader = server('leader');
     const answers = [follower, follower, withoutQuorum, withoutQuorum];

@@ -14,28 +14,28 @@ function fail(reason: ProbeFailure, tlsProblem?: string): never {
 
 describe('a four-letter word', () => {
   it('names the flag if the port requires TLS', async () => {
-    const ask = withTlsDiagnosis(async ({ tls }) => (tls ? fail('tls-failed', 'has a certificate') : fail('silent')));
-    await expect(ask(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('zk:2181 requires TLS: use --tls-ca');
+    const probe = withTlsDiagnosis(async ({ tls }) => (tls ? fail('tls-failed', 'has a certificate') : fail('silent')));
+    await expect(probe(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('zk:2181 requires TLS: use --tls-ca');
   });
 
-  it('says so if the port does not use TLS', async () => {
-    const ask = withTlsDiagnosis(async ({ tls }) => (tls ? fail('closed') : 'Mode: leader'));
-    await expect(ask(WITH_TLS, 'srvr', OPTIONS)).rejects.toThrow('zk:2181 does not use TLS on this port');
+  it('reports that the port does not use TLS', async () => {
+    const probe = withTlsDiagnosis(async ({ tls }) => (tls ? fail('closed') : 'Mode: leader'));
+    await expect(probe(WITH_TLS, 'srvr', OPTIONS)).rejects.toThrow('zk:2181 does not use TLS on this port');
   });
 
-  it('keeps its timeout if the server is silent either way, and tries TLS only once', async () => {
+  it('reports the timeout if the server responds to neither protocol, and tries TLS only once', async () => {
     const network = vi.fn<FourLetterProbe>(async () => fail('silent'));
-    const ask = withTlsDiagnosis(network);
-    await expect(ask(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('silent');
-    await expect(ask(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('silent');
+    const probe = withTlsDiagnosis(network);
+    await expect(probe(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('silent');
+    await expect(probe(PLAIN, 'srvr', OPTIONS)).rejects.toThrow('silent');
     expect(network).toHaveBeenCalledTimes(3);
   });
 
-  it('does not try TLS on a server that has answered before', async () => {
+  it('does not try TLS on a server that has responded before', async () => {
     const network = vi.fn<FourLetterProbe>(async (_, word) => (word === 'ruok' ? 'imok' : fail('silent')));
-    const ask = withTlsDiagnosis(network);
-    await ask(PLAIN, 'ruok', OPTIONS);
-    await expect(ask(PLAIN, 'dump', OPTIONS)).rejects.toThrow('silent');
+    const probe = withTlsDiagnosis(network);
+    await probe(PLAIN, 'ruok', OPTIONS);
+    await expect(probe(PLAIN, 'dump', OPTIONS)).rejects.toThrow('silent');
     expect(network).toHaveBeenCalledTimes(2);
   });
 });

@@ -19,7 +19,7 @@ import {
   TREE,
 } from '../../support/doctor-facts.js';
 
-const ending = (expiresAt: string) => ({ certificates: [{ subject: 'member 1', expiresAt, fix: 'Renew it' }] });
+const expiringAt = (expiresAt: string) => ({ certificates: [{ subject: 'member 1', expiresAt, fix: 'Renew it' }] });
 
 it('passes all checks of a healthy ensemble', () => {
   expect(new Set(diagnose(factsWith({})).map((check) => check.status))).toEqual(new Set(['pass']));
@@ -31,7 +31,7 @@ it('shows a security warning of status with its command as the fix', () => {
   expect(checks).toContainEqual({ id: 'security', status: 'warn', message: 'not secure yet', cures: [String(up)] });
 });
 
-it('passes none if no server answers', () => {
+it('passes no check if no server responds', () => {
   const [first, ...others] = diagnose(
     factsWith(
       {},
@@ -43,7 +43,7 @@ it('passes none if no server answers', () => {
 });
 
 it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
-  ['quorum', 'warn', 'a:2181: it is away', DOWN],
+  ['quorum', 'warn', 'a:2181: it is unavailable', DOWN],
   [
     'quorum',
     'warn',
@@ -171,8 +171,8 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ['counters', 'warn', 'of /a is 2000000000', {}, { tree: { ...TREE, highestCounter: peakOf(2e9) } }],
   ['open-access', 'warn', 'every machine', { isExposed: true, allowsAnonymousWrites: true }],
   ['open-access', 'unknown', 'unknown whether', { isExposed: undefined, allowsAnonymousWrites: true }],
-  ['certificates', 'warn', 'expires on 2030-01-30', {}, ending('2030-01-30')],
-  ['certificates', 'fail', 'expired on 2029-12-31', {}, ending('2029-12-31')],
+  ['certificates', 'warn', 'expires on 2030-01-30', {}, expiringAt('2030-01-30')],
+  ['certificates', 'fail', 'expired on 2029-12-31', {}, expiringAt('2029-12-31')],
   ['release', 'warn', '(ZOOKEEPER-4925)', status({ version: '3.9.3' })],
   ['monitoring', 'warn', 'mntr', { rejectedWords: ['mntr'] }],
 ])('%s is %s: %s', (id, expected, evidence, first, more) => {
@@ -185,9 +185,9 @@ it.each([
   [{ ...CONTAINER, labels: { 'zkd.cluster': 'zk' } }, 'zkd cluster up zk --set autopurge.purgeInterval=1'],
   [CONTAINER, 'Create the container with ZOO_AUTOPURGE_PURGEINTERVAL=1'],
   [{ ...CONTAINER, env: {} }, 'In zoo.cfg, set autopurge.purgeInterval=1'],
-])("has a cure in the user's terms: $1", (container, cure) => {
+])('suggests a fix in the form that fits the server: $1', (container, fix) => {
   const checks = diagnose(factsWith({ container, ...settings({ 'autopurge.purgeInterval': 0 }) }));
-  expect(checks.find(({ id }) => id === 'disk')?.cures).toEqual([cure]);
+  expect(checks.find(({ id }) => id === 'disk')?.cures).toEqual([fix]);
 });
 
 it.each<[string, Partial<ServerFacts>]>([
@@ -199,7 +199,7 @@ it.each<[string, Partial<ServerFacts>]>([
   ['In zoo.cfg, set 4lw.commands.whitelist=srvr,mntr', settings({ 'provided config': '/conf/zoo.cfg' })],
   ['Add mntr,conf,cons,dump,ruok to 4lw.commands.whitelist', { container: undefined, disks: undefined }],
   ['Add mntr,conf,cons,dump,ruok to four_letter_word_allow_list', { isKeeper: true, disks: undefined }],
-])('a suggested whitelist keeps the present words: %s', (fix, server) => {
+])('a suggested whitelist keeps the current words: %s', (fix, server) => {
   const checks = diagnose(factsWith({ rejectedWords: ['mntr'], ...server }));
   expect(checks.find(({ id }) => id === 'monitoring')?.cures).toEqual([expect.stringContaining(fix)]);
 });

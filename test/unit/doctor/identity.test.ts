@@ -4,6 +4,7 @@ import { confirmOrphans } from '../../../src/doctor/examine-sessions.js';
 import { NO_RESPONSE, pass } from '../../../src/doctor/finding.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { factsWith, HEALTHY } from '../../support/doctor-facts.js';
+import { diagnose } from '../../../src/doctor/diagnose.js';
 
 describe('an ephemeral znode', () => {
   async function confirm(listed: readonly ('doctor' | 'holder')[], path = '/lock'): Promise<string[] | undefined> {
@@ -18,7 +19,7 @@ describe('an ephemeral znode', () => {
     return confirmOrphans([sessions.holder.id], dump, sessions.doctor);
   }
 
-  it("has no session only if it exists, and a list with the doctor's own session lacks its owner", async () => {
+  it("is an orphan only if it exists, and a dump that lists the doctor's session does not list its owner", async () => {
     expect(await confirm(['doctor'])).toEqual(['/lock']);
     expect(await confirm([])).toBeUndefined();
     expect(await confirm(['doctor', 'holder'])).toEqual([]);
@@ -58,6 +59,15 @@ describe('a balancer', () => {
 
   it('is named as the reason for an unknown result', () => {
     expect(explainBalancers('load', NO_RESPONSE, facts).message).toContain('a different server with each connection');
+  });
+
+  it('is named for a check that any server can answer only if no server responds', () => {
+    const findOpenAccess = (allowsAnonymousWrites: boolean | undefined) => {
+      const servers = [{ ...HEALTHY, isExposed: undefined, allowsAnonymousWrites }];
+      return diagnose({ ...facts, servers }).find(({ id }) => id === 'open-access')?.message;
+    };
+    expect(findOpenAccess(undefined)).toContain('a different server');
+    expect(findOpenAccess(true)).toContain('any client can write');
   });
 
   it('makes the quorum a warning if a server behind it does not serve', () => {

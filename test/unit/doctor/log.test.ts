@@ -33,7 +33,7 @@ describe('the check "log"', () => {
     expect(cures.map(String)).toEqual([expect.stringMatching(fix)]);
   });
 
-  it('confirms the short outage in a fix for a single server', () => {
+  it('adds --yes to the fix for a single server, because it causes a short outage', () => {
     const facts = factsWith({ ...OWN_ENSEMBLE, log: analyze('request-too-large') }, { voters: 1 });
     expect(checkLog(facts).cures.map(String)).toEqual(['zkd cluster up zk --set jute.maxbuffer=2097152 --yes']);
   });
@@ -47,7 +47,7 @@ describe('the check "log"', () => {
     expect(explainOutage(server, facts)?.cause).toContain('member 101');
   });
 
-  it('leaves the repair of an ensemble of zkd to the fixes of its status', () => {
+  it('suggests the fixes of cluster status for an ensemble that zkd manages', () => {
     const facts = factsWith({ ...DOWN, ...OWN_ENSEMBLE, log: analyze('log-damaged') }, { statusFixes: ['Rebuild it'] });
     expect(checkLog(facts).cures).toEqual(['Rebuild it']);
   });

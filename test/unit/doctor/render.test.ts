@@ -15,7 +15,7 @@ const CHECKS: CheckResult<string>[] = [
   { id: 'release', status: 'pass', message: 'it is current', cures: [] },
 ];
 
-it('the summary has failures first, and folds the other checks', () => {
+it('the summary lists failures first, and folds the other checks', () => {
   expect(renderSummary(CHECKS, plain)).toEqual([
     'fail     writes  none commits',
     '                 → Start it',

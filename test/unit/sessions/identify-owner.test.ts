@@ -34,26 +34,26 @@ function viewOf(address: string | null, given: Partial<SessionsView> = {}): Sess
     member: 2,
   };
   const connections = new Map<string, MemberConnection>(address === null ? [] : [['0x1', { ...connection, address }]]);
-  const told = {
+  const dumped = {
     timeouts: new Map([['0x1', 30_000]]),
     expiries: new Map(),
     ephemerals: null,
     watches: null,
     failures: [],
   };
-  return { connections, ...told, isComplete: true, hasAllSessions: true, nowMs: CONNECTED_AT, ...given };
+  return { connections, ...dumped, isComplete: true, hasAllSessions: true, nowMs: CONNECTED_AT, ...given };
 }
 const declared = (id: string | null): DeclaredOwner => ({ host: 'host-1', pid: 7, container: id, job: null });
 
-/** `certainty container: cause`. */
-function told(
+/** Returns the owner as `certainty container: cause`. */
+function describeOwner(
   view: SessionsView,
   clients: Clients | undefined,
-  says: DeclaredOwner | null = null,
+  declaration: DeclaredOwner | null = null,
   session: string | null = '0x1',
 ): string {
-  const { certainty, container: found, cause, declared: shown } = identifyOwner(session, says, view, clients);
-  expect(shown).toBe(says);
+  const { certainty, container: found, cause, declared: reported } = identifyOwner(session, declaration, view, clients);
+  expect(reported).toBe(declaration);
   return `${certainty} ${found?.name ?? '-'}${cause === null ? '' : `: ${cause}`}`;
 }
 
@@ -73,37 +73,37 @@ describe('the owner of a connected session', () => {
     ['unknown -: no container engine was queried', 'without an engine', '172.18.0.5', undefined],
     [
       'unknown -: no container of this engine has the address 172.18.0.9',
-      'of another engine',
+      'on another engine',
       '172.18.0.9',
       clientsOf({}),
     ],
     [
       'unknown -: no container of this engine has the address 172.18.0.5',
-      'after its end',
+      'whose container has exited',
       '172.18.0.5',
       clientsOf({ state: 'exited' }),
     ],
     [
       'unknown -: "job-1" has the address now, but was started after the connection was made',
-      'whose address another one has got since',
+      'whose address a newer container has taken',
       '172.18.0.5',
       clientsOf({ startedAtMs: CONNECTED_AT + 1001 }),
     ],
     [
       'exact job-1',
-      'that connected while the engine wrote down its start',
+      'that connected before the engine recorded its start',
       '172.18.0.5',
       clientsOf({ startedAtMs: CONNECTED_AT + 900 }),
     ],
     [
       'shared-namespace job-1: or "side", in the same network namespace',
-      'with another one in its network',
+      'that shares its network with another container',
       '172.18.0.5',
       clientsOf({}, { id: OTHER, name: 'side', addresses: [], networkOf: ID }),
     ],
     [
       'exact job-1',
-      'with another one that was in its network once',
+      'that once shared its network with another container',
       '172.18.0.5',
       clientsOf({}, { id: OTHER, name: 'side', addresses: [], networkOf: ID, state: 'exited' }),
     ],
@@ -113,27 +113,29 @@ describe('the owner of a connected session', () => {
       ip,
       clientsOf({}),
     ]),
-  ])('is %s, where it is one %s (%s)', (expected, _, ip, clients) => {
-    expect(told(viewOf(`${ip}:4000`), clients)).toBe(expected);
+  ])('is "%s" for a client %s (%s)', (expected, _, ip, clients) => {
+    expect(describeOwner(viewOf(`${ip}:4000`), clients)).toBe(expected);
   });
 });
 
-describe('what a client says of itself', () => {
-  it('fills in what was not seen, as declared only', () => {
-    expect(told(viewOf('172.18.0.1:1'), clientsOf({}), declared(ID))).toMatch(/^declared job-1: a process on the host/);
-    expect(told(viewOf('10.0.0.9:1'), clientsOf({}), declared(OTHER))).toMatch(
+describe("a client's own information", () => {
+  it('fills in what was not observed, with the certainty "declared"', () => {
+    expect(describeOwner(viewOf('172.18.0.1:1'), clientsOf({}), declared(ID))).toMatch(
+      /^declared job-1: a process on the host/,
+    );
+    expect(describeOwner(viewOf('10.0.0.9:1'), clientsOf({}), declared(OTHER))).toMatch(
       /^declared -: no container of this engine/,
     );
-    expect(told(viewOf('10.0.0.9:1'), clientsOf({}), declared(null))).toMatch(/^declared -/);
+    expect(describeOwner(viewOf('10.0.0.9:1'), clientsOf({}), declared(null))).toMatch(/^declared -/);
   });
 
-  it('does not make the host more certain where it names no container', () => {
-    expect(told(viewOf('172.18.0.1:1'), clientsOf({}), declared(null))).toMatch(/^gateway -/);
+  it('does not change the certainty "gateway" if it names no container', () => {
+    expect(describeOwner(viewOf('172.18.0.1:1'), clientsOf({}), declared(null))).toMatch(/^gateway -/);
   });
 
-  it('never counts more than what was seen', () => {
-    expect(told(viewOf('172.18.0.5:1'), clientsOf({}), declared(ID))).toBe('exact job-1');
-    expect(told(viewOf('172.18.0.5:1'), clientsOf({}), declared(OTHER))).toBe(
+  it('never overrides what was observed', () => {
+    expect(describeOwner(viewOf('172.18.0.5:1'), clientsOf({}), declared(ID))).toBe('exact job-1');
+    expect(describeOwner(viewOf('172.18.0.5:1'), clientsOf({}), declared(OTHER))).toBe(
       `exact job-1: the client reports a different container, ${'b'.repeat(12)}`,
     );
   });
@@ -146,21 +148,21 @@ describe('the owner of a session without a connection', () => {
     ['disconnected, expires within 30 s', {}],
     ['disconnected, expires within the session timeout', { timeouts: new Map([['0x1', null]]) }],
     ['the session has ended', { timeouts: new Map() }],
-  ])('is unknown, whatever it has said: %s', (cause, given) => {
-    expect(told(viewOf(null, given), clientsOf({}), declared(ID))).toBe(`unknown -: ${cause}`);
+  ])('is unknown, whatever the client has declared: %s', (cause, given) => {
+    expect(describeOwner(viewOf(null, given), clientsOf({}), declared(ID))).toBe(`unknown -: ${cause}`);
   });
 
-  it('may be connected to a member that has not answered: then what it says is shown', () => {
+  it('is taken from the declaration if the session may be on a member that did not respond', () => {
     const view = viewOf(null, { isComplete: false, failures: [{ server: 'b:2181', cause: 'no answer' }] });
-    expect(told(view, clientsOf({}))).toBe('unknown -: b:2181 did not list its connections: no answer');
-    expect(told(view, clientsOf({}), declared(ID))).toMatch(/^declared job-1: b:2181 /);
-    expect(told(viewOf(null, { isComplete: false }), undefined)).toBe(
+    expect(describeOwner(view, clientsOf({}))).toBe('unknown -: b:2181 did not list its connections: no answer');
+    expect(describeOwner(view, clientsOf({}), declared(ID))).toMatch(/^declared job-1: b:2181 /);
+    expect(describeOwner(viewOf(null, { isComplete: false }), undefined)).toBe(
       'unknown -: not every member was queried for its connections',
     );
   });
 
-  it('is nobody where there is no session at all', () => {
-    expect(told(viewOf('172.18.0.5:1'), clientsOf({}), null, null)).toBe(
+  it('is unknown if there is no session at all', () => {
+    expect(describeOwner(viewOf('172.18.0.5:1'), clientsOf({}), null, null)).toBe(
       'unknown -: no session: the node stays until somebody removes it',
     );
   });

@@ -9,10 +9,10 @@ import { FOLLOWER, LEADER, SESSION } from '../../support/session-words.js';
 
 const OPTIONS = { timeoutMs: 1, signal: new AbortController().signal, now: () => 5 };
 
-type Answers = Partial<Record<'cons' | 'dump' | 'wchc' | 'conf', string>>;
+type Responses = Partial<Record<'cons' | 'dump' | 'wchc' | 'conf', string>>;
 
-/** Servers by what they answer; what they do not, they refuse. */
-function read(servers: readonly Answers[], given: Partial<ReadSessionsOptions> = {}) {
+/** Reads the sessions of servers that have these responses, and reject all other words. */
+function read(servers: readonly Responses[], given: Partial<ReadSessionsOptions> = {}) {
   const found = servers.map((_, index) => ({
     name: `zk-${index + 1}:2181`,
     address: { host: `zk-${index + 1}`, port: 2181 },
@@ -21,14 +21,14 @@ function read(servers: readonly Answers[], given: Partial<ReadSessionsOptions> =
     mayBeUnused: false,
   }));
   const probe: FourLetterProbe = async ({ host }, word) => {
-    const answer = servers[Number(host.slice(3)) - 1]?.[word as keyof Answers];
+    const answer = servers[Number(host.slice(3)) - 1]?.[word as keyof Responses];
     if (answer === undefined) throw new Error(`no ${word}`);
     return answer;
   };
   return readSessions(found, { probe, probeAnyServer: probe }, { ...OPTIONS, ...given });
 }
-const follower: Answers = { ...FOLLOWER, conf: 'serverId=1\n' };
-const leader: Answers = { ...LEADER, conf: 'serverId=2\n' };
+const follower: Responses = { ...FOLLOWER, conf: 'serverId=1\n' };
+const leader: Responses = { ...LEADER, conf: 'serverId=2\n' };
 
 describe('the sessions of an ensemble', () => {
   it('are what all members know together', async () => {
@@ -55,34 +55,34 @@ describe('the sessions of an ensemble', () => {
     ]);
   });
 
-  it('have an unknown number of watches if their member was not asked', async () => {
+  it('have an unknown number of watches if their member was not queried', async () => {
     const conf = 'serverId=2\nserver.1=zk-1:2888:3888\nserver.2=zk-2:2888:3888\n';
     const view = await read([{ ...leader, conf }], { withWatches: true });
     expect(view.watches).not.toBeNull();
     expect(listSessions(view, undefined)).toMatchObject([{ id: SESSION, watches: null }]);
   });
 
-  it('are not all known where a member does not tell, or was not asked', async () => {
+  it('are incomplete if a member does not respond, or was not queried', async () => {
     expect(await read([leader, {}])).toMatchObject({
       isComplete: false,
       failures: [{ server: 'zk-2:2181', cause: 'no cons' }],
     });
     expect(await read([leader, { dump: FOLLOWER.dump }])).toMatchObject({ isComplete: false });
     const three = [1, 2, 3].map((id) => `server.${id}=zk-${id}:2888:3888:participant;0.0.0.0:2181\n`).join('');
-    const [second, first] = [leader, follower].map((one): Answers => ({
+    const [second, first] = [leader, follower].map((one): Responses => ({
       ...one,
       conf: `${one.conf}membership: \n${three}`,
-    })) as [Answers, Answers];
+    })) as [Responses, Responses];
     expect(await read([second, first])).toMatchObject({ isComplete: false, failures: [] });
-    // One of them by two names.
+    // The same member appears under two names.
     expect(await read([second, first, first])).toMatchObject({ isComplete: false, failures: [] });
     expect(await read([second, first, { ...first, conf: `serverId=3\n${three}` }])).toMatchObject({ isComplete: true });
   });
 
-  it('have no members and are never complete behind a balancer, whose answers come from any server', async () => {
+  it('have no members and are never complete behind a balancer, whose responses come from any server', async () => {
     const turns = [leader, follower];
     let turn = 0;
-    const probe: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Answers] ?? '';
+    const probe: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Responses] ?? '';
     const address = { host: 'lb', port: 2181 };
     const balancer = { name: 'lb:2181', address, isBalanced: true, states: [], mayBeUnused: false };
     const view = await readSessions([balancer], { probe, probeAnyServer: probe }, OPTIONS);
@@ -97,7 +97,7 @@ describe('the sessions of an ensemble', () => {
     expect((await read([{ ...follower, conf, dump }])).hasAllSessions).toBeUndefined();
   });
 
-  it('have no watches, and no ephemeral nodes, where nobody tells them all', async () => {
+  it('have unknown watches and ephemeral nodes if these are not fully reported', async () => {
     const view = await read([leader, { cons: FOLLOWER.cons, dump: FOLLOWER.dump }], { withWatches: true });
     expect(view.watches).toBeNull();
     expect((await read([{ cons: FOLLOWER.cons }])).ephemerals).toBeNull();
@@ -109,12 +109,12 @@ describe('the sessions of an ensemble', () => {
   it.each([
     [1, 2],
     [2, 1],
-  ])('are connected where they connected last, whoever has not noticed yet: %i, %i', async (...order) => {
-    const cons = (at: number): Answers => ({ cons: ` /10.0.0.${at}:1[1](queued=0,sid=0x1,est=${at},to=1)\n` });
+  ])('use their latest connection, even if another server still lists an older one: %i, %i', async (...order) => {
+    const cons = (at: number): Responses => ({ cons: ` /10.0.0.${at}:1[1](queued=0,sid=0x1,est=${at},to=1)\n` });
     expect((await read(order.map(cons))).connections.get('0x1')?.address).toBe('10.0.0.2:1');
   });
 
-  it('are listed by their number, also those that nobody is connected for', async () => {
+  it('are sorted by id, and include those without a connection', async () => {
     const dump = 'SessionTracker dump:\nGlobal Sessions(3):\n0x10\t4000ms\n0x9\t4000ms\n0xffffffffffffffff\t4000ms\n';
     const listed = listSessions(await read([{ cons: '', dump, conf: 'serverId=0\n' }]), undefined);
     expect(listed.map(({ id, connected }) => [id, connected])).toEqual([
@@ -125,8 +125,8 @@ describe('the sessions of an ensemble', () => {
   });
 });
 
-describe('what a session says of itself', () => {
-  it('is read as it was written, and nothing of secrets in it', () => {
+describe("a session's own information", () => {
+  it('is read as it was written, and contains no secrets', () => {
     const data = declareSelf({ BUILD_URL: 'https://ann:token@ci.example/job/7?key=secret', TOKEN: 'secret' }, 3);
     expect(readDeclaration(data)).toMatchObject({ pid: process.pid, job: 'https://ci.example/job/7' });
     expect(readPermits(data)).toBe(3);
@@ -134,19 +134,19 @@ describe('what a session says of itself', () => {
   });
 
   it.each(['', '10.0.0.1', '{"zkd":', '{"zkd":null}', '{"zkd":7}', '{"other":{}}', '[]'])(
-    'is nothing in %j',
+    'is not found in %j',
     (text) => {
       expect([readDeclaration(Buffer.from(text)), readPermits(Buffer.from(text))]).toEqual([null, null]);
     },
   );
 
-  it('is nothing that has another form than ours', () => {
+  it('has null for fields of the wrong type', () => {
     const odd = Buffer.from('{"zkd":{"host":7,"pid":"1","container":"","permits":1.5}}');
     expect(readDeclaration(odd)).toEqual({ host: null, pid: null, container: null, job: null });
     expect(readPermits(odd)).toBeNull();
   });
 
-  it('is found in its nodes, whichever of them are gone or closed to others', async () => {
+  it("is found in the session's nodes, even if some of them are gone or unreadable", async () => {
     const server = new FakeZooKeeper();
     server.put('/a', { data: declareSelf({}) });
     server.put('/closed', { data: declareSelf({}), acl: [{ scheme: 'digest', id: 'ann:x', permissions: ['read'] }] });

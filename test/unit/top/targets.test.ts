@@ -24,10 +24,10 @@ async function findIds(members: readonly number[]): Promise<(number | null)[]> {
   return targets.map(({ id }) => id);
 }
 
-it('an address that does not answer is left out if all members answer at other addresses', async () => {
+it('an address that does not respond is omitted if all members respond at other addresses', async () => {
   expect(await findIds([1, 2])).toEqual([1, 2]);
 });
 
-it('an address that does not answer is listed if a member is missing', async () => {
+it('an address that does not respond is listed if a member is missing', async () => {
   expect(await findIds([1, 2, 3])).toEqual([1, 2, null]);
 });

@@ -82,9 +82,12 @@ const everySecond = (ms: number): number => Math.floor(ms / 1000);
 describe('the fault of a drill', () => {
   it.each<[string, Script]>([
     ['a command that connects late', { sessions: between(32_000, Infinity) }],
-    ['that command, although another client is connected', { sessions: between(32_000, Infinity), old: '0x2' }],
     [
-      'that command, although it had a short session',
+      'a command that connects late, although another client is connected',
+      { sessions: between(32_000, Infinity), old: '0x2' },
+    ],
+    [
+      'a command that connects late, although it had a short session',
       { sessions: between(32_000, Infinity), opened: (ms) => Number(ms > 100) },
     ],
     ['the file of --wait-ready, although there is a session', { sessions: between(100, Infinity), readyAtMs: 32_000 }],
