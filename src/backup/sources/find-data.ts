@@ -90,7 +90,7 @@ function chooseFolder(opened: OpenLocation, folder: Folder): LocatedFolder {
     const newest = [snapshotsIn(names)[0], logsSince(names, 0n).at(-1)].filter(Boolean).join(' and ');
     return `  ${formatFlag({ kind, name: nameOf(candidate) })}: up to ${newest}`;
   });
-  const heading = `Found ${FILE_KINDS[folder]}s in several folders of ${describeLocation(opened)}:`;
+  const heading = `Found ${FILE_KINDS[folder]}s in several subfolders of ${describeLocation(opened)}:`;
   throw new ZkdError('usage', [heading, ...lines].join('\n'), {
     suggestions: ['Pass the folders with the snapshots and the logs of a single server'],
     details: { candidates: paths.map(nameOf) },
