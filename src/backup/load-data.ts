@@ -103,7 +103,7 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
   createVisitor: () => Visitor,
 ) {
   const damaged: string[] = [];
-  const known: bigint[] = [];
+  const knownZxids: bigint[] = [];
   let best: Attempt<Visitor> | undefined;
   for (const name of snapshotsIn([...source.files.data.keys()])) {
     if (cutoff && zxidIn(name) >= cutoff.zxid) continue;
@@ -117,9 +117,12 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
     }
     // A member may have written the snapshot after the ensemble was queried, or with proposals that were discarded.
     if (source.ensemble && !source.ensemble.committed.has(snapshot.maxZxid)) continue;
-    known.push(snapshot.maxZxid);
+    knownZxids.push(snapshot.maxZxid);
     if (cutoff && snapshot.maxZxid > cutoff.latest) continue;
-    const attempt = await replay(source, { ...snapshot, name }, visitor, { cutoffZxid: cutoff?.zxid, known });
+    const attempt = await replay(source, { ...snapshot, name }, visitor, {
+      cutoffZxid: cutoff?.zxid,
+      knownZxids,
+    });
     if (best && attempt.zxid < best.zxid) break;
     best = attempt;
     if (!best.hasUnloggedChanges) break;
@@ -131,7 +134,7 @@ async function replay<Visitor extends DataVisitor>(
   source: DataSource,
   snapshot: Snapshot & { readonly name: string },
   visitor: Visitor,
-  { cutoffZxid, known }: { readonly cutoffZxid: bigint | undefined; readonly known: readonly bigint[] },
+  { cutoffZxid, knownZxids }: { readonly cutoffZxid: bigint | undefined; readonly knownZxids: readonly bigint[] },
 ): Promise<Attempt<Visitor>> {
   const start = zxidIn(snapshot.name);
   const sessions = new Set(snapshot.sessions);
@@ -139,7 +142,7 @@ async function replay<Visitor extends DataVisitor>(
   const faults: LogFault[] = [];
   let last: Transaction | undefined;
   let largestBytes = 0;
-  for await (const { fault, transactions, server } of readLogs(source, start, known)) {
+  for await (const { fault, transactions, server } of readLogs(source, start, knownZxids)) {
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
     const included = transactions.filter(({ zxid }) => cutoffZxid === undefined || zxid < cutoffZxid);

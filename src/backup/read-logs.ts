@@ -33,8 +33,8 @@ export async function* readLogs(
   let truncation: LogFault | undefined;
   for await (const event of events) {
     if ('transactions' in event) {
-      for (const part of splitAtFaults(event.transactions, event.server, chain))
-        yield { ...part, fault: mentionUnreadMembers(part.fault) };
+      for (const batch of splitAtFaults(event.transactions, event.server, chain))
+        yield { ...batch, fault: mentionUnreadMembers(batch.fault) };
       continue;
     }
     const { reader, end, isLast } = event;
@@ -51,14 +51,14 @@ export async function* readLogs(
 function splitAtFaults(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogBatch[] {
   if (transactions.length === 0) return [];
   const snapshots = snapshotZxids(server.files.data);
-  const parts: (LogBatch & { readonly transactions: Transaction[] })[] = [];
+  const batches: (LogBatch & { readonly transactions: Transaction[] })[] = [];
   for (const transaction of transactions) {
     if (!chain.isNew(transaction)) continue;
     const fault = chain.add(transaction, snapshots);
-    if (fault || parts.length === 0) parts.push({ fault, transactions: [], server });
-    parts.at(-1)?.transactions.push(transaction);
+    if (fault || batches.length === 0) batches.push({ fault, transactions: [], server });
+    batches.at(-1)?.transactions.push(transaction);
   }
-  return parts;
+  return batches;
 }
 
 /** Yields the committed transactions between two zxids from the first member, and fills its gaps from the others. */

@@ -146,9 +146,9 @@ export class ServerInspector {
 }
 
 function memoize<T>(cache: Map<string, T>, server: ServerAddress, find: () => T): T {
-  const found = cache.get(formatServer(server)) ?? find();
-  cache.set(formatServer(server), found);
-  return found;
+  const value = cache.get(formatServer(server)) ?? find();
+  cache.set(formatServer(server), value);
+  return value;
 }
 
 function urlsByServer(servers: readonly ServerAddress[], urls: readonly URL[]): Map<string, URL> {

@@ -57,8 +57,8 @@ export const diagnose = (facts: Facts): CheckResult[] =>
 export function withSavedLogs(checks: readonly CheckResult[], logs: readonly SavedLog[]): readonly CheckResult[] {
   if (logs.length === 0) return checks;
   const live = checks.find(({ id }) => id === 'log');
-  const known = live && live.status !== 'unknown' ? [live] : [];
-  const result = { id: 'log', ...combineFindings([...known, checkSavedLogs(logs)]) };
+  const liveFindings = live && live.status !== 'unknown' ? [live] : [];
+  const result = { id: 'log', ...combineFindings([...liveFindings, checkSavedLogs(logs)]) };
   if (!live) return [...checks, result];
   return checks.map((check) => {
     if (check === live) return result;

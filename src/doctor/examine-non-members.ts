@@ -21,20 +21,22 @@ export async function examineNonMembers(
 ): Promise<NonMemberFacts | undefined> {
   if (view.nonMembers && lockOut) return { ...view.nonMembers, fix: lockOut };
   const [leader, ...otherLeaders] = servers.filter((server) => server.status?.mode === 'leader');
-  const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
-  if (leader?.metrics?.value('synced_followers') === undefined || otherLeaders.length > 0 || !listed) return undefined;
-  const none = { count: 0, fix: STOP_NON_MEMBER_ADVICE };
+  const listedServers = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
+  if (leader?.metrics?.value('synced_followers') === undefined || otherLeaders.length > 0 || !listedServers)
+    return undefined;
+  const noNonMembers = { count: 0, fix: STOP_NON_MEMBER_ADVICE };
   // If zkd manages the ensemble, only `status` knows which members are joining or leaving.
-  if (view.members.some(({ external }) => !external)) return none;
+  if (view.members.some(({ external }) => !external)) return noNonMembers;
 
   // Unlike `status`, this also gets the counts from an AdminServer.
   const readCounts = async ({ name }: ServerFacts): Promise<LearnerCounts | undefined> =>
     readLearnerCounts(parseMonitor((await tryProbe(addressOf(name), 'mntr', context)) ?? ''));
   const counts = servers.map(({ metrics }) => metrics && readLearnerCounts(metrics.fields));
-  const count = await confirmUnlisted(counts, listed, () => Promise.all(servers.map(readCounts)));
-  if (count === 0) return none;
+  const count = await confirmUnlisted(counts, listedServers, () => Promise.all(servers.map(readCounts)));
+  if (count === 0) return noNonMembers;
   const container = leader.container?.name;
-  const search = container === undefined ? undefined : { leader: container, count, memberIds: [...listed.keys()] };
+  const search =
+    container === undefined ? undefined : { leader: container, count, memberIds: [...listedServers.keys()] };
   const learners = search && (await context.queryEngine((engine) => identifyLearners(engine, search)));
   return { count, learners, fix: STOP_NON_MEMBER_ADVICE };
 }

@@ -25,7 +25,7 @@ export async function examineSavedLogs(files: readonly string[], stdin: InputChu
     const servers = sources.filter(({ isZooKeeper }) => isZooKeeper);
     // If a file has the logs of several services, those that are not ZooKeeper are skipped.
     const candidates = servers.length > 0 || sources.length > 1 ? servers : sources;
-    const found = candidates
+    const serverLogs = candidates
       .map(({ name, lines, memberIds, isZooKeeper }) => ({
         name,
         memberIds,
@@ -33,9 +33,9 @@ export async function examineSavedLogs(files: readonly string[], stdin: InputChu
         analysis: analyzeLog(lines, {}),
       }))
       .filter(({ isZooKeeper, analysis }) => isZooKeeper || showsFailedStart(analysis));
-    if (found.length === 0)
+    if (serverLogs.length === 0)
       throw new ZkdError('usage', `${describeSavedLog(file)} does not contain any log line from a ZooKeeper server`);
-    logs.push(...found);
+    logs.push(...serverLogs);
   }
   return logs;
 }

@@ -16,12 +16,12 @@ export function identifyOwner(
   clients: Clients | undefined,
 ): Owner {
   const connection = session === null ? undefined : view.connections.get(session);
-  const known = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
-  if (connection) return { ...known, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
+  const details = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
+  if (connection) return { ...details, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
   const unidentified = unknownOwner(explainMissingConnection(session, view));
   // If the session certainly has no connection, the client's own information may be out of date.
-  if (view.isComplete) return { ...known, ...unidentified };
-  return { ...known, ...withDeclared(unidentified, declared, clients) };
+  if (view.isComplete) return { ...details, ...unidentified };
+  return { ...details, ...withDeclared(unidentified, declared, clients) };
 }
 
 type Identification = Pick<Owner, 'container' | 'certainty' | 'cause'>;

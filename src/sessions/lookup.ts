@@ -130,6 +130,10 @@ async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: L
     logIgnoredError('The sessions are listed without their ephemeral znodes', error);
     return view;
   }
-  const found = [...ephemerals.keys()].map((id) => [id, null] as const);
-  return { ...view, timeouts: new Map([...found, ...view.timeouts]), ephemerals: isTreeComplete ? ephemerals : null };
+  const ownerEntries = [...ephemerals.keys()].map((id) => [id, null] as const);
+  return {
+    ...view,
+    timeouts: new Map([...ownerEntries, ...view.timeouts]),
+    ephemerals: isTreeComplete ? ephemerals : null,
+  };
 }

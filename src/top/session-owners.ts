@@ -25,16 +25,16 @@ const MAX_KNOWN_OWNERS = 10_000;
 const keyOf = ({ session, address }: BusySession): string => `${session} ${address}`;
 
 export class SessionOwners {
-  readonly #known = new Map<string, Owner>();
+  readonly #ownerCache = new Map<string, Owner>();
   #engineFailedAtMs = -Infinity;
 
   constructor(private readonly queryEngine: InspectorOptions['queryEngine']) {}
 
   async describe(sessions: readonly BusySession[]): Promise<SessionLoad[]> {
-    if (this.#known.size > MAX_KNOWN_OWNERS) this.#known.clear();
-    const unknown = sessions.filter((session) => !this.#known.has(keyOf(session)));
-    const clients = await this.#readClients(unknown);
-    if (clients) for (const session of unknown) this.#known.set(keyOf(session), ownerOf(session, clients));
+    if (this.#ownerCache.size > MAX_KNOWN_OWNERS) this.#ownerCache.clear();
+    const newSessions = sessions.filter((session) => !this.#ownerCache.has(keyOf(session)));
+    const clients = await this.#readClients(newSessions);
+    if (clients) for (const session of newSessions) this.#ownerCache.set(keyOf(session), ownerOf(session, clients));
     return sessions.map((session) => ({
       id: session.session,
       address: session.address,
@@ -43,7 +43,7 @@ export class SessionOwners {
       outstanding: session.queued ?? null,
       lastOperation: session.lastOperation,
       lastLatencyMs: session.lastLatencyMs ?? null,
-      owner: this.#known.get(keyOf(session)) ?? ownerOf(session, undefined),
+      owner: this.#ownerCache.get(keyOf(session)) ?? ownerOf(session, undefined),
     }));
   }
 

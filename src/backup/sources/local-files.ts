@@ -72,12 +72,12 @@ export async function openSnapshotFile(path: string): Promise<DataSource | undef
  * Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is consistent.
  */
 async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
-  const computed = new TreeDigest();
-  const snapshot = await readSnapshot(read(path), undefined, computed).catch(
+  const treeDigest = new TreeDigest();
+  const snapshot = await readSnapshot(read(path), undefined, treeDigest).catch(
     ignoreError('Damage is reported when the data is loaded'),
   );
   const name = `snapshot.${(snapshot?.maxZxid ?? 0n).toString(16)}`;
-  if (snapshot?.digest === computed.value) return { name };
+  if (snapshot?.digest === treeDigest.value) return { name };
   const risk = 'mixes older and newer znodes, even within one transaction';
   const warning =
     snapshot?.digest === undefined

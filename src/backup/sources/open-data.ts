@@ -75,8 +75,8 @@ function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): st
   const [{ record }] = members;
   const unread = memberIds(record).filter((id) => !members.some((member) => member.id === id));
   if (unread.length === 0) return undefined;
-  const limit = record.hosts ? 'healthy members on the host of this engine' : 'healthy members';
-  return `zkd reads only ${limit}, and did not read ${formatMemberIds(unread)}`;
+  const readableMembers = record.hosts ? 'healthy members on the host of this engine' : 'healthy members';
+  return `zkd reads only ${readableMembers}, and did not read ${formatMemberIds(unread)}`;
 }
 
 interface OpenedMember {

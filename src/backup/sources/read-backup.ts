@@ -84,8 +84,8 @@ async function* withReadErrors<T>(file: string, parts: AsyncIterable<T>): AsyncG
   try {
     yield* parts;
   } catch (error) {
-    const known = SYSTEM_ERROR_REASONS.get((error as NodeJS.ErrnoException).code ?? '');
-    throw unreadableError(file, known ?? `it is damaged or incomplete (${messageOf(error)})`, error);
+    const systemReason = SYSTEM_ERROR_REASONS.get((error as NodeJS.ErrnoException).code ?? '');
+    throw unreadableError(file, systemReason ?? `it is damaged or incomplete (${messageOf(error)})`, error);
   }
 }
 

@@ -35,7 +35,7 @@ export class CommandTest {
   readonly #options: TestOptions;
   readonly #context: Pick<FaultContext, 'signal' | 'observer'>;
   #hasTimedOut = false;
-  #hasEndedBeforeFault = false;
+  #hasExitedBeforeFault = false;
 
   constructor(
     command: RunningCommand,
@@ -71,7 +71,7 @@ export class CommandTest {
 
   async recordStartOfFault(): Promise<void> {
     await this.application.recordStartOfFault();
-    this.#hasEndedBeforeFault = this.#command.getEnd() !== undefined;
+    this.#hasExitedBeforeFault = this.#command.getEnd() !== undefined;
   }
 
   /** Polls for a new session until `hold` resolves. `skipped` are the members that cannot respond. */
@@ -106,11 +106,11 @@ export class CommandTest {
   /** Returns false if the command has ended without being ready, and undefined while it may still become ready. */
   async #pollReadiness(): Promise<boolean | undefined> {
     // This is read first, so that a command that becomes ready and then exits counts as ready.
-    const hasEnded = this.#command.getEnd() !== undefined;
+    const hasExited = this.#command.getEnd() !== undefined;
     const hasSession = await this.application.pollBeforeFault();
     const isReady = this.#options.waitsForReady ? this.#command.isReady() : hasSession;
     if (isReady) return true;
-    return hasEnded ? false : undefined;
+    return hasExited ? false : undefined;
   }
 
   #explainWait(): void {
@@ -139,7 +139,7 @@ export class CommandTest {
         this.#warn('Only sessions older than the command existed during the fault, and they may be unrelated to it');
       return undefined;
     }
-    if (this.#hasEndedBeforeFault)
+    if (this.#hasExitedBeforeFault)
       return `nothing was tested: the command exited before the fault and left no session. It must keep running until $ZKD_DRILL_HEALED exists`;
     const reason =
       this.#hasTimedOut && !this.application.hasConnected
@@ -152,7 +152,7 @@ export class CommandTest {
   async #resumesAfterOutage(): Promise<boolean> {
     const { scenario } = this.#options;
     const causesOutage = scenario.kind !== 'expire' && scenario.target !== 'follower';
-    if (!causesOutage || !this.application.hasConnected || this.#hasEndedBeforeFault) return false;
+    if (!causesOutage || !this.application.hasConnected || this.#hasExitedBeforeFault) return false;
     await this.application.restartCount();
     const poll = async (): Promise<boolean | undefined> => {
       if (await this.application.pollAfterFault()) return true;

@@ -67,10 +67,10 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     const ensemble = await unlessAborted(this.findEnsemble(flags), signal);
     const { probe } = ensemble.connection;
     const ids = flags.member ?? [];
-    let found = await unlessAborted(findTargets(ensemble, probe, signal), signal);
-    if (!ids.every((id) => found.some((target) => target.id === id)))
-      found = await unlessAborted(identifySlowTargets(found, probe, { timeoutMs: flags.timeout, signal }), signal);
-    const targets = selectTargets(found, ids);
+    let servers = await unlessAborted(findTargets(ensemble, probe, signal), signal);
+    if (!ids.every((id) => servers.some((target) => target.id === id)))
+      servers = await unlessAborted(identifySlowTargets(servers, probe, { timeoutMs: flags.timeout, signal }), signal);
+    const targets = selectTargets(servers, ids);
     for (const { address } of targets.filter(({ isBalanced }) => isBalanced))
       this.printWarning(`${address} is a load balancer for several servers, and only one of them receives "${word}"`);
     const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));

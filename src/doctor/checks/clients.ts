@@ -67,10 +67,10 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
   if (!first) return pass(`no session has ${longest}`);
   const more = others.length > 0 ? ` and ${others.length} more` : '';
   const sessions = `session ${first.session} of ${first.address}${more}`;
-  const longer = 3 * longestMs;
+  const higherTimeoutMs = 3 * longestMs;
   const fix = server.isKeeper
-    ? `In Keeper's coordination_settings, set ${key} to ${longer}`
-    : suggestSetting(server, key, longer);
+    ? `In Keeper's coordination_settings, set ${key} to ${higherTimeoutMs}`
+    : suggestSetting(server, key, higherTimeoutMs);
   // Only a leader expires sessions.
   const expired = Math.max(...servers.map((member) => metricOf(member, 'stale_sessions_expired') ?? 0));
   const effect = expired > 0 ? `; ${formatCount(expired, 'session')} expired since the server started` : '';
@@ -79,8 +79,8 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
 
 /** Checks the total size of each session's ephemeral paths, which must fit into the one transaction that closes it. */
 export const checkEphemerals: Check = (facts) => {
-  const known = facts.ephemeralBytes ?? facts.tree?.ephemeralBytes;
-  const [session, bytes = 0] = [...(known ?? [])].sort(([, a], [, b]) => b - a)[0] ?? [];
+  const bytesBySession = facts.ephemeralBytes ?? facts.tree?.ephemeralBytes;
+  const [session, bytes = 0] = [...(bytesBySession ?? [])].sort(([, a], [, b]) => b - a)[0] ?? [];
   const limit = bufferLimit(facts);
   if (bytes <= limit / 2)
     return facts.ephemeralBytes || facts.tree?.isComplete

@@ -112,11 +112,11 @@ function checkVoterCount({ servers, voters }: Facts): Finding {
   return pass(message);
 }
 
-export const checkNonMembers: Check = ({ servers, nonMembers: found }) => {
-  if (found && found.count > 0) return warn(describeNonMembers(found), found.fix);
+export const checkNonMembers: Check = ({ servers, nonMembers }) => {
+  if (nonMembers && nonMembers.count > 0) return warn(describeNonMembers(nonMembers), nonMembers.fix);
   const leader = servers.find(isLeader);
   if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
-  if (found) return pass('the leader has no followers or observers other than its members');
+  if (nonMembers) return pass('the leader has no followers or observers other than its members');
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
   if (!leader) return NEEDS_LEADER_METRICS;
   return leader.metrics

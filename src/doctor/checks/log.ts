@@ -29,21 +29,23 @@ export const checkLog = checkEachServer((server, facts) => {
       "requires the server's log",
       'Pass the engine of its container to --docker-host, or save the log to a file and pass it with --log',
     );
-  const findings = server.log.findings.map((found) => evaluate(found, suggestFixes(found, server, facts)));
+  const findings = server.log.findings.map((logFinding) =>
+    evaluate(logFinding, suggestFixes(logFinding, server, facts)),
+  );
   if (findings.length > 0) return combineFindings(findings);
   return server.hasCommitted ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
 });
 
 /** Evaluates a saved log, without any other information about its server. */
 export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
-  const evaluated = findings.map((found) => {
+  const evaluated = findings.map((logFinding) => {
     // At log level WARN, a successful start looks like the first part of one that fails again.
-    if (state === undefined && found.explainsOutage && found.precedesLastStart)
+    if (state === undefined && logFinding.explainsOutage && logFinding.precedesLastStart)
       return warn(
-        `before its last start, ${found.cause}; the log does not show whether it is serving now`,
-        found.fix.general,
+        `before its last start, ${logFinding.cause}; the log does not show whether it is serving now`,
+        logFinding.fix.general,
       );
-    return evaluate(found, [found.fix.general]);
+    return evaluate(logFinding, [logFinding.fix.general]);
   });
   if (findings.some(({ explainsOutage }) => explainsOutage)) return combineFindings(evaluated);
   if (state === 'stopped' || state === 'not-serving') {
@@ -67,10 +69,10 @@ export interface Explanation {
 /** Returns why a server does not serve, with the fixes, if its log shows that. */
 export function explainOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
   // A server that has run out of a resource may still report that it is serving.
-  const found = server.log?.findings.find(
+  const logFinding = server.log?.findings.find(
     ({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !server.hasCommitted),
   );
-  return found && { cause: found.cause, fixes: suggestFixes(found, server, facts) };
+  return logFinding && { cause: logFinding.cause, fixes: suggestFixes(logFinding, server, facts) };
 }
 
 function evaluate({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {

@@ -141,11 +141,11 @@ describe('a backup file', () => {
   it('is rejected if it is truncated, modified or not a backup', async () => {
     const file = inFolder('damaged.tar.gz');
     await world.backUp(file);
-    const whole = await readFile(file);
-    const changed = gunzipSync(whole);
+    const intact = await readFile(file);
+    const changed = gunzipSync(intact);
     changed.write('TREE', changed.indexOf('the tree'));
     const cases = [
-      [whole.subarray(0, whole.length / 2), /damaged or incomplete/],
+      [intact.subarray(0, intact.length / 2), /damaged or incomplete/],
       [gzipSync(changed), /snapshot\.0 does not match the checksum/],
       [Buffer.from('no archive'), /damaged or incomplete/],
       [gzipSync(Buffer.alloc(1024)), /is not a backup/],

@@ -50,20 +50,20 @@ const timeOf = (change: number): string => new Date(START_MS + change * 1000).to
 const RECORD_BYTES = 62;
 
 describe('a snapshot', () => {
-  const whole = FILES['snapshot.4'];
+  const intact = FILES['snapshot.4'];
 
   it('counts as damaged after any flipped bit or truncation', async () => {
-    for (let bit = 0; bit < whole.length * 8; bit += 1)
-      for (const content of [flipped(whole, bit), whole.subarray(0, bit >> 3)])
+    for (let bit = 0; bit < intact.length * 8; bit += 1)
+      for (const content of [flipped(intact, bit), intact.subarray(0, bit >> 3)])
         expect(await readSnapshot(Readable.from([content])).catch(catchDamage), `bit ${bit}`).toBeInstanceOf(
           DamageError,
         );
   });
 
-  const blocks = inChunks(whole, 64).map((block) => new PacketWriter().buffer(compress(block)).packet().subarray(4));
+  const blocks = inChunks(intact, 64).map((block) => new PacketWriter().buffer(compress(block)).packet().subarray(4));
   it.each([
-    ['', whole],
-    ['.gz', gzipSync(whole)],
+    ['', intact],
+    ['.gz', gzipSync(intact)],
     ['.snappy', Buffer.concat([Buffer.from('82534e41505059000000000100000001', 'hex'), ...blocks])],
   ])('is read, or replaced by an older one if it is damaged: snapshot.4%s', async (ending, content) => {
     const name = `snapshot.4${ending}`;

@@ -56,9 +56,9 @@ it('a log that is truncated, or ends in zeros too early, has all earlier records
 it('a log is damaged at the record that has a flipped bit', () => {
   fc.assert(
     fc.property(logs, chunks, (log, size) => {
-      const whole = read(log, size);
-      for (let bit = 16 * 8; bit < whole.at * 8; bit += 1) {
-        const ends = whole.ends.filter((end) => end <= bit >> 3);
+      const intact = read(log, size);
+      for (let bit = 16 * 8; bit < intact.at * 8; bit += 1) {
+        const ends = intact.ends.filter((end) => end <= bit >> 3);
         expect(read(flipped(log, bit), size), `bit ${bit}`).toEqual({ ends, kind: 'damaged', at: ends.at(-1) ?? 16 });
       }
     }),
