@@ -45,8 +45,9 @@ export async function waitForNewTask(
     return isRunning(newest) || !isActive(newest);
   };
   // A pull has no time limit, provided that the caller can abort the wait.
+  const shouldWaitForPull = (): boolean => isPulling && signal?.aborted === false;
   do await waitUntil(isSettled, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
-  while (isPulling && signal?.aborted === false);
+  while (shouldWaitForPull());
 }
 
 /** Returns the swarm's message if a task cannot start, for example because a process on the host uses its port. */
