@@ -5,8 +5,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Written last. Its presence marks a folder as an export. */
 export const INDEX_FILE = 'export.json';
@@ -93,7 +94,8 @@ export class ExportFolder {
     const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
     for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
     // Others may have put files into a parent by now.
-    for (const created of this.#createdFolders) await rmdir(created).catch(() => undefined);
+    for (const created of this.#createdFolders)
+      await rmdir(created).catch(ignoreError('A folder that is not empty is kept'));
   }
 
   async #attempt<T>(name: string, work: () => Promise<T>): Promise<T> {
@@ -125,8 +127,12 @@ async function findObstacle(path: string): Promise<string | undefined> {
   if (entries.length === 0) return undefined;
   const foreign = entries.find((entry) => !EXPORT_FILE.test(entry) && !EXPORT_SUBFOLDER.test(entry));
   if (foreign !== undefined) return `is not empty: it contains ${foreign}, which does not belong to an export`;
-  const index = await readFile(join(path, INDEX_FILE), 'utf8').catch(() => '');
-  return index.includes(`"${INDEX_KEY}"`) ? undefined : 'is not empty';
+  try {
+    const index = await readFile(join(path, INDEX_FILE), 'utf8');
+    return index.includes(`"${INDEX_KEY}"`) ? undefined : 'is not empty';
+  } catch (error) {
+    return hasSystemCode(error, 'ENOENT') ? 'is not empty' : `cannot be read: ${messageOf(error)}`;
+  }
 }
 
 /**
@@ -143,12 +149,14 @@ async function createFolders(path: string): Promise<string | undefined> {
     const parent = dirname(path);
     if (code !== 'ENOENT' || parent === path || (await isFolder(parent))) throw error;
     const first = await createFolders(parent);
-    return (await createFolders(path)) === undefined ? first : (first ?? path);
+    const created = await createFolders(path);
+    return first ?? created;
   }
 }
 
-const isFolder = (path: string): Promise<boolean> =>
-  stat(path).then(
-    (found) => found.isDirectory(),
-    () => false,
+async function isFolder(path: string): Promise<boolean> {
+  const stats = await stat(path).catch(
+    ignoreError('A missing path is not a folder', { only: (error) => hasSystemCode(error, 'ENOENT', 'ENOTDIR') }),
   );
+  return stats?.isDirectory() ?? false;
+}

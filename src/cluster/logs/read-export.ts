@@ -1,9 +1,10 @@
 /** Reads the logs and the engine's events from a folder of `logs --export`. */
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import type { EngineLine } from './engine-lines.js';
 import type { MemberLine } from './log-merge.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export const EVENTS_FILE = 'events.txt';
 
@@ -11,17 +12,22 @@ export const formatEngineLine = ({ time, member, kind, text }: EngineLine): stri
   `${time} ${member} ${kind} ${text}\n`;
 
 /** Earlier releases have exported none. */
-export async function readExportedEvents(folder: string): Promise<EngineLine[]> {
-  const content = await readFile(join(folder, EVENTS_FILE), 'utf8').catch(() => '');
-  return Array.from(
-    content.matchAll(/^(\S+Z) (\d+) (fault|container) (.+)$/gm),
-    ([, time = '', member, kind, text = '']) => ({
-      time,
-      member: Number(member),
-      kind: kind as EngineLine['kind'],
-      text,
-    }),
-  );
+export async function readExportedEvents(folder: string, warn: (text: string) => void): Promise<EngineLine[]> {
+  let content: string;
+  try {
+    content = await readFile(join(folder, EVENTS_FILE), 'utf8');
+  } catch (error) {
+    if (hasSystemCode(error, 'ENOENT')) logIgnoredError('Earlier releases did not export events', error);
+    else warn(`The engine's events cannot be read: ${messageOf(error)}`);
+    return [];
+  }
+  const matches = content.matchAll(/^(\S+Z) (\d+) (fault|container) (.+)$/gm);
+  return Array.from(matches, ([, time = '', member, kind, text = '']) => ({
+    time,
+    member: Number(member),
+    kind: kind as EngineLine['kind'],
+    text,
+  }));
 }
 
 /** One member after the other. */
@@ -29,19 +35,30 @@ export async function* readExportedLogs(
   folder: string,
   warn: (text: string) => void,
 ): AsyncGenerator<MemberLine[], void, undefined> {
-  const names = (await readdir(folder).catch(() => [])).filter((name) => /^member-\d+$/.test(name));
-  if (names.length === 0)
-    throw new ZkdError(
-      'usage',
-      `${JSON.stringify(folder)} is not a folder that "zkd cluster logs --export" has written`,
-    );
-  for (const name of names)
+  for (const name of await listMemberFolders(folder)) {
     try {
       yield* readLog(join(folder, name, 'log.txt'), Number(name.slice('member-'.length)));
     } catch (error) {
       warn(`the log of ${name} cannot be read: ${messageOf(error)}`);
     }
+  }
 }
+
+/** Returns the names of the members' subfolders. Rejects with `usage` if `folder` is unreadable or not an export. */
+async function listMemberFolders(folder: string): Promise<string[]> {
+  const entries = await readdir(folder).catch((error: unknown) => {
+    if (hasSystemCode(error, 'ENOENT', 'ENOTDIR')) throw notAnExportError(folder);
+    throw new ZkdError('usage', `Folder ${JSON.stringify(folder)} cannot be read: ${messageOf(error)}`, {
+      cause: error,
+    });
+  });
+  const names = entries.filter((name) => /^member-\d+$/.test(name));
+  if (names.length === 0) throw notAnExportError(folder);
+  return names;
+}
+
+const notAnExportError = (folder: string): ZkdError =>
+  new ZkdError('usage', `${JSON.stringify(folder)} is not a folder that "zkd cluster logs --export" has written`);
 
 async function* readLog(file: string, member: number): AsyncGenerator<MemberLine[], void, undefined> {
   let rest = '';

@@ -42,7 +42,8 @@ export class Timeline {
 
   read(lines: readonly MemberLine[]): void {
     for (const { time, member, line } of lines) {
-      const step = (this.#readers.get(member) ?? this.#startReader(member, time)).read(parseLogEntry(line));
+      const reader = this.#readers.get(member) ?? this.#startReader(member, time);
+      const step = reader.read(parseLogEntry(line));
       if (step) this.#steps.push({ time, member, ...step });
     }
   }
@@ -82,7 +83,7 @@ export class Timeline {
 export async function traceFolder(folder: string, since: string | undefined, output: TraceOutput): Promise<void> {
   const timeline = new Timeline(output, since);
   for await (const lines of readExportedLogs(folder, output.warn)) timeline.read(lines);
-  for (const event of await readExportedEvents(folder)) timeline.add(event);
+  for (const event of await readExportedEvents(folder, output.warn)) timeline.add(event);
   timeline.warn();
   await timeline.show();
 }
