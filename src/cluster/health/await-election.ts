@@ -1,12 +1,12 @@
 /** Reads the members' state when a command has to check the quorum. */
 import type { Engine } from '../../engine/index.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
+import { step, type StepObserver } from '../../runtime/step-observer.js';
 import { quorumOf } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { verifyMembers } from './checks/verify.js';
 import type { MemberView } from './member-view.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** Longer than an election in a healthy ensemble takes. */
 const ELECTION_TIMEOUT_MS = 10_000;
@@ -24,19 +24,16 @@ export async function viewAfterElection(
 ): Promise<EnsembleView> {
   const first = await viewMembers(engine, observed, probe);
   if (!isElecting(first.members)) return verifyMembers(engine, first, probe);
-  observer.start(STEP_NAME);
   let last = first;
-  const look = async (): Promise<true | undefined> => {
+  const isElectionOver = async (): Promise<boolean> => {
     last = await viewMembers(engine, observed, probe);
-    return isElecting(last.members) ? undefined : true;
+    return !isElecting(last.members);
   };
   const { signal } = probe;
-  const isOver = await retryUntil(look, {
-    timeoutMs: ELECTION_TIMEOUT_MS,
-    intervalMs: POLL_INTERVAL_MS,
-    ...(signal ? { signal } : {}),
+  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, ...(signal && { signal }) };
+  await step({ observer, signal }, STEP_NAME, () => waitUntil(isElectionOver, pollOptions), {
+    isSuccess: (isOver) => isOver,
   });
-  observer.end(STEP_NAME, isOver ? 'done' : 'failed');
   return verifyMembers(engine, last, probe);
 }
 

@@ -10,7 +10,7 @@ import { isServing } from '../observe/servers/probe-member.js';
 import { isHostGone, findLostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
 import { verifyMembers } from './checks/verify.js';
-import { type EnsembleView, PROBE_TIMEOUT_MS, viewMembers } from './view.js';
+import { type EnsembleView, PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from './view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { watchCrashes } from './crash-watch.js';
 import { evaluateReadiness, type ReadinessCriteria, type MemberCause, type ReadinessResult } from './readiness.js';
@@ -38,12 +38,14 @@ export interface AwaitResult {
  * Check often at first, when the ensemble is likely to become ready soon. Each query adds a line to the servers' logs,
  * so check less often later.
  */
-const intervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 40 : 250);
+const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 40 : 250);
 /** A question over TLS costs a starting server 25 times as much. */
 const TLS_INTERVAL_MS = 200;
 /** How often to ask the engine whether the containers still run. */
 const OBSERVE_INTERVAL_MS = 1000;
+/** The number of failed verifications after which zkd verifies only once a second, because each one writes. */
 const MAX_QUICK_VERIFICATIONS = 5;
+
 /**
  * Waits until all is ready, a member is in a crash loop (and crashes once more during the wait), containers have exited
  * or disappeared, or the time is up. None of these throws an error. Starting servers need the CPU, so zkd queries as
@@ -51,72 +53,126 @@ const MAX_QUICK_VERIFICATIONS = 5;
  * engine.
  */
 export async function awaitReady(engine: Engine, first: ObservedEnsemble, options: AwaitOptions): Promise<AwaitResult> {
-  const { probe: ask, signal, timeoutMs, only, untilStarted = false } = options;
-  const demand = { level: options.level ?? 'same-data', only };
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const isMeant = ({ id }: MemberView): boolean => only?.includes(id) ?? true;
-  const view = async (observed: ObservedEnsemble): Promise<EnsembleView> => {
-    const said = await viewMembers(engine, observed, probe);
-    const mayBeReady = said.members
-      .filter(isMeant)
-      .every((one) => Boolean(one.health.status?.mode) || mayBeAtConnectionLimit(observed, one));
-    if (!mayBeReady) return said;
-    const proven = await verifyMembers(engine, said, probe);
-    return demand.level === 'stable' ? gatherEvidence(engine, proven, hasCrashedRecently) : proven;
-  };
-  const isLost = (seen: ObservedEnsemble): boolean => (untilStarted ? seen.record === undefined : isGone(seen, only));
-  const serving = new Set<number>();
-  const isCrashing = watchCrashes(first);
-  let observed = first;
-  let failedProofs = 0;
-  let unanswered: EnsembleView | undefined;
-  let lookedAt = performance.now();
-  const look = async (): Promise<AwaitResult | undefined> => {
-    const isDue = performance.now() - lookedAt > OBSERVE_INTERVAL_MS || isLost(observed);
-    // A proof that keeps failing is repeated only once a second, because it writes.
-    if (!isDue && failedProofs > MAX_QUICK_VERIFICATIONS) return undefined;
-    if (!isDue && !(await areAllServing(engine, observed, serving, options))) return undefined;
-    // The engine's last answer may be older than the start of members that serve now.
-    if (isDue || untilStarted) {
-      observed = await observe(engine, first.name, { details: true });
-      lookedAt = performance.now();
-    }
-    const ensemble = await view(observed);
-    const readiness = evaluateReadiness(ensemble.members, demand);
-    if (readiness.ready) return { ensemble, readiness, outcome: 'ready' };
-    if (isLost(observed)) return { ensemble, readiness, outcome: 'gone' };
-    serving.clear();
-    unanswered = ensemble.members.some(({ roundTrip }) => roundTrip?.outcome === 'silent') ? ensemble : undefined;
-    failedProofs = ensemble.members.some(({ roundTrip }) => roundTrip) ? failedProofs + 1 : 0;
-    const isUntried = ({ member }: MemberCause): boolean =>
-      readiness.evaluations.some(({ id, serves, inSync }) => id === member && serves && inSync === null);
-    options.onWait?.({ ...readiness, causes: readiness.causes.filter((cause) => !isUntried(cause)) });
-    // Data does not become the same by waiting.
-    if (!untilStarted && evaluateReadiness(ensemble.members, { level: 'in-sync', only }).ready)
-      return { ensemble, readiness, outcome: 'hopeless' };
-    // `isCrashing` must see all members each time, because it compares restart counts.
-    const hopeless = [
-      ...ensemble.members.filter(isCrashing),
-      ...ensemble.members.filter(({ id }) => isHostGone(ensemble.observed, id)),
-      ...(untilStarted
-        ? []
-        : ensemble.members.filter((one) => hasExited(one) || one.health.probeFailure === 'certificate-expired')),
-    ];
-    return hopeless.some(isMeant) ? { ensemble, readiness, outcome: 'hopeless' } : undefined;
-  };
-  const result = await retryUntil(look, {
-    timeoutMs,
-    intervalMs: usesTls(first.record) ? TLS_INTERVAL_MS : intervalMs,
-    signal,
+  const poller = new ReadinessPoller(engine, first, options);
+  const result = await retryUntil(() => poller.poll(), {
+    timeoutMs: options.timeoutMs,
+    intervalMs: usesTls(first.record) ? TLS_INTERVAL_MS : pollIntervalMs,
+    signal: options.signal,
   });
   if (result?.outcome === 'ready') return result;
-  const now = await observe(engine, first.name, { details: true });
-  // Writes that have just had no answer would take their whole time again.
-  const last = unanswered ?? (await verifyMembers(engine, await viewMembers(engine, now, probe), probe));
-  const ensemble = await diagnoseMembers(engine, last);
-  const readiness = evaluateReadiness(ensemble.members, demand);
-  // The members may have become ready just before this last check.
-  return { ensemble, readiness, outcome: readiness.ready ? 'ready' : (result?.outcome ?? 'timeout') };
+  return poller.diagnose(result?.outcome ?? 'timeout');
+}
+
+/** Keeps the state of one wait between its polls. */
+class ReadinessPoller {
+  readonly #engine: Engine;
+  readonly #options: AwaitOptions;
+  readonly #criteria: ReadinessCriteria;
+  readonly #viewOptions: ViewOptions;
+  readonly #keepsCrashing: (member: MemberView) => boolean;
+  /** The members that have been seen serving since the last full check. */
+  readonly #serving = new Set<number>();
+  #observed: ObservedEnsemble;
+  #observedAt = performance.now();
+  #failedVerifications = 0;
+  /** The view of the last full check, if a write timed out in it. */
+  #timedOutView: EnsembleView | undefined;
+
+  constructor(engine: Engine, first: ObservedEnsemble, options: AwaitOptions) {
+    this.#engine = engine;
+    this.#options = options;
+    this.#criteria = { level: options.level ?? 'same-data', only: options.only };
+    this.#viewOptions = { probe: options.probe, timeoutMs: PROBE_TIMEOUT_MS, signal: options.signal };
+    this.#keepsCrashing = watchCrashes(first);
+    this.#observed = first;
+  }
+
+  /** Checks the ensemble once. Returns undefined if the wait should continue. */
+  async poll(): Promise<AwaitResult | undefined> {
+    const isDue = performance.now() - this.#observedAt > OBSERVE_INTERVAL_MS || this.#isGone();
+    if (!isDue && this.#failedVerifications > MAX_QUICK_VERIFICATIONS) return undefined;
+    if (!isDue && !(await areAllServing(this.#engine, this.#observed, this.#serving, this.#options))) return undefined;
+    // Members that serve now may have been started after the engine's last response.
+    if (isDue || this.#options.untilStarted) await this.#observeAgain();
+
+    const ensemble = await this.#readView();
+    const readiness = evaluateReadiness(ensemble.members, this.#criteria);
+    if (readiness.ready) return { ensemble, readiness, outcome: 'ready' };
+    if (this.#isGone()) return { ensemble, readiness, outcome: 'gone' };
+    this.#recordFailedCheck(ensemble);
+    this.#options.onWait?.(withoutUnverifiedCauses(readiness));
+    return this.#isHopeless(ensemble) ? { ensemble, readiness, outcome: 'hopeless' } : undefined;
+  }
+
+  /** Checks the ensemble a last time, and also reads the logs and files of the unhealthy members. */
+  async diagnose(outcome: AwaitResult['outcome']): Promise<AwaitResult> {
+    await this.#observeAgain();
+    // Writes that have just timed out would only time out again.
+    const view = this.#timedOutView ?? (await this.#verify(await this.#queryMembers()));
+    const ensemble = await diagnoseMembers(this.#engine, view);
+    const readiness = evaluateReadiness(ensemble.members, this.#criteria);
+    // The members may have become ready just before this last check.
+    return { ensemble, readiness, outcome: readiness.ready ? 'ready' : outcome };
+  }
+
+  async #observeAgain(): Promise<void> {
+    this.#observed = await observe(this.#engine, this.#observed.name, { details: true });
+    this.#observedAt = performance.now();
+  }
+
+  #queryMembers(): Promise<EnsembleView> {
+    return viewMembers(this.#engine, this.#observed, this.#viewOptions);
+  }
+
+  #verify(view: EnsembleView): Promise<EnsembleView> {
+    return verifyMembers(this.#engine, view, this.#viewOptions);
+  }
+
+  /** Queries the members, and verifies them only if they may all be ready. */
+  async #readView(): Promise<EnsembleView> {
+    const queried = await this.#queryMembers();
+    const mayBeReady = queried.members
+      .filter((member) => this.#isSelected(member))
+      .every((member) => Boolean(member.health.status?.mode) || mayBeAtConnectionLimit(this.#observed, member));
+    if (!mayBeReady) return queried;
+    const verified = await this.#verify(queried);
+    return this.#criteria.level === 'stable' ? gatherEvidence(this.#engine, verified, hasCrashedRecently) : verified;
+  }
+
+  #recordFailedCheck(view: EnsembleView): void {
+    const roundTrips = view.members.flatMap(({ roundTrip }) => roundTrip ?? []);
+    this.#serving.clear();
+    this.#timedOutView = roundTrips.some(({ outcome }) => outcome === 'silent') ? view : undefined;
+    this.#failedVerifications = roundTrips.length > 0 ? this.#failedVerifications + 1 : 0;
+  }
+
+  /** Returns whether waiting longer cannot make the ensemble ready. */
+  #isHopeless({ members, observed }: EnsembleView): boolean {
+    const { only, untilStarted } = this.#options;
+    // If all members are in sync, the remaining problem is in their data, and waiting does not change that.
+    if (!untilStarted && evaluateReadiness(members, { level: 'in-sync', only }).ready) return true;
+    // This must see all members each time, because it compares restart counts.
+    const crashing = members.filter(this.#keepsCrashing);
+    const withoutHost = members.filter(({ id }) => isHostGone(observed, id));
+    const needingRestart = untilStarted ? [] : members.filter(needsRestart);
+    return [...crashing, ...withoutHost, ...needingRestart].some((member) => this.#isSelected(member));
+  }
+
+  #isGone(): boolean {
+    const { only, untilStarted } = this.#options;
+    return untilStarted ? this.#observed.record === undefined : isBeingRemoved(this.#observed, only);
+  }
+
+  #isSelected({ id }: MemberView): boolean {
+    return this.#options.only?.includes(id) ?? true;
+  }
+}
+
+/** Removes the causes of members that serve and have only not been verified yet. */
+function withoutUnverifiedCauses(readiness: ReadinessResult): ReadinessResult {
+  const isUnverified = ({ member }: MemberCause): boolean =>
+    readiness.evaluations.some(({ id, serves, inSync }) => id === member && serves && inSync === null);
+  return { ...readiness, causes: readiness.causes.filter((cause) => !isUnverified(cause)) };
 }
 
 /** Queries the members that did not serve before, and remembers those that do now. */
@@ -124,27 +180,31 @@ async function areAllServing(
   engine: Engine,
   observed: ObservedEnsemble,
   serving: Set<number>,
-  { probe: ask, signal, only }: AwaitOptions,
+  { probe, signal, only }: AwaitOptions,
 ): Promise<boolean> {
   // A slower member is left to the full check, which is due by then.
-  const probe = { probe: ask, timeoutMs: OBSERVE_INTERVAL_MS, signal };
+  const probeOptions = { probe, timeoutMs: OBSERVE_INTERVAL_MS, signal };
   const pending = membersOf(observed).filter(({ id }) => !serving.has(id) && (!only || only.includes(id)));
   await Promise.all(
     pending.map(async (member) => {
-      if (await isServing(await addressOf(engine, observed, member), probe)) serving.add(member.id);
+      const address = await addressOf(engine, observed, member);
+      if (await isServing(address, probeOptions)) serving.add(member.id);
     }),
   );
   return pending.every(({ id }) => serving.has(id));
 }
 
 /** Whether containers are being removed by someone else. Waiting longer would not help. */
-function isGone(observed: ObservedEnsemble, only: readonly number[] | undefined): boolean {
+function isBeingRemoved(observed: ObservedEnsemble, only: readonly number[] | undefined): boolean {
   const expectedIds = only ?? membersOf(observed).map(({ id }) => id);
   const onLostHosts = findLostHosts(observed).map(({ member }) => member.id);
   const exists = (id: number): boolean =>
     onLostHosts.includes(id) || (observed.members.get(id)?.container.state ?? 'removing') !== 'removing';
   return expectedIds.length === 0 || !expectedIds.every(exists);
 }
+
+const needsRestart = (member: MemberView): boolean =>
+  hasExited(member) || member.health.probeFailure === 'certificate-expired';
 
 const hasExited = ({ observed }: MemberView): boolean =>
   observed?.container.state === 'exited' || observed?.container.state === 'dead';

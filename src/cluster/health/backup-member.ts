@@ -1,17 +1,16 @@
 /** Chooses the member from which a backup is copied. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { type ServerProbe } from '../../zookeeper/index.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
-import { hasTimedOut } from './member-view.js';
+import { hasTimedOut, type MemberView } from './member-view.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { evaluateReadiness, type MemberCause } from './readiness.js';
 import { PROBE_TIMEOUT_MS } from './view.js';
 import { assertReachable } from '../observe/addresses.js';
 import { topologyOf } from '../topology/topology-of.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface BackupMember {
   readonly id: number;
@@ -25,11 +24,7 @@ export interface BackupMember {
   readonly hasDisputedDigests: boolean;
 }
 
-export interface BackupMemberOptions {
-  readonly probe: ServerProbe;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
-}
+export type BackupMemberOptions = Pick<ActionContext, 'probe' | 'observer' | 'signal'>;
 
 /**
  * Returns the members that have every acknowledged write, the leader last, because it has more to do. Rejects with
@@ -38,39 +33,33 @@ export interface BackupMemberOptions {
 export async function findBackupMembers(
   engine: Engine,
   name: string,
-  { probe: ask, observer, signal }: BackupMemberOptions,
+  { probe, observer, signal }: BackupMemberOptions,
 ): Promise<[BackupMember, ...BackupMember[]]> {
   const observed = await observe(engine, name);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
   assertReachable(engine, observed);
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const viewOptions = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
   // The files of a member can be copied only on its own host.
   const isLocal = await topologyOf(record.settings).findLocalMembers(engine, record);
-  const { members } = await viewAfterElection(engine, observed, { ...probe, observer });
+  const { members } = await viewAfterElection(engine, observed, { ...viewOptions, observer });
   const { evaluations, leader, causes, dispute } = evaluateReadiness(members, { level: 'same-data' });
   const inSync = evaluations.filter((evaluation) => evaluation.inSync);
   const completeIds = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
     .filter((member) => completeIds.includes(member.id) && isLocal(member))
-    .flatMap(({ id, observed: observedMember, health: { status, mismatches } }): BackupMember[] => {
-      if (!observedMember || status?.zxid == null) return [];
-      const { version, zxid } = status;
-      return [
-        {
-          id,
-          containerId: observedMember.container.id,
-          record,
-          version,
-          zxid,
-          hasDisputedDigests: Boolean(mismatches),
-        },
-      ];
-    })
+    .flatMap((member) => toBackupMember(member, record) ?? [])
     .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
   if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timeoutError(name, causes);
   if (!first) throw noSuitableMemberError(name, inSync.length > 0, causes);
   return [first, ...others];
+}
+
+function toBackupMember({ id, observed, health }: MemberView, record: EnsembleRecord): BackupMember | undefined {
+  if (!observed || health.status?.zxid == null) return undefined;
+  const { version, zxid } = health.status;
+  const hasDisputedDigests = Boolean(health.mismatches);
+  return { id, containerId: observed.container.id, record, version, zxid, hasDisputedDigests };
 }
 
 function noSuitableMemberError(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {

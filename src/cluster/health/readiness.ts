@@ -48,20 +48,16 @@ export function evaluateReadiness(
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const comparison = leader && compareData(leader, inSync, voters);
   const evaluations = members.map((member): MemberEvaluation => {
-    const isVerified = inSync.includes(member);
-    const data = comparison?.agreements.get(member) ?? { sameData: null };
+    const agreement = comparison?.agreements.get(member) ?? { sameData: null };
     const serves = servesClients(member);
-    const isUnknown = serves !== false && (!member.roundTrip || isAtConnectionLimit(member));
-    const problem =
-      findSyncProblem(member, members) ??
-      (level === 'in-sync' ? undefined : data.problem) ??
-      (level === 'stable' ? findCrashProblem(member) : undefined);
+    const dataProblem = level === 'in-sync' ? undefined : agreement.problem;
+    const crashProblem = level === 'stable' ? findCrashProblem(member) : undefined;
     return {
       id: member.id,
       serves,
-      inSync: isVerified || (isUnknown ? null : false),
-      sameData: data.sameData,
-      problem,
+      inSync: inSync.includes(member) || evaluateUnverifiedSync(member, serves),
+      sameData: agreement.sameData,
+      problem: findSyncProblem(member, members) ?? dataProblem ?? crashProblem,
     };
   });
   const causes = evaluations.flatMap(({ id, problem }) =>
@@ -74,6 +70,12 @@ export function evaluateReadiness(
     dispute: comparison?.dispute,
     evaluations,
   };
+}
+
+/** Returns `inSync` for a member without a successful check: null if it may be serving but could not be checked. */
+function evaluateUnverifiedSync(member: MemberView, serves: boolean | null): false | null {
+  const isUnchecked = !member.roundTrip || isAtConnectionLimit(member);
+  return serves !== false && isUnchecked ? null : false;
 }
 
 function isInSync(member: MemberView, leader: MemberView | undefined, all: readonly MemberView[]): boolean {
@@ -94,7 +96,6 @@ function servesClients(member: MemberView): boolean | null {
   if (hasBadCertificate(health)) return false;
   if (hasRoundTrip(member)) return true;
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
-  return !isClosed || isAtConnectionLimit(member) || unreachableReason !== null || otherNetworks.length > 0
-    ? null
-    : false;
+  const mayBeClosedOnlyToZkd = isAtConnectionLimit(member) || unreachableReason !== null || otherNetworks.length > 0;
+  return isClosed && !mayBeClosedOnlyToZkd ? false : null;
 }

@@ -54,28 +54,25 @@ export async function viewMembers(
   probe: ViewOptions,
 ): Promise<EnsembleView> {
   const network = observed.record?.settings.network ?? networkName(observed.name);
-  const missed = describeUnreachable(ensembleReachability(engine, observed));
+  const unreachableReason = describeUnreachable(ensembleReachability(engine, observed));
   const viewMember = async ({ change, ...member }: ProbeCandidate): Promise<MemberView> => {
     const observedMember = observed.members.get(member.id);
-    const isAttached = observedMember?.container.networks.some(({ name }) => name === network) ?? false;
-    const address =
-      observedMember?.container.state === 'running' && isAttached
-        ? await addressOf(engine, observed, member)
-        : undefined;
-    const timeoutMs = observedMember?.container.swarmError === undefined ? probe.timeoutMs : LOST_MEMBER_TIMEOUT_MS;
+    const container = observedMember?.container;
+    const networks = container?.networks.map(({ name }) => name) ?? [];
+    const isAttached = networks.includes(network);
+    const canBeProbed = container?.state === 'running' && isAttached;
+    const address = canBeProbed ? await addressOf(engine, observed, member) : undefined;
+    const timeoutMs = container?.swarmError === undefined ? probe.timeoutMs : LOST_MEMBER_TIMEOUT_MS;
     const health = address
       ? await probeMember({ id: member.id, role: member.role, address }, { ...probe, timeoutMs }, ['conf'])
       : unprobedHealth(member.id, member.role);
-    const otherNetworks = (observedMember?.container.networks ?? [])
-      .map(({ name }) => name)
-      .filter((name) => name !== network);
     return {
       id: member.id,
       health,
       observed: observedMember,
       isAttached,
-      otherNetworks,
-      unreachableReason: missed,
+      otherNetworks: networks.filter((name) => name !== network),
+      unreachableReason,
       ...(change && { change }),
     };
   };

@@ -3,9 +3,7 @@
  * servers are down: missing data is listed in the export.
  */
 import { resolve } from 'node:path';
-import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
 import { ZOO_CFG } from '../member/files.js';
 import { CREDENTIAL_FILE } from '../member/secrets.js';
 import { readEngineTime, readEngineLines } from './engine-lines.js';
@@ -23,6 +21,7 @@ import { parseProperties, BASIC_FOUR_LETTER_WORDS } from '../member/zoo-cfg.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { compare } from '../../runtime/compare.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface ExportRequest {
   readonly name: string;
@@ -34,10 +33,7 @@ export interface ExportRequest {
   readonly dryRun?: boolean;
 }
 
-export interface ExportContext {
-  readonly engine: Engine;
-  readonly probe: ServerProbe;
-  readonly signal: AbortSignal;
+export interface ExportContext extends Pick<ActionContext, 'engine' | 'probe' | 'signal'> {
   readonly show?: ChangeOptions['show'];
 }
 
@@ -126,7 +122,7 @@ class Exporter {
       ...ids.map((id, index) => this.#exportMember(id, configurations[index], redactor)),
     ]);
     signal.throwIfAborted();
-    this.#missing.sort((one, other) => compare(one.file, other.file));
+    this.#missing.sort((a, b) => compare(a.file, b.file));
     await this.#folder.finish({ cluster: name, exportedAt: new Date().toISOString(), missing: this.#missing });
     return this.#missing;
   }
@@ -249,7 +245,7 @@ function findSecrets(files: ConfigurationFiles | undefined): string[] {
 function parseConfiguration(files: ConfigurationFiles): Record<string, Record<string, string>> {
   const selected = [...files]
     .filter(([path]) => path === ZOO_CFG || DYNAMIC_CONFIG_FILE.test(path))
-    .sort(([one], [other]) => compare(one, other));
+    .sort(([a], [b]) => compare(a, b));
   return Object.fromEntries(
     selected.map(([path, content]) => [path, Object.fromEntries(parseProperties(content.toString('utf8')))]),
   );

@@ -9,6 +9,7 @@ import type { Clock } from '../../runtime/async/retry-until.js';
 import { LogPosition } from './log-merge.js';
 import type { LogQueue } from './log-queue.js';
 import { LABEL } from '../model/names.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface FollowOptions {
   readonly engine: Engine;
@@ -37,6 +38,8 @@ const REMOVED_AFTER_MS = 5000;
 const MAX_FAILURES = 10;
 
 const LIFECYCLE_ACTIONS = /^(?:create|start|die|destroy|rename)$/;
+
+const ignoreWakeUp = ignoreError('The pause was ended early on purpose');
 
 export class LogFollower {
   readonly #options: FollowOptions;
@@ -71,7 +74,7 @@ export class LogFollower {
     this.#stop.abort();
     this.#options.queue.close();
     this.#wake();
-    await this.#running?.catch(() => undefined);
+    await this.#running?.catch(ignoreError('The caller of `run` receives this error'));
   }
 
   async #run(): Promise<void> {
@@ -88,13 +91,8 @@ export class LogFollower {
         goneAt = containers?.length === 0 ? (goneAt ?? clock.now()) : undefined;
         const goneForMs = goneAt === undefined ? 0 : clock.now() - goneAt;
         if (goneForMs >= REMOVED_AFTER_MS) break;
-        await this.#waitForChange(
-          goneAt !== undefined
-            ? REMOVED_AFTER_MS - goneForMs
-            : containers
-              ? MAX_POLL_INTERVAL_MS
-              : RECONNECT_INTERVAL_MS,
-        );
+        const intervalMs = containers ? MAX_POLL_INTERVAL_MS : RECONNECT_INTERVAL_MS;
+        await this.#waitForChange(goneAt === undefined ? intervalMs : REMOVED_AFTER_MS - goneForMs);
       }
       // The ensemble was removed. Let the readers finish first.
       await Promise.all(this.#readers.values());
@@ -107,17 +105,22 @@ export class LogFollower {
 
   /** Lists the ensemble's containers; undefined while the engine is unavailable. */
   async #listContainers(): Promise<ContainerSummary[] | undefined> {
-    const { engine, name, onEngineAvailability } = this.#options;
+    const { engine, name } = this.#options;
     try {
       const containers = await engine.listContainers({ [LABEL.cluster]: name });
-      if (!this.#isEngineAvailable) onEngineAvailability((this.#isEngineAvailable = true));
+      this.#setEngineAvailable(true);
       return containers.filter(({ labels }) => labels[LABEL.member] !== undefined);
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (this.#isEngineAvailable && !this.#stop.signal.aborted)
-        onEngineAvailability((this.#isEngineAvailable = false));
+      if (!this.#stop.signal.aborted) this.#setEngineAvailable(false);
       return undefined;
     }
+  }
+
+  #setEngineAvailable(isAvailable: boolean): void {
+    if (isAvailable === this.#isEngineAvailable) return;
+    this.#isEngineAvailable = isAvailable;
+    this.#options.onEngineAvailability(isAvailable);
   }
 
   /** Drops the state of removed containers. They never come back, because a new container has a new id. */
@@ -180,11 +183,11 @@ export class LogFollower {
           this.#unread.add(id);
           this.#wake();
         }
-      } catch {
-        // The regular checks continue, and detect whether the engine is unavailable.
+      } catch (error) {
+        logIgnoredError('Polling continues, and detects whether the engine is unavailable', error);
       }
       for (const id of positions.keys()) this.#unread.add(id);
-      await clock.sleep(RECONNECT_INTERVAL_MS, signal).catch(() => undefined);
+      await clock.sleep(RECONNECT_INTERVAL_MS, signal).catch(ignoreWakeUp);
     }
   }
 
@@ -197,11 +200,11 @@ export class LogFollower {
   async #waitForChange(maxMs: number): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#stop;
-    await clock.sleep(Math.min(MIN_POLL_INTERVAL_MS, maxMs), signal).catch(() => undefined);
+    await clock.sleep(Math.min(MIN_POLL_INTERVAL_MS, maxMs), signal).catch(ignoreWakeUp);
     if (!this.#isWoken && !signal.aborted) {
       const woken = new AbortController();
       this.#interruptWait = () => woken.abort();
-      await clock.sleep(Math.max(0, maxMs - MIN_POLL_INTERVAL_MS), woken.signal).catch(() => undefined);
+      await clock.sleep(Math.max(0, maxMs - MIN_POLL_INTERVAL_MS), woken.signal).catch(ignoreWakeUp);
     }
     this.#isWoken = false;
   }

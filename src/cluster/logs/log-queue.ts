@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../../runtime/async/retry-until.js';
 import { byTime, type MemberLine } from './log-merge.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface QueueOptions {
   readonly clock: Clock;
@@ -49,7 +50,9 @@ export class LogQueue {
     for (;;) {
       if (this.#lines.length === 0) {
         if (this.#isClosed) return;
-        await new Promise<void>((resolve) => (this.#onLine = resolve));
+        await new Promise<void>((resolve) => {
+          this.#onLine = resolve;
+        });
         continue;
       }
       if (!this.#isClosed && this.#length < this.#options.capacity) await this.#waitForWindow();
@@ -65,7 +68,9 @@ export class LogQueue {
   async #waitForWindow(): Promise<void> {
     const whenFull = new AbortController();
     this.#onFull = () => whenFull.abort();
-    await this.#options.clock.sleep(this.#options.windowMs, whenFull.signal).catch(() => undefined);
+    await this.#options.clock
+      .sleep(this.#options.windowMs, whenFull.signal)
+      .catch(ignoreError('A full queue ends the time window early'));
     this.#onFull = () => undefined;
   }
 }

@@ -2,7 +2,6 @@
  * `logs`: prints the logs of the members' containers, sorted by time, and optionally follows them. Memory use is
  * limited even with a slow reader: one line per member for existing logs, and a bounded queue for new lines.
  */
-import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { checkMembers } from '../observe/find-member.js';
@@ -11,6 +10,8 @@ import { inBatches, LogPosition, mergeByTime, type MemberLine } from './log-merg
 import { LogQueue } from './log-queue.js';
 import { observe, type ObservedMember } from '../observe/observe.js';
 import { MIB } from '../../runtime/bytes.js';
+import { markHandled } from '../../runtime/ignore-error.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface LogsRequest {
   readonly name: string;
@@ -23,10 +24,8 @@ export interface LogsRequest {
   readonly since?: string | undefined;
 }
 
-export interface LogsContext {
-  readonly engine: Engine;
-  /** Stops reading; the generator then rejects with the signal's reason. */
-  readonly signal: AbortSignal;
+/** If `signal` aborts, reading stops and the generator rejects with the signal's reason. */
+export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
   /** While following, called each time the engine becomes unavailable or available again. */
   readonly onEngineAvailability?: (isAvailable: boolean) => void;
   /** Called if there is no container whose log could be read. */
@@ -79,7 +78,7 @@ export async function* readLogs(
     onEngineAvailability,
   });
   const following = follower.run(signal);
-  following.catch(() => undefined);
+  void markHandled(following);
   try {
     yield* queue.windows();
   } finally {

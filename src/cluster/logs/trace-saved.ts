@@ -99,7 +99,7 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
     if (gap !== undefined) limitations.push(`${log.source.name} ${gap}`);
     if (log.isTruncated)
       limitations.push(`${log.source.name} has too many events, so only its last ${log.steps.length} are shown`);
-    const duplicate = members.slice(0, index).find((other) => other.member === member && overlap(other.log, log));
+    const duplicate = members.slice(0, index).find((earlier) => earlier.member === member && overlap(earlier.log, log));
     if (duplicate)
       limitations.push(
         `${duplicate.log.source.name} and ${log.source.name} both have id ${member} at the same time: they are copies of one log, or two servers use this id`,

@@ -50,40 +50,58 @@ export interface ConfigureRequest {
  * hand. Rejects with `refused` for a wrong myid, and with `failure` if the files were not written completely.
  */
 export async function configureMember(engine: Engine, request: ConfigureRequest): Promise<readonly string[]> {
-  const { containerId, member, members, record } = request;
+  const { member, members } = request;
   const credential = await request.secrets.credential();
   const found = request.isNew ? undefined : await inspectConfiguration(engine, request, credential);
-  if (found?.wrongMyid) throw wrongMyid(member, found.wrongMyid);
-  // Keep the configuration as ZooKeeper has rewritten it, and change only updated settings. A standalone server never
-  // gets a dynamicConfigFile.
-  if (
-    found?.zooCfg !== undefined &&
-    (found.hasBooted || members.length === 1 || (!found.missing && found.edited.length === 0))
-  ) {
-    const files = [
-      ...(found.missing ? dataFiles(member) : []),
-      ...found.pendingFiles,
-      ...(found.update.changed.length > 0 ? found.updateFiles : []),
-    ];
-    if (files.length > 0) await engine.writeFiles(containerId, files);
-    for (const warning of found.imageWarnings) request.warn?.(warning);
+  if (found?.wrongMyid) throw wrongMyidError(member, found.wrongMyid);
+  if (found && canKeepConfiguration(found, members)) {
+    await updateConfiguration(engine, request, found);
     return found.edited;
   }
-  // The member has never run: its configuration is missing, incomplete, or has another zkd's credential.
+  // The member has never run: its configuration is missing, incomplete, or has another zkd process's credential.
   await writeMemberFiles(engine, request);
-  // zoo.cfg is written last: if it is complete, all other files are too.
+  await verifyWritten(engine, request, credential);
+  return [];
+}
+
+/** Returns whether the existing zoo.cfg stays, either because ZooKeeper has started with it or because it is correct. */
+function canKeepConfiguration(found: ConfigurationState, members: readonly DesiredMember[]): boolean {
+  if (found.zooCfg === undefined) return false;
+  // `hasBooted` is never true for a standalone server, which gets no dynamicConfigFile.
+  if (found.hasBooted || members.length === 1) return true;
+  return !found.missing && found.edited.length === 0;
+}
+
+/** Writes missing files and changed settings, and otherwise keeps zoo.cfg as ZooKeeper has rewritten it. */
+async function updateConfiguration(
+  engine: Engine,
+  request: ConfigureRequest,
+  found: ConfigurationState,
+): Promise<void> {
+  const files = [
+    ...(found.missing ? dataFiles(request.member) : []),
+    ...found.pendingFiles,
+    ...(found.update.changed.length > 0 ? found.updateFiles : []),
+  ];
+  if (files.length > 0) await engine.writeFiles(request.containerId, files);
+  for (const warning of found.imageWarnings) request.warn?.(warning);
+}
+
+/** Verifies that zoo.cfg is complete. It is written last, so all other files are then complete too. */
+async function verifyWritten(engine: Engine, request: ConfigureRequest, credential: string): Promise<void> {
+  const { containerId, member, members, record } = request;
   const written = await engine.findFile(containerId, ZOO_CFG);
   if (!written && !(await engine.findContainer(containerId))) {
     throw new ZkdError('not-found', `The container of member ${member.id} is gone`, {
       details: { reason: 'no-such-container', member: member.id },
     });
   }
-  if (written?.sizeBytes !== Buffer.byteLength(formatZooCfg(serverSettings(record, member), members, credential))) {
+  const expected = formatZooCfg(serverSettings(record, member), members, credential);
+  if (written?.sizeBytes !== Buffer.byteLength(expected)) {
     throw new ZkdError('failure', `The configuration of member ${member.id} was not written completely`, {
       details: { member: member.id },
     });
   }
-  return [];
 }
 
 /**
@@ -142,6 +160,8 @@ export async function isConfigured(engine: Engine, request: ConfigureRequest): P
   );
 }
 
+type ConfigurationState = Awaited<ReturnType<typeof inspectConfiguration>>;
+
 /** Reads a member's configuration and determines what the settings require to change. */
 async function inspectConfiguration(
   engine: Engine,
@@ -149,14 +169,14 @@ async function inspectConfiguration(
   credential: string,
 ) {
   // Reading a folder takes the engine no longer than reading one file.
-  const [folder, ownId, files] = await Promise.all([
+  const [folder, myidFile, files] = await Promise.all([
     engine.readFiles(containerId, posix.dirname(ZOO_CFG)),
     engine.readFile(containerId, MYID_FILE),
     confFiles(member, record, secrets),
   ]);
-  const [zooCfg, written, myid] = [folder.get(ZOO_CFG), folder.get(WRITTEN_ZOO_CFG), ownId].map((file) =>
-    file?.toString('utf8'),
-  );
+  const zooCfg = folder.get(ZOO_CFG)?.toString('utf8');
+  const written = folder.get(WRITTEN_ZOO_CFG)?.toString('utf8');
+  const myid = myidFile?.toString('utf8');
   const desired = formatZooCfg(serverSettings(record, member), members, credential);
   const update = updateZooCfg(zooCfg ?? '', written ?? desired, desired);
   const check = checkConfiguration(
@@ -187,7 +207,7 @@ const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))
     .map(([path, lines]) => ({ path, content: withoutClientPart(lines.toString()), mode: 0o644, ...FILE_OWNER }));
 
-function wrongMyid(member: DesiredMember, myid: string): ZkdError {
+function wrongMyidError(member: DesiredMember, myid: string): ZkdError {
   return new ZkdError(
     'refused',
     `Member ${member.id} (${member.container}) holds the data of member ${myid}: /data/myid says ${myid}`,

@@ -19,14 +19,15 @@ export function findDifferences(explicit: ExplicitSettings, record: EnsembleReco
     if (key === 'set') return findZooCfgDifferences(explicit.set ?? {}, record.settings.set);
     const desired = explicit[key];
     if (desired === undefined || isSame(key, explicit, record)) return [];
-    const is =
-      key === 'clientPort'
-        ? String(firstPort(record))
-        : key === 'image'
-          ? record.image.used
-          : formatSetting(key, record.settings[key]);
+    const is = formatCurrentValue(key, record);
     return [{ setting: SETTINGS[key].flag, is, wanted: formatSetting(key, desired as never) }];
   });
+}
+
+function formatCurrentValue(key: keyof Settings, record: EnsembleRecord): string {
+  if (key === 'clientPort') return String(firstPort(record));
+  if (key === 'image') return record.image.used;
+  return formatSetting(key, record.settings[key]);
 }
 
 /** Compares zoo.cfg settings key by key. Keys that were not given keep their values. */

@@ -35,11 +35,11 @@ export function variableWarnings(reference: string, { env = {} }: ImageSummary):
  * known to have another layout.
  */
 export function checkLayout(reference: string, { env = {}, command = [] }: ImageSummary): string | null {
-  const other = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined);
-  if (other) {
-    throw new ZkdError('usage', `Image "${reference}" has the layout of ${other[1]}: ${LAYOUT_REQUIREMENT}`, {
+  const [, vendor] = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined) ?? [];
+  if (vendor !== undefined) {
+    throw new ZkdError('usage', `Image "${reference}" has the layout of ${vendor}: ${LAYOUT_REQUIREMENT}`, {
       suggestions: ['--image zookeeper:3.9'],
-      details: { image: reference, layout: other[1].toLowerCase() },
+      details: { image: reference, layout: vendor.toLowerCase() },
     });
   }
   const isLikelyZooKeeper = 'ZOO_CONF_DIR' in env || /zookeeper|zkServer/i.test([env['PATH'], ...command].join(' '));

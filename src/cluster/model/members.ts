@@ -2,6 +2,7 @@
 import { ALIAS_PORT, hasAlias } from './alias.js';
 import { containerName } from './names.js';
 import type { Settings } from './settings.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export type Role = 'participant' | 'observer';
 
@@ -109,8 +110,9 @@ export const ELECTION_PORT = 3888;
  */
 export function serverLines(members: readonly DesiredMember[], omitsClientPart = false): string[] {
   return members.map(({ id, role, container, port, host }) => {
-    const client = host ? port : `${container}:${port}`;
-    return `server.${id}=${host?.name ?? container}:${QUORUM_PORT}:${ELECTION_PORT}:${role}${omitsClientPart ? '' : `;${client}`}`;
+    const clientAddress = host ? port : `${container}:${port}`;
+    const clientPart = omitsClientPart ? '' : `;${clientAddress}`;
+    return `server.${id}=${host?.name ?? container}:${QUORUM_PORT}:${ELECTION_PORT}:${role}${clientPart}`;
   });
 }
 
@@ -145,7 +147,7 @@ export const initialServerList = (member: DesiredMember, members: readonly Desir
 
 /** `member 1`, or `members 1, 2`. */
 export const formatMemberIds = (ids: readonly number[]): string =>
-  `member${ids.length > 1 ? 's' : ''} ${ids.join(', ')}`;
+  `${pluralize(ids.length, 'member')} ${ids.join(', ')}`;
 
 /** Removes the client part from each line of a list of servers. */
 export const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

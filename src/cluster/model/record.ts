@@ -117,12 +117,8 @@ export const SETTINGS_VOLUME = 'settings';
 
 /** Returns the record with the highest revision among the labels of one ensemble; undefined if none is readable. */
 export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefined {
-  return labels
-    .flatMap((labelSet) => readRecord(labelSet) ?? [])
-    .reduce<EnsembleRecord | undefined>(
-      (latest, record) => (latest && latest.revision >= record.revision ? latest : record),
-      undefined,
-    );
+  const records = labels.flatMap((labelSet) => readRecord(labelSet) ?? []);
+  return records.toSorted((a, b) => b.revision - a.revision)[0];
 }
 
 const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA, ALIAS_SCHEMA, SECURE_V2_SCHEMA];

@@ -42,7 +42,6 @@ export interface Setting<T> extends ValueKind<T> {
   readonly isRestored: boolean;
 }
 
-const GIBIBYTE = GIB;
 /** Memory the JVM needs in addition to its heap. */
 export const NON_HEAP_MEMORY_BYTES = 256 * MIB;
 const RESTART_POLICIES = ['unless-stopped', 'no'] as const;
@@ -129,7 +128,7 @@ const ROWS = {
   heapBytes: row({
     flag: 'heap',
     allowed: 'a size from 32m to 64g',
-    parse: (input) => parseBytes(input, 'Heap', 32 * MIB, 64 * GIBIBYTE),
+    parse: (input) => parseBytes(input, 'Heap', 32 * MIB, 64 * GIB),
     format: formatBytes,
     default: 256 * MIB,
     help: { value: 'SIZE', summary: 'Java heap size of each member.' },
@@ -140,7 +139,7 @@ const ROWS = {
   memoryBytes: row<number | null>({
     flag: 'memory',
     allowed: 'a size from 64m to 256g, or none for heap + 256m',
-    parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MIB, 256 * GIBIBYTE)),
+    parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MIB, 256 * GIB)),
     format: (value) => (value === null ? 'heap + 256m' : formatBytes(value)),
     default: null,
     help: { value: 'SIZE', summary: 'Memory limit of each member.' },
@@ -285,35 +284,42 @@ export function mergeSettings(base: Settings, explicit: ExplicitSettings): Setti
 
 /** Checks that the settings are consistent with each other. Throws `usage`. */
 export function checkSettings(settings: Settings): void {
-  if (settings.memoryBytes !== null && settings.memoryBytes < settings.heapBytes + 64 * MIB) {
-    throw new ZkdError(
-      'usage',
-      `Memory ${formatBytes(settings.memoryBytes)} is too small for a heap of ${formatBytes(settings.heapBytes)}: give at least ${formatBytes(settings.heapBytes + 64 * MIB)}`,
-    );
-  }
-  if (settings.network !== null && settings.subnet !== null) {
+  checkMemory(settings);
+  checkFlagCombinations(settings);
+  if (settings.secure) assertNoTlsSettings(settings.set, settings.javaOptions);
+  checkPortRange(settings);
+}
+
+function checkMemory({ memoryBytes, heapBytes }: Settings): void {
+  const minBytes = heapBytes + 64 * MIB;
+  if (memoryBytes === null || memoryBytes >= minBytes) return;
+  throw new ZkdError(
+    'usage',
+    `Memory ${formatBytes(memoryBytes)} is too small for a heap of ${formatBytes(heapBytes)}: give at least ${formatBytes(minBytes)}`,
+  );
+}
+
+function checkFlagCombinations({ network, subnet, swarm, ephemeral, alias, spread, secure, tlsName }: Settings): void {
+  if (network !== null && subnet !== null)
     throw new ZkdError('usage', '--subnet cannot be given with --network: an existing network already has a subnet');
-  }
-  if (settings.swarm && settings.ephemeral)
+  if (swarm && ephemeral)
     throw new ZkdError(
       'usage',
       '--ephemeral cannot be given with --swarm: a swarm makes a new container at each start',
     );
-  if (settings.swarm && settings.alias.length > 0)
+  if (swarm && alias.length > 0)
     throw new ZkdError(
       'usage',
       '--alias cannot be used with --swarm: there, clients reach the members by the names of their hosts',
     );
-  if (!settings.swarm && settings.spread !== null)
-    throw new ZkdError('usage', '--spread can be given only with --swarm');
-  if (!settings.secure && settings.tlsName.length > 0)
-    throw new ZkdError('usage', '--tls-name can be given only with --secure');
-  if (settings.secure) assertNoTlsSettings(settings.set, settings.javaOptions);
-  const last =
-    settings.clientPort === 'auto' || settings.swarm ? 0 : settings.clientPort + settings.size + settings.observers - 1;
-  if (last > 65535)
-    throw new ZkdError(
-      'usage',
-      `Client port ${settings.clientPort} is too high: members would need ports up to ${last}`,
-    );
+  if (!swarm && spread !== null) throw new ZkdError('usage', '--spread can be given only with --swarm');
+  if (!secure && tlsName.length > 0) throw new ZkdError('usage', '--tls-name can be given only with --secure');
+}
+
+function checkPortRange({ clientPort, swarm, size, observers }: Settings): void {
+  // On a swarm, every member has its own host and uses the same port.
+  if (clientPort === 'auto' || swarm) return;
+  const lastPort = clientPort + size + observers - 1;
+  if (lastPort > 65535)
+    throw new ZkdError('usage', `Client port ${clientPort} is too high: members would need ports up to ${lastPort}`);
 }

@@ -43,58 +43,69 @@ export async function readSpecFile(
 /** Parses the text of a specification; `source` names it in errors. */
 export async function parseSpecFile(text: string, source: string): Promise<SpecFile> {
   const yaml = await import('yaml');
-  const { LineCounter, isMap, parseDocument, visit } = yaml;
-  const lines = new LineCounter();
   const content = splitLines(text).join('\n');
   const otherFormat = detectOtherFormat(content);
   if (otherFormat !== undefined)
     throw invalidFileError(source, [`it is a ${otherFormat} file: give the settings as YAML`]);
-  const document = parseDocument(content, {
-    lineCounter: lines,
-    uniqueKeys: false,
-    logLevel: 'error',
-  });
+  const lineCounter = new yaml.LineCounter();
+  const document = yaml.parseDocument(content, { lineCounter, uniqueKeys: false, logLevel: 'error' });
   if (isComposeFile(yaml, document)) throw composeFileError(source);
-  const structure: string[] = [];
-  const report = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
-  if (!checkStructure(yaml, document, report)) throw invalidFileError(source, structure.slice(-1));
+  const file: ParsedFile = { yaml, document, lineCounter, source, content };
+  prepareDocument(file);
+  return readDocument(file);
+}
+
+interface ParsedFile {
+  readonly yaml: typeof Yaml;
+  readonly document: Yaml.Document.Parsed;
+  readonly lineCounter: Yaml.LineCounter;
+  readonly source: string;
+  readonly content: string;
+}
+
+/** Checks the syntax and structure of a document, and replaces its scalar values with their original text. */
+function prepareDocument({ yaml, document, lineCounter, source, content }: ParsedFile): void {
+  const describe = (offset: number, problem: string): string => `line ${lineCounter.linePos(offset).line}: ${problem}`;
+  const problems: string[] = [];
+  const report = (offset: number, problem: string): void => void problems.push(describe(offset, problem));
+  if (!checkStructure(yaml, document, report)) throw invalidFileError(source, problems.slice(-1));
   const syntaxError = findSyntaxError(yaml, document);
-  if (syntaxError) {
-    structure.length = 0;
-    report(...syntaxError);
-    throw invalidFileError(source, structure, content);
-  }
-  visit(document, {
-    // Use the original text of values: parsed as YAML numbers, `007` would become 7 and `3.10` would become 3.1.
+  if (syntaxError) throw invalidFileError(source, [describe(...syntaxError)], content);
+  yaml.visit(document, {
     Scalar(role, scalar, path) {
       const [reference] = /\$\{\w+/.exec(scalar.source ?? '') ?? [];
       if (role !== 'key' && reference !== undefined && !isExtension(path))
         report(scalar.range?.[0] ?? 0, `${reference}} is not replaced here: use a flag or a ZKD_ variable instead`);
+      // Parsed as YAML numbers, `007` would become 7 and `3.10` would become 3.1.
       if (scalar.value !== null && scalar.source !== undefined) scalar.value = scalar.source;
     },
   });
-  if (structure.length > 0) throw invalidFileError(source, structure, content);
+  if (problems.length > 0) throw invalidFileError(source, problems, content);
+}
+
+/** Reads the fields of a prepared document. Throws `usage` with all invalid fields, sorted by line. */
+function readDocument(file: ParsedFile): SpecFile {
+  const { document, source, content } = file;
   const fields = toPlainData(document, source);
   if (fields === null || fields === undefined)
     throw invalidFileError(source, ['line 1: the file has no settings; {} stands for the defaults']);
-
-  const lineOf = (path: readonly string[]): number => {
-    for (let depth = path.length; depth > 0; depth -= 1) {
-      const parent = depth === 1 ? document.contents : document.getIn(path.slice(0, depth - 1), true);
-      const pair = isMap(parent)
-        ? parent.items.find((item) => String((item.key as { value?: unknown }).value) === path[depth - 1])
-        : undefined;
-      const range = (pair?.key as { range?: [number, number, number] } | undefined)?.range;
-      if (range) return lines.linePos(range[0]).line;
-    }
-    return 1;
-  };
-
-  const found: { readonly line: number; readonly words: string }[] = [];
-  const read = readFields(fields, (path, message) => void found.push({ line: lineOf(path), words: message }));
-  if (found.length === 0) return read;
-  const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words: message }) => `line ${line}: ${message}`);
+  const problems: { readonly line: number; readonly message: string }[] = [];
+  const spec = readFields(fields, (path, message) => void problems.push({ line: findLine(file, path), message }));
+  if (problems.length === 0) return spec;
+  const sorted = problems.sort((a, b) => a.line - b.line).map(({ line, message }) => `line ${line}: ${message}`);
   throw invalidFileError(source, sorted, content);
+}
+
+/** Returns the line of the field at `path`, or else that of its closest parent. */
+function findLine({ yaml, document, lineCounter }: ParsedFile, path: readonly string[]): number {
+  for (let depth = path.length; depth > 0; depth -= 1) {
+    const parent = depth === 1 ? document.contents : document.getIn(path.slice(0, depth - 1), true);
+    if (!yaml.isMap(parent)) continue;
+    const pair = parent.items.find((item) => String((item.key as { value?: unknown }).value) === path[depth - 1]);
+    const range = (pair?.key as { range?: [number, number, number] } | undefined)?.range;
+    if (range) return lineCounter.linePos(range[0]).line;
+  }
+  return 1;
 }
 
 /** Recognizes a compose file by its services, which the old format has at the top level. */
@@ -183,8 +194,8 @@ function toPlainData(document: { toJS(): unknown }, source: string): unknown {
   try {
     return document.toJS();
   } catch (error) {
-    throw invalidFileError(source, [
-      `line 1: ${/excessive/i.test(messageOf(error)) ? 'its aliases stand for too much: write it out' : messageOf(error)}`,
-    ]);
+    const message = messageOf(error);
+    const problem = /excessive/i.test(message) ? 'its aliases stand for too much: write it out' : message;
+    throw invalidFileError(source, [`line 1: ${problem}`]);
   }
 }

@@ -57,9 +57,9 @@ export async function readAccess(
 ): Promise<Access> {
   const observed = await observe(engine, name);
   const { servers } = parseConnectString((await readAddresses(engine, observed)).ZKD_CONNECT);
-  return usesTls(observed.record)
-    ? { servers, tls: (await readExplicitTls?.()) ?? (await requireKeys(engine, observed)).tls }
-    : { servers };
+  if (!usesTls(observed.record)) return { servers };
+  const explicitTls = await readExplicitTls?.();
+  return { servers, tls: explicitTls ?? (await requireKeys(engine, observed)).tls };
 }
 
 /**

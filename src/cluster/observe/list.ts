@@ -93,8 +93,13 @@ function summarize(
     running,
     image: record.image.used,
     connect: ids.map((id) => externalAddress(location, record, id)).join(','),
-    state: running === 0 ? 'stopped' : running < ids.length ? 'partial' : 'running',
+    state: summarizeState(running, ids.length),
   };
+}
+
+function summarizeState(running: number, total: number): ClusterSummary['state'] {
+  if (running === 0) return 'stopped';
+  return running < total ? 'partial' : 'running';
 }
 
 export interface MemberState {

@@ -111,12 +111,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
     engine.listVolumes({}),
     engine.findOwnContainer(),
   ]);
-  for (const { labels } of containers) checkSchema(labels);
-  // Check only volumes and networks with a schema label. Others with our labels may have been created by anyone, and
-  // zkd never changes them.
-  for (const { labels } of [...networks, ...volumes]) {
-    if (labels[LABEL.cluster] === name && labels[LABEL.schema] !== undefined) checkSchema(labels);
-  }
+  checkSchemas(name, containers, [...networks, ...volumes]);
   const { members, orphans } = await observeMembers(engine, name, containers, options.details ?? false);
   const labelled = recordOf(members, volumes, name);
   const present = Array.from(members.values(), ({ container }) => container);
@@ -125,14 +120,12 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   const record = newest?.record;
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
-  const isOwned = (volume: VolumeSummary): boolean =>
-    record !== undefined && volume.labels[LABEL.cluster] === name && volume.labels[LABEL.ensemble] === record.ensemble;
-  const named = volumes.flatMap((volume) => {
-    const parsed = parseVolumeName(name, volume.name);
-    return parsed ? [{ key: volumeKey(parsed.id, parsed.kind), volume }] : [];
-  });
   const restore = observeRestore(volumes, [...members.values()], name);
   const joined = options.networkName ?? record?.settings.network ?? undefined;
+  const { conflictingVolumes, ...ownVolumes } = classifyVolumes(volumes, name, record);
+  const conflictingNetworks = networks
+    .filter((network) => network.name === networkName(name) && network.labels[LABEL.cluster] !== name)
+    .map(({ id }) => id);
   return {
     name,
     record,
@@ -143,22 +136,56 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
     partitionContainers: containers.filter(({ labels }) => labels[LABEL.partition] !== undefined),
     networks: networks.filter(({ labels }) => labels[LABEL.cluster] === name).sort(byAge),
     externalNetwork: joined === undefined ? undefined : networks.find((network) => network.name === joined),
-    volumes: new Map(named.flatMap(({ key, volume }) => (isOwned(volume) ? [[key, volume] as const] : []))),
-    settingsVolumes: volumes.filter((volume) => isOwned(volume) && volume.labels[LABEL.volume] === SETTINGS_VOLUME),
-    oldFiles: volumes.filter(({ labels }) => labels[OLD_FILES_LABEL] === name),
+    ...ownVolumes,
     restore,
     leftovers: [
       ...findLeftovers(volumes, [...members.values(), ...orphans], name),
       ...(restore?.isFilled ? restore.volumes : []),
     ],
-    conflicts: {
-      volumes: named.flatMap(({ volume }) => (isOwned(volume) ? [] : [volume.name])),
-      networks: networks
-        .filter((network) => network.name === networkName(name) && network.labels[LABEL.cluster] !== name)
-        .map(({ id }) => id),
-    },
+    conflicts: { volumes: conflictingVolumes, networks: conflictingNetworks },
     ownContainer,
     ...(hosts && { hosts }),
+  };
+}
+
+/** Throws `refused` if a resource of the ensemble has labels in a format that this version does not know. */
+function checkSchemas(
+  name: string,
+  containers: readonly ContainerSummary[],
+  networksAndVolumes: readonly { readonly labels: Labels }[],
+): void {
+  for (const { labels } of containers) checkSchema(labels);
+  // Volumes and networks without a schema label may have been created by anyone, and zkd never changes them.
+  for (const { labels } of networksAndVolumes) {
+    if (labels[LABEL.cluster] === name && labels[LABEL.schema] !== undefined) checkSchema(labels);
+  }
+}
+
+interface ClassifiedVolumes extends Pick<ObservedEnsemble, 'volumes' | 'settingsVolumes' | 'oldFiles'> {
+  /** The volumes that have the name of a member's volume, but do not belong to the ensemble. */
+  readonly conflictingVolumes: readonly string[];
+}
+
+function classifyVolumes(
+  volumes: readonly VolumeSummary[],
+  name: string,
+  record: EnsembleRecord | undefined,
+): ClassifiedVolumes {
+  const isOwned = ({ labels }: VolumeSummary): boolean =>
+    record !== undefined && labels[LABEL.cluster] === name && labels[LABEL.ensemble] === record.ensemble;
+  const memberVolumes = new Map<string, VolumeSummary>();
+  const conflictingVolumes: string[] = [];
+  for (const volume of volumes) {
+    const parsed = parseVolumeName(name, volume.name);
+    if (!parsed) continue;
+    if (isOwned(volume)) memberVolumes.set(volumeKey(parsed.id, parsed.kind), volume);
+    else conflictingVolumes.push(volume.name);
+  }
+  return {
+    volumes: memberVolumes,
+    settingsVolumes: volumes.filter((volume) => isOwned(volume) && volume.labels[LABEL.volume] === SETTINGS_VOLUME),
+    oldFiles: volumes.filter(({ labels }) => labels[OLD_FILES_LABEL] === name),
+    conflictingVolumes,
   };
 }
 
@@ -193,38 +220,35 @@ function findLeftovers(
 
 const isEphemeral = (labels: Labels): boolean => readRecord(labels)?.settings.ephemeral === true;
 
+async function observeMember(engine: Engine, container: ContainerSummary, details: boolean): Promise<ObservedMember> {
+  const settings = readRecord(container.labels)?.settings;
+  const mayHaveOldDefect =
+    settings !== undefined && (ignoredByFirstRelease(settings).length > 0 || mayHaveOpenJmx(settings));
+  const needsDetails = details || mayHaveOldDefect || container.state !== 'running';
+  const inspected = needsDetails ? await engine.findContainer(container.id) : undefined;
+  return {
+    id: Number(container.labels[LABEL.member]),
+    role: container.labels[LABEL.role] === 'observer' ? 'observer' : 'participant',
+    container: inspected ?? container,
+    ...(inspected ? { details: inspected } : {}),
+  };
+}
+
 async function observeMembers(
   engine: Engine,
   name: string,
   containers: readonly ContainerSummary[],
   details: boolean,
 ): Promise<Pick<ObservedEnsemble, 'members' | 'orphans'>> {
-  const seen = await Promise.all(
-    containers
-      .filter(({ labels }) => labels[LABEL.member] !== undefined)
-      .map(async (container): Promise<ObservedMember> => {
-        const memberRecord = readRecord(container.labels);
-        const mayIgnore = memberRecord !== undefined && ignoredByFirstRelease(memberRecord.settings).length > 0;
-        const mayHaveJmx = memberRecord !== undefined && mayHaveOpenJmx(memberRecord.settings);
-        const inspected =
-          details || mayIgnore || mayHaveJmx || container.state !== 'running'
-            ? await engine.findContainer(container.id)
-            : undefined;
-        return {
-          id: Number(container.labels[LABEL.member]),
-          role: container.labels[LABEL.role] === 'observer' ? 'observer' : 'participant',
-          container: inspected ?? container,
-          ...(inspected ? { details: inspected } : {}),
-        };
-      }),
-  );
+  const memberContainers = containers.filter(({ labels }) => labels[LABEL.member] !== undefined);
+  const candidates = await Promise.all(memberContainers.map((container) => observeMember(engine, container, details)));
   const hasFinalName = ({ id, container }: ObservedMember): boolean =>
     container.name !== rollContainerName(name) &&
     !container.name.startsWith(replacementName(containerName(name, id), ''));
   const members = new Map<number, ObservedMember>();
   const orphans: ObservedMember[] = [];
   // Sort containers with their final name first.
-  for (const member of seen.sort((a, b) => a.id - b.id || Number(hasFinalName(b)) - Number(hasFinalName(a)))) {
+  for (const member of candidates.sort((a, b) => a.id - b.id || Number(hasFinalName(b)) - Number(hasFinalName(a)))) {
     if (members.has(member.id) && !hasFinalName(member)) orphans.push(member);
     else members.set(member.id, member);
   }

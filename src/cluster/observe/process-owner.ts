@@ -3,6 +3,7 @@ import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
 import { isRunning, readOwnStartTime } from '../../runtime/process/process-exit.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface ProcessOwner {
   readonly version: number;
@@ -20,8 +21,10 @@ export interface ProcessOwner {
 
 export async function describeCurrentProcess(engine: Engine): Promise<ProcessOwner> {
   const [boot, namespace, ownContainer, { name }] = await Promise.all([
-    readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => ''),
-    readlink('/proc/self/ns/pid').catch(() => ''),
+    readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(
+      ignoreError('Only Linux has a boot id', { fallback: '' }),
+    ),
+    readlink('/proc/self/ns/pid').catch(ignoreError('Only Linux has PID namespaces', { fallback: '' })),
     engine.findOwnContainer(),
     engine.identify(),
   ]);

@@ -56,17 +56,12 @@ export function describeUnreachable(reachability: Reachability): string | null {
 
 /** Exit 6: zkd has to query the members of an existing ensemble and cannot reach them. */
 export function unreachableError(name: string, { reason, remedy, host }: Reachability & { kind: 'none' }): ZkdError {
+  const alternative = `Run zkd where ${host} is an address of the engine's host, for example in a container with --network host`;
   return new ZkdError(
     'zookeeper-unavailable',
     `The members of ensemble "${name}" cannot be reached from here: ${reason}`,
     {
-      suggestions:
-        remedy === null
-          ? []
-          : [
-              remedy,
-              `Run zkd where ${host} is an address of the engine's host, for example in a container with --network host`,
-            ],
+      suggestions: remedy === null ? [] : [remedy, alternative],
       details: { reason: 'out-of-reach', cluster: name },
     },
   );

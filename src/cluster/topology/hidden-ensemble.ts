@@ -3,6 +3,7 @@ import type { Engine, NetworkSummary, VolumeSummary } from '../../engine/index.j
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { parseVolumeName, LABEL } from '../model/names.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** Rejects with `refused` if an ensemble without a visible record has left signs that it runs on a swarm. */
 export async function assertNotHidden(
@@ -41,7 +42,10 @@ const isSwarmMemberVolume = (cluster: string, volume: string): boolean =>
 
 async function assertSwarmUnlocked(engine: Engine, name: string): Promise<void> {
   await engine.swarm.listHosts().catch((cause: unknown) => {
-    if (!hasReason(cause, 'swarm-locked')) return;
+    if (!hasReason(cause, 'swarm-locked')) {
+      logIgnoredError('Only a locked swarm can hide an ensemble here', cause);
+      return;
+    }
     throw new ZkdError('refused', `Ensemble "${name}" may be on the swarm, which is locked`, {
       cause,
       suggestions: [cmd`docker swarm unlock`],

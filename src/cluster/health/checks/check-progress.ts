@@ -17,11 +17,12 @@ import {
   type MemberProgress,
   type Progress,
 } from '../../model/progress.js';
-import { readLaterStarts } from '../../observe/files/later-starts.js';
+import { readLaterStarts, type ServerStart } from '../../observe/files/later-starts.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /** A member whose data is complete in the memory of its server only. */
 export interface UnsavedMember {
@@ -58,8 +59,10 @@ const ENGINE_TIMEOUT_MS = 10_000;
 const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
 
 /** No command fails or hangs because of the record. */
-const attempt = <T>(work: Promise<T>): Promise<T | undefined> =>
-  unlessAborted(work, AbortSignal.timeout(ENGINE_TIMEOUT_MS)).catch(() => undefined);
+function attempt<T>(work: Promise<T>): Promise<T | undefined> {
+  const timeout = AbortSignal.timeout(ENGINE_TIMEOUT_MS);
+  return unlessAborted(work, timeout).catch(ignoreError('Commands work without the progress record'));
+}
 
 const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
   SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
@@ -130,20 +133,27 @@ async function checkStarts(
   const incompleteStarts = starts.filter((start) => start.zxid < committed);
   // A leader has all committed transactions, unless they were lost.
   const startAsLeader = incompleteStarts.find(({ role }) => isStandaloneServer || role === 'leading');
-  const leads = isStandaloneServer || view.health.status?.mode === 'leader';
-  const isBehind = leads && (zxidOf(view) ?? committed) < committed;
-  const zxid = startAsLeader ? formatHex(startAsLeader.zxid < 0n ? 0n : startAsLeader.zxid) : null;
-  const loss = startAsLeader || isBehind ? { member: view.id, zxid } : undefined;
+  const isLeader = isStandaloneServer || view.health.status?.mode === 'leader';
+  const isBehind = isLeader && (zxidOf(view) ?? committed) < committed;
+  const loss = startAsLeader || isBehind ? { member: view.id, zxid: formatStartZxid(startAsLeader) } : undefined;
   // What it has got from a leader may be in other files than before.
   const hasCaughtUp = incompleteStarts.some(({ role }) => role === 'following');
   return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss, hasGap };
 }
 
+function formatStartZxid(start: ServerStart | undefined): string | null {
+  if (!start) return null;
+  return formatHex(start.zxid < 0n ? 0n : start.zxid);
+}
+
 /** A minority with a gap can be rebuilt from the others. A quorum with one would pass for the right data. */
 function findLoss(checked: readonly CheckedMember[], members: readonly MemberView[]): Loss | undefined {
   const withGap = checked.filter(({ view, hasGap }) => hasGap && isVoter(view));
-  const [first] = withGap.length >= quorumOf(members.filter(isVoter).length) ? withGap : [];
-  return checked.find(({ loss }) => loss)?.loss ?? (first && { member: first.view.id, zxid: null });
+  const loss = checked.find((member) => member.loss)?.loss;
+  if (loss) return loss;
+  const [first] = withGap;
+  const isQuorum = withGap.length >= quorumOf(members.filter(isVoter).length);
+  return first && isQuorum ? { member: first.view.id, zxid: null } : undefined;
 }
 
 function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: boolean): UnsavedMember[] {
@@ -151,7 +161,8 @@ function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: b
   // A new leader may write its newest snapshot again, under the same name.
   const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
   const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
-  const missing = hasData ? missingFiles(files, isLost ? undefined : recorded) : [];
+  if (!hasData) return [];
+  const missing = missingFiles(files, isLost ? undefined : recorded);
   return missing.length > 0 ? [{ id: view.id, isLeader: view.health.status?.mode === 'leader', missing }] : [];
 }
 

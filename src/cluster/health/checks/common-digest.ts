@@ -9,6 +9,7 @@ import { findLeader } from '../leader.js';
 import type { Digest, MemberView } from '../member-view.js';
 import type { ViewOptions } from '../view.js';
 import { writeInTurns } from '../../observe/servers/write-in-turns.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /** A server remembers its digest at each zxid that is a multiple of this. */
 const DIGEST_INTERVAL = 128n;
@@ -78,10 +79,9 @@ async function writeUntil(zxid: bigint, { health }: MemberView, address: Address
 async function readHistories(addresses: readonly Address[], options: ViewOptions): Promise<Digest[][] | undefined> {
   const read = async (address: Address): Promise<Digest[]> =>
     parseDigests(await options.probe(address, 'hash', options));
-  try {
-    return await Promise.all(addresses.map(read));
-  } catch (error) {
-    if (hasCode(error, 'zookeeper-unavailable')) return undefined;
-    throw error;
-  }
+  return Promise.all(addresses.map(read)).catch(
+    ignoreError('The members can be compared without their digests', {
+      only: (error) => hasCode(error, 'zookeeper-unavailable'),
+    }),
+  );
 }

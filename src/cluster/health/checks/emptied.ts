@@ -91,7 +91,9 @@ async function isEmptied(voter: ExaminedVoter, all: readonly ExaminedVoter[], qu
       return !(await wasOnlyBehind(voter, all, quorum));
     case 'no-snapshot': {
       const wasWritten = all.some(({ state }) => state === 'complete' || state === 'incomplete');
-      return wasWritten || !(isStarting || (await files.has(INITIALIZE_FILE))) || (await files.hasLog());
+      if (wasWritten) return true;
+      const isFirstStart = isStarting || (await files.has(INITIALIZE_FILE));
+      return !isFirstStart || files.hasLog();
     }
     // No member has a log before the first write, nor has one that has just received a snapshot.
     case 'no-log':

@@ -8,6 +8,7 @@ import { LOADING_FRAME } from '../log/load-crash.js';
 import { hasRoundTrip, type Evidence, type MemberView } from '../member-view.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 const LOG_TAIL_LINES = 60;
 const MAX_LOG_LINES = 20_000;
@@ -32,32 +33,33 @@ export async function gatherEvidence(
   view: EnsembleView,
   isSelected = needsEvidence,
 ): Promise<EnsembleView> {
-  const members = await Promise.all(
-    view.members.map(async (member) =>
-      member.observed && !member.evidence && isSelected(member)
-        ? { ...member, evidence: await readEvidence(engine, member.observed) }
-        : member,
-    ),
-  );
-  return { ...view, members };
+  const addEvidence = async (member: MemberView): Promise<MemberView> => {
+    if (!member.observed || member.evidence || !isSelected(member)) return member;
+    return { ...member, evidence: await readEvidence(engine, member.observed) };
+  };
+  return { ...view, members: await Promise.all(view.members.map(addEvidence)) };
 }
 
 async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evidence> {
   const { container, details } = member;
   const [lines, myid] = await Promise.all([
-    readLog(engine, member).catch(() => []),
-    engine.readFile(container.id, MYID_FILE).catch(() => undefined),
+    readLog(engine, member).catch(ignoreError('A cause can be reported without the log', { fallback: [] })),
+    engine.readFile(container.id, MYID_FILE).catch(ignoreError('A cause can be reported without the myid')),
   ]);
   const tail = (logLines: readonly LogLine[]): string[] => logLines.slice(-LOG_TAIL_LINES).map(({ line }) => line);
   const startedAt = Date.parse(details?.startedAt ?? '');
   const lastCrash = details?.restarts ? tail(lines.filter(({ time }) => Date.parse(time) < startedAt)) : [];
-  const nowMs = await engine.readClock().catch(() => undefined);
+  const nowMs = await engine.readClock().catch(ignoreError('The time of the last log line is used instead'));
   const { findings } = analyzeLog(lines, { nowMs });
   const isAtConnectionLimit = findings.some(
     ({ kind, ageMs = Infinity }) => kind === 'connection-limit' && ageMs < RECENT_REJECTION_MS,
   );
-  const wasFull = findLogProblem(lastCrash)?.remedy.action === 'room';
-  const hasFreeSpace = wasFull && (await checkFreeSpace(engine, container.id).catch(() => false));
+  const wasFull = findLogProblem(lastCrash)?.remedy.action === 'free-space';
+  const hasFreeSpace =
+    wasFull &&
+    (await checkFreeSpace(engine, container.id).catch(
+      ignoreError('The disk is assumed to be still full', { fallback: false }),
+    ));
   return {
     logTail: tail(lines),
     lastCrash,

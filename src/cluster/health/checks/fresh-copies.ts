@@ -6,6 +6,7 @@ import type { Engine } from '../../../engine/index.js';
 import { readProgress } from './late-starters.js';
 import type { MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
 
 const SNAPSHOT_SYNC = /Getting a snapshot from leader (0x[\da-f]+)/;
 
@@ -25,8 +26,8 @@ async function findLastCopy(engine: Engine, container: string): Promise<bigint |
   let zxid: string | undefined;
   try {
     for await (const { line } of engine.logs(container)) zxid = SNAPSHOT_SYNC.exec(line)?.[1] ?? zxid;
-  } catch {
-    // Some logging drivers cannot be read.
+  } catch (error) {
+    logIgnoredError('Some logging drivers do not support reading', error);
   }
   return zxid === undefined ? undefined : BigInt(zxid);
 }

@@ -9,12 +9,15 @@ import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
 import { topologyOf } from '../../topology/topology-of.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /** Reads the record of the progress from the members' containers. Undefined if none has it, as on a swarm. */
 export async function readProgress(engine: Engine, record: EnsembleRecord): Promise<Progress | undefined> {
   if (!topologyOf(record.settings).hasFileAccess) return undefined;
   const read = (id: number): Promise<Buffer | undefined> =>
-    engine.readFile(containerName(record.cluster, id), PROGRESS_FILE).catch(() => undefined);
+    engine
+      .readFile(containerName(record.cluster, id), PROGRESS_FILE)
+      .catch(ignoreError('Other members have a copy of the progress record'));
   const copies = await Promise.all(desiredMembers(record).map(({ id }) => read(id)));
   return latestProgress(
     copies.filter((copy) => copy !== undefined),

@@ -11,6 +11,7 @@ import { StoredFiles } from '../../observe/files/stored-files.js';
 import type { EnsembleView } from '../view.js';
 import { removeFilesContainer } from '../../observe/files/volume-access.js';
 import { topologyOf } from '../../topology/topology-of.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
 
 const votersOf = ({ members }: EnsembleView): MemberView[] =>
   members.filter((member) => isVoter(member) && !member.change);
@@ -54,9 +55,10 @@ export async function findEmptiedMembers(
       await engine.removeContainer(container, { anonymousVolumes: true });
     }
   } catch (error) {
-    // Another zkd is at work, or the image has to be pulled first. Servers without data still do not vote.
-    if (hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) return NONE_EMPTIED;
-    throw error;
+    // Another zkd process is changing the ensemble, or the image has to be pulled first.
+    if (!hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) throw error;
+    logIgnoredError('Servers without data do not vote, even if zkd cannot check their files', error);
+    return NONE_EMPTIED;
   }
 }
 

@@ -23,10 +23,15 @@ export function withComparison<Check extends ProgressCheck>(check: Check, member
 export async function compareIfMismatched(engine: Engine, view: EnsembleView, probe: ViewOptions): Promise<Member[]> {
   const { observed } = view;
   const hasMismatch = async ({ id, health }: MemberView): Promise<boolean> => {
-    const member = membersOf(observed).find((one) => one.id === id);
-    const address = member && health.status?.mode === 'follower' && (await addressOf(engine, observed, member));
-    return address ? Boolean((await probeMember({ ...member, address }, probe, ['mntr'])).mismatches) : false;
+    const member = membersOf(observed).find((candidate) => candidate.id === id);
+    if (!member || health.status?.mode !== 'follower') return false;
+    const address = await addressOf(engine, observed, member);
+    if (!address) return false;
+    const { mismatches } = await probeMember({ ...member, address }, probe, ['mntr']);
+    return Boolean(mismatches);
   };
-  if (!(await Promise.all(view.members.map(hasMismatch))).includes(true)) return [];
-  return [...describeCluster(await verifyMembers(engine, view, probe), engine.endpoint, []).members];
+  const results = await Promise.all(view.members.map(hasMismatch));
+  if (!results.includes(true)) return [];
+  const verified = await verifyMembers(engine, view, probe);
+  return [...describeCluster(verified, engine.endpoint, []).members];
 }

@@ -1,7 +1,7 @@
 /** Checks what the servers say of themselves: with a write through each, and by comparing their data afterwards. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../engine/index.js';
-import { formatServer, type Address, type RoundTrip, type RoundTripOptions } from '../../../zookeeper/index.js';
+import { formatServer, type Address, type RoundTrip } from '../../../zookeeper/index.js';
 import { desiredMember } from '../../model/members.js';
 import { withDigests } from './common-digest.js';
 import { gatherEvidence, mayBeAtConnectionLimit } from './evidence.js';
@@ -24,8 +24,16 @@ export const WRITE_TIMEOUT_FACTOR = 2.5;
 /** Time for a server to finish a transaction that it is applying. */
 const SETTLE_MS = 100;
 
-type Step = (member: MemberView, address: Address) => Promise<MemberView>;
+type ResolveAddress = (member: MemberView) => Promise<Address | undefined>;
 type RoundTripResult = Required<Pick<MemberView, 'address' | 'roundTrip'>>;
+
+/** What all stages of one verification share. */
+interface Verification {
+  readonly options: VerifyOptions & { readonly comparesDigests: boolean };
+  /** The probe options with the longer timeout for writes. */
+  readonly writeOptions: ViewOptions;
+  readonly resolveAddress: ResolveAddress;
+}
 
 interface Target {
   readonly id: number;
@@ -52,73 +60,106 @@ export async function verifyMembers(
 }
 
 export async function verifyServers(
-  asked: readonly MemberView[],
-  resolveAddress: (member: MemberView) => Promise<Address | undefined>,
-  options: VerifyOptions & { readonly comparesDigests: boolean },
+  members: readonly MemberView[],
+  resolveAddress: ResolveAddress,
+  options: Verification['options'],
 ): Promise<readonly MemberView[]> {
-  const { probe: ask, signal, after, comparesDigests } = options;
-  const how = { timeoutMs: options.timeoutMs * WRITE_TIMEOUT_FACTOR, signal };
-  const probe = { probe: ask, timeoutMs: how.timeoutMs, ...(signal && { signal }) };
-  const earlier = ({ id }: MemberView): MemberView | undefined => after?.members.find((one) => one.id === id);
-  let members = asked;
-  const forEach = async (isMeant: (member: MemberView) => boolean, step: Step): Promise<void> => {
-    members = await Promise.all(
-      members.map(async (member) => {
-        const address = await resolveAddress(member);
-        return address && isMeant(member) ? step(member, address) : member;
-      }),
-    );
-  };
-  const refresh: Step = async (member, address) => {
-    const { servers, serversVersion, serverId, id, role } = member.health;
-    const now = await probeMember({ id, role, address }, options, ['mntr']);
-    return { ...member, health: { ...member.health, ...now, servers, serversVersion, serverId } };
-  };
+  const { probe, signal, timeoutMs, after } = options;
+  const writeOptions = { probe, timeoutMs: timeoutMs * WRITE_TIMEOUT_FACTOR, ...(signal && { signal }) };
+  const verification = { options, writeOptions, resolveAddress };
+  const afterWrites = await checkWrites(members, verification);
+  const afterComparison = await checkMismatches(afterWrites, verification);
+  const afterDigests = await withDigests(afterComparison, resolveAddress, after?.members, writeOptions);
+  return countZnodes(afterDigests, verification);
+}
 
-  const sessionOf = (member: MemberView): RoundTrip['session'] => earlier(member)?.roundTrip?.session;
-  const isServing = ({ health }: MemberView): boolean =>
+/** Sends a round trip through each serving member, and then reads its status again. */
+async function checkWrites(members: readonly MemberView[], verification: Verification): Promise<MemberView[]> {
+  const mayServe = ({ health }: MemberView): boolean =>
     Boolean(health.status?.mode) || health.probeFailure === 'not-whitelisted';
-  const results = await sendRoundTrips(members.filter(isServing), resolveAddress, sessionOf, { probe: ask, ...how });
-  members = members.map((member) => ({ ...member, ...results.get(member.id) }));
-  await forEach(hasRoundTrip, refresh);
+  const sessionOf = (member: MemberView): RoundTrip['session'] =>
+    findPrevious(member, verification)?.roundTrip?.session;
+  const results = await sendRoundTrips(members.filter(mayServe), sessionOf, verification);
+  const withResults = members.map((member) => ({ ...member, ...results.get(member.id) }));
+  return updateMembers(withResults, hasRoundTrip, verification, (member, address) =>
+    refreshHealth(member, address, verification),
+  );
+}
 
-  const isCompared = (member: MemberView): boolean =>
-    comparesDigests && hasRoundTrip(member) && member.health.mismatches !== null;
-  const hasNewMismatches = (member: MemberView): boolean =>
-    Boolean(member.health.mismatches) && earlier(member)?.health.mismatches !== member.health.mismatches;
-  const suspects = members.filter(isCompared).filter(hasNewMismatches);
-  const repeated = await sendRoundTrips(suspects, resolveAddress, () => undefined, { probe: ask, ...how });
-  await forEach(isCompared, async (member, address) => {
+/** Sets `isMismatching`. A member with new digest mismatches gets a second write, to see whether its count grows. */
+async function checkMismatches(members: readonly MemberView[], verification: Verification): Promise<MemberView[]> {
+  const isComparable = (member: MemberView): boolean =>
+    verification.options.comparesDigests && hasRoundTrip(member) && member.health.mismatches !== null;
+  const hasNewMismatches = (member: MemberView): boolean => {
+    const { mismatches } = member.health;
+    return Boolean(mismatches) && findPrevious(member, verification)?.health.mismatches !== mismatches;
+  };
+  const suspects = members.filter(isComparable).filter(hasNewMismatches);
+  const results = await sendRoundTrips(suspects, () => undefined, verification);
+  return updateMembers(members, isComparable, verification, async (member, address) => {
     const { mismatches } = member.health;
     if (!mismatches) return { ...member, isMismatching: false };
-    if (!hasNewMismatches(member)) return { ...member, isMismatching: earlier(member)?.isMismatching === true };
-    const again = await refresh({ ...member, ...repeated.get(member.id) }, address);
-    return { ...again, isMismatching: (again.health.mismatches ?? 0) > mismatches };
+    if (!hasNewMismatches(member))
+      return { ...member, isMismatching: findPrevious(member, verification)?.isMismatching === true };
+    const refreshed = await refreshHealth({ ...member, ...results.get(member.id) }, address, verification);
+    return { ...refreshed, isMismatching: (refreshed.health.mismatches ?? 0) > mismatches };
   });
-  members = await withDigests(members, resolveAddress, after?.members, probe);
+}
 
-  // A server reads its zxid and its number of znodes one after the other. So a difference counts only if it lasts.
-  const countOf = ({ health }: MemberView): number | undefined => health.status?.nodeCount ?? undefined;
+/**
+ * Sets `znodes` for the members whose count is stable. A server does not read its zxid and its number of znodes
+ * atomically, so if the members differ, their counts are read twice more.
+ */
+function countZnodes(members: readonly MemberView[], verification: Verification): Promise<MemberView[]> {
   const verified = members.filter(hasRoundTrip);
-  const isInDoubt = new Set(verified.map(countOf)).size > 1 || verified.some(({ isMismatching }) => isMismatching);
-  await forEach(hasRoundTrip, async (member, address) => {
-    const later = (one: MemberView): Promise<MemberView> => sleep(SETTLE_MS).then(() => refresh(one, address));
-    const first = isInDoubt ? await later(member) : member;
-    const second = isInDoubt ? await later(first) : member;
-    const znodes = countOf(second);
-    const isSteady = znodes === countOf(first) && second.health.status?.zxid === first.health.status?.zxid;
-    return isSteady && znodes !== undefined ? { ...second, znodes } : second;
+  const mayDiffer = new Set(verified.map(nodeCountOf)).size > 1 || verified.some(({ isMismatching }) => isMismatching);
+  const readAgain = async (member: MemberView, address: Address): Promise<MemberView> => {
+    await sleep(SETTLE_MS);
+    return refreshHealth(member, address, verification);
+  };
+  return updateMembers(members, hasRoundTrip, verification, async (member, address) => {
+    const first = mayDiffer ? await readAgain(member, address) : member;
+    const second = mayDiffer ? await readAgain(first, address) : member;
+    const znodes = nodeCountOf(second);
+    const isStable = znodes === nodeCountOf(first) && second.health.status?.zxid === first.health.status?.zxid;
+    return isStable && znodes !== undefined ? { ...second, znodes } : second;
   });
-  return members;
+}
+
+const nodeCountOf = ({ health }: MemberView): number | undefined => health.status?.nodeCount ?? undefined;
+
+const findPrevious = ({ id }: MemberView, { options }: Verification): MemberView | undefined =>
+  options.after?.members.find((member) => member.id === id);
+
+/** Updates the selected members concurrently. Members without an address stay unchanged. */
+function updateMembers(
+  members: readonly MemberView[],
+  isSelected: (member: MemberView) => boolean,
+  { resolveAddress }: Verification,
+  update: (member: MemberView, address: Address) => Promise<MemberView>,
+): Promise<MemberView[]> {
+  return Promise.all(
+    members.map(async (member) => {
+      const address = await resolveAddress(member);
+      return address && isSelected(member) ? update(member, address) : member;
+    }),
+  );
+}
+
+/** Reads a member's status and metrics again, and keeps what is known about its configuration. */
+async function refreshHealth(member: MemberView, address: Address, { options }: Verification): Promise<MemberView> {
+  const { servers, serversVersion, serverId, id, role } = member.health;
+  const current = await probeMember({ id, role, address }, options, ['mntr']);
+  return { ...member, health: { ...member.health, ...current, servers, serversVersion, serverId } };
 }
 
 /** Returns the results by member id. A member with a session from `sessionOf` needs no write. */
 async function sendRoundTrips(
   members: readonly MemberView[],
-  resolveAddress: (member: MemberView) => Promise<Address | undefined>,
   sessionOf: (member: MemberView) => RoundTrip['session'],
-  { probe: ask, ...limits }: Pick<ViewOptions, 'probe'> & Pick<RoundTripOptions, 'timeoutMs' | 'signal'>,
+  { resolveAddress, writeOptions }: Verification,
 ): Promise<Map<number, RoundTripResult>> {
+  const { probe, ...limits } = writeOptions;
   const leader = findClaimedLeader(members);
   const ordered = members.toSorted((a, b) => Number(b === leader) - Number(a === leader));
   const addresses = await Promise.all(ordered.map(resolveAddress));
@@ -128,11 +169,12 @@ async function sendRoundTrips(
   });
   const results = new Map<number, RoundTripResult>();
   const send = async ({ id, address, after }: Target): Promise<RoundTrip> => {
-    const roundTrip = await ask.roundTrip(address, { ...limits, after });
+    const roundTrip = await probe.roundTrip(address, { ...limits, after });
     results.set(id, { address: formatServer(address), roundTrip });
     return roundTrip;
   };
   const writing = targets.filter(({ after }) => !after);
-  await Promise.all([writeInTurns(writing, send), ...targets.filter(({ after }) => after).map(send)]);
+  const withSession = targets.filter(({ after }) => after);
+  await Promise.all([writeInTurns(writing, send), ...withSession.map(send)]);
   return results;
 }

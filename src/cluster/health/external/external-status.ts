@@ -58,41 +58,61 @@ const RESOLVE_INTERVAL_MS = 30_000;
 export async function checkExternalServers(connection: Connection, options: ExternalOptions): Promise<ExternalCheck> {
   const probe = { ...options, timeoutMs: PROBE_TIMEOUT_MS };
   const earlier = options.after?.survey;
-  const { servers, foundAt } =
-    earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS
-      ? earlier
-      : { servers: await connection.findServers(options.signal), foundAt: performance.now() };
+  const { servers, foundAt } = await findServers(connection, earlier, options.signal);
   const probed = await probeServers(connection, servers, probe, earlier?.probed);
   const unused = findUnusedAddresses(probed);
-  const identified = assignIds(probed.filter((one) => !unused.includes(one)));
+  const identified = assignIds(probed.filter((server) => !unused.includes(server)));
   const direct = identified.filter(({ server }) => !server.isBalanced);
-  const uncheckedCount = [...listedServers(identified).keys()].filter((id) => direct.every((one) => one.id !== id));
-  const members = await verifyAll(identified, uncheckedCount.length, probe);
+  const listedIds = [...listedServers(identified).keys()];
+  const uncheckedIds = listedIds.filter((id) => direct.every((server) => server.id !== id));
+  const members = await verifyAll(identified, uncheckedIds.length, probe);
   // A watch writes again only to repeat a verification that has failed.
   const isSettled = earlier && (foundAt === earlier.foundAt || isConclusive(earlier.identity));
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));
   const ensemble = selectEnsemble(members, identity);
   const nonMembers = await findNonMembers(ensemble, probe);
-  const balancers = servers.filter(({ isBalanced }) => isBalanced);
-  const guessed = identified.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
-  const warnings = [
-    ...(nonMembers ? [`${describeNonMembers(nonMembers)}. ${STOP_NON_MEMBER_ADVICE}`] : []),
-    ...(uncheckedCount.length > 0 && balancers.length === 0
-      ? [`not named, so not checked: ${formatMemberIds(uncheckedCount)}`]
-      : []),
-    ...(guessed.length > 0
-      ? [`id and role are guesses where a server does not report them: ${guessed.join(', ')}`]
-      : []),
-    ...balancers.map(({ name }) => describeBalancer(name, 'the state of each member')),
-    ...unused.map(({ server }) => `${server.name} is an address of ${server.address.name}, but does not answer`),
-    ...(identity.ensembles ? [] : ['zkd could not verify that the servers belong to one ensemble']),
-  ];
+  const warnings = listWarnings({ servers, identified, unused, uncheckedIds, identity, nonMembers });
   const { status, causeKinds } = describeExternal(connection, members, ensemble, identity);
   return {
     view: { members: members.map(({ view }) => view), survey: { servers, foundAt, probed, identity } },
     status: { ...status, warnings },
     causeKinds,
   };
+}
+
+/** Resolves the names of the servers, unless an earlier check has done so recently. */
+async function findServers(
+  connection: Connection,
+  earlier: Survey | undefined,
+  signal: AbortSignal | undefined,
+): Promise<Pick<Survey, 'servers' | 'foundAt'>> {
+  if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS) return earlier;
+  const servers = await connection.findServers(signal);
+  return { servers, foundAt: performance.now() };
+}
+
+interface Findings extends Pick<Survey, 'servers' | 'identity'> {
+  readonly identified: readonly IdentifiedServer[];
+  readonly unused: readonly ProbedServer[];
+  /** The members that are in the servers' configuration, but not in the connection string. */
+  readonly uncheckedIds: readonly number[];
+  readonly nonMembers: NonMembers | undefined;
+}
+
+function listWarnings({ servers, identified, unused, uncheckedIds, identity, nonMembers }: Findings): string[] {
+  const balancers = servers.filter(({ isBalanced }) => isBalanced);
+  const guessed = identified.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
+  const warnings: string[] = [];
+  if (nonMembers) warnings.push(`${describeNonMembers(nonMembers)}. ${STOP_NON_MEMBER_ADVICE}`);
+  if (uncheckedIds.length > 0 && balancers.length === 0)
+    warnings.push(`not named, so not checked: ${formatMemberIds(uncheckedIds)}`);
+  if (guessed.length > 0)
+    warnings.push(`id and role are guesses where a server does not report them: ${guessed.join(', ')}`);
+  for (const { name } of balancers) warnings.push(describeBalancer(name, 'the state of each member'));
+  for (const { server } of unused)
+    warnings.push(`${server.name} is an address of ${server.address.name}, but does not answer`);
+  if (!identity.ensembles) warnings.push('zkd could not verify that the servers belong to one ensemble');
+  return warnings;
 }
 
 /** Two transactions do not fit between the zxids of two writes of an idle ensemble. */

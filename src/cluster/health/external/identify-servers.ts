@@ -10,6 +10,7 @@ import {
   type ProbeOptions,
 } from '../../observe/servers/probe-member.js';
 import { WRITE_TIMEOUT_FACTOR } from '../checks/verify.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 export interface ProbedServer {
   readonly server: DistinctServer;
@@ -38,8 +39,9 @@ export async function probeServers(
     const target = { id: 0, role: 'participant', address: server.address } as const;
     const health = await probeMember(target, { ...options, probe: connection.probe }, ['conf']);
     const mayBeMember = server.isBalanced || (health.status?.mode && health.status.mode !== 'standalone');
-    const before = earlier.find((one) => one.server.name === server.name)?.health;
-    const known = health.servers || !mayBeMember ? health : (before ?? (await readMembership(server.address)));
+    const before = earlier.find((previous) => previous.server.name === server.name)?.health;
+    const needsSession = !health.servers && mayBeMember;
+    const known = needsSession ? (before ?? (await readMembership(server.address))) : health;
     const membership = { servers: known?.servers ?? null, serverId: known?.serverId ?? null };
     // Behind a balancer, only the list of members is the same for whoever answers.
     if (server.isBalanced)
@@ -80,7 +82,9 @@ async function readBySession(
   { timeoutMs, signal }: ProbeOptions,
 ): Promise<Membership | undefined> {
   return connection.withProbeSession(address, { timeoutMs, ...(signal && { signal }) }, async (session) => {
-    const config = await session.get('/zookeeper/config').catch(() => undefined);
+    const config = await session
+      .get('/zookeeper/config')
+      .catch(ignoreError('The id is guessed if the list of members cannot be read'));
     const { servers } = parseServerConfiguration(config?.data.toString() ?? '');
     const byte = Number(BigInt(session.id) >> 56n);
     return {
@@ -99,7 +103,7 @@ export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServ
   const unused = probed.filter(
     ({ server, health }) => server.mayBeUnused && !health.status && health.probeFailure !== 'not-serving',
   );
-  const others = probed.filter((one) => !unused.includes(one));
+  const others = probed.filter((server) => !unused.includes(server));
   const isStandalone = others.some(({ health }) => health.status?.mode === 'standalone');
   const size = isStandalone ? 1 : listedServers(others).size;
   return size === 0 ? [] : unused.slice(Math.max(size - others.length, 0));
@@ -119,7 +123,7 @@ export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
       Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
     const [best] = [...listed]
       .filter(([id]) => !taken.has(id))
-      .sort(([a, one], [b, other]) => similarity(other) - similarity(one) || a - b);
+      .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
     // Among the addresses of members, a balancer must not take the id of one that is missing.
     const isExtra = server.isBalanced && probed.some((other) => !other.server.isBalanced);
     let id = isExtra ? Math.max(probed.length - 1, ...listed.keys()) + 1 : (best?.[0] ?? 1);

@@ -7,7 +7,7 @@ export type Remedy =
         | 'rebuild'
         | 'other-leader'
         | 'choice'
-        | 'room'
+        | 'free-space'
         | 'heap'
         | 'memory'
         | 'logs'

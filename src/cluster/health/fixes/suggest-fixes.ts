@@ -75,7 +75,7 @@ function suggestCommands(
       return dispute ? suggestChoice(view, dispute) : [];
     case 'rebuild':
       return [up(...rebuilds)];
-    case 'room':
+    case 'free-space':
       return [cmd`docker system df`, advice`Make room on the disk, then: ${up()}`];
     case 'heap':
       return change('--heap', formatBytes(2 * heapBytes), ...(memoryBytes === null ? [] : memory));

@@ -101,11 +101,10 @@ function findOutage({ lines, entries, state, nowMs }: Log): MatchSeries[] {
   if (fatal) return [fatal];
   if (state === undefined) return [];
   // An exception does not explain a server that was stopped or killed from outside.
-  if (state === 'stopped')
-    return runs
-      .filter((run) => run.some(showsExit))
-      .flatMap(findException)
-      .slice(0, 1);
+  if (state === 'stopped') {
+    const exitedRuns = runs.filter((run) => run.some(showsExit));
+    return exitedRuns.flatMap(findException).slice(0, 1);
+  }
   const peers = findPeerFaults(runs[0] ?? [], nowMs);
   return peers.length > 0 ? peers : runs.flatMap(findException).slice(0, 1);
 }

@@ -82,7 +82,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
       general: 'Make room on the disk of the data, and set autopurge.purgeInterval=1 in zoo.cfg',
       image: 'Make room on the disk of the data, and set ZOO_AUTOPURGE_PURGEINTERVAL=1',
     }),
-    remedy: () => ({ action: 'room' }),
+    remedy: () => ({ action: 'free-space' }),
     whileServing: 'any-run',
   },
   {

@@ -3,9 +3,11 @@ import { isLoading } from '../log/load-crash.js';
 import { describeLoggedReason, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';
+import type { ObservedMember } from '../../observe/observe.js';
 
 /** With this code a member on a swarm ends if its host does not have its data. */
 export const DATA_ELSEWHERE_EXIT_CODE = 79;
+const KILLED_EXIT_CODE = 137;
 const MIN_CRASH_LOOP_RESTARTS = 2;
 const CRASH_LOOP_UPTIME_MS = 30_000;
 
@@ -48,7 +50,7 @@ export function findCrashProblem(member: MemberView): Problem | undefined {
   const isRepeated = restarts >= MIN_CRASH_LOOP_RESTARTS;
   const hasJustStarted = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
   if (!known) return isRepeated && hasJustStarted ? found : undefined;
-  if (known.remedy.action === 'room') return member.evidence?.hasFreeSpace ? undefined : found;
+  if (known.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : found;
   // Other causes keep a server from starting, so they are gone.
   return known.remedy.action === 'heap' && (isRepeated || hasJustStarted) ? found : undefined;
 }
@@ -72,32 +74,56 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
 export function findContainerProblem(member: MemberView): Problem | undefined {
   const { observed, unreachableReason } = member;
   if (!observed) return member.external ? undefined : createProblem('its container is gone', 'up');
-  const { state } = observed.container;
-  const { exitCode = null, outOfMemory, restarts = 0, startError } = observed.details ?? {};
-  // The log of a swarm is not always complete.
-  const elsewhere = createProblem(`the data of member ${member.id} are not on this host`, 'logs');
-  const known =
-    findProblemInEvidence(member) ??
-    findLogProblem(selectRelevantLog(member)) ??
-    (exitCode === DATA_ELSEWHERE_EXIT_CODE ? elsewhere : undefined);
-  const ended = (what: string, action: 'up' | 'logs'): Problem => ({
-    cause: known ? `${what}: ${known.cause}` : `${what}${describeLoggedReason(selectRelevantLog(member))}`,
-    remedy: known?.remedy ?? { action },
-  });
-  if (outOfMemory && state !== 'running')
-    return createProblem('out of memory: the engine ended it at its memory limit', 'memory');
-  if (isCrashLoop(member))
-    return ended(
-      `crash loop: restarted ${restarts} times${exitCode === null ? '' : `, last exit code ${exitCode}`}`,
-      'logs',
-    );
-  if (state === 'created') return createProblem(startError ? `never started: ${startError}` : 'never started', 'up');
-  if (state === 'paused') return createProblem('paused', 'up');
-  if (state === 'restarting') return ended(`restarting after it exited with code ${exitCode ?? 'unknown'}`, 'logs');
-  // A swarm soon forgets how a container has ended.
-  const end = exitCode === null ? '' : `: exited with code ${exitCode}${exitCode === 137 ? ' (killed)' : ''}`;
-  if (state !== 'running') return ended(`not running${end}`, 'up');
+  const stateProblem = findStateProblem(member, observed);
+  if (stateProblem) return stateProblem;
   if (!member.isAttached)
     return createProblem('its container is cut off: not attached to the network of the ensemble', 'up');
   return unreachableReason === null ? undefined : createProblem(unreachableReason, 'nothing');
+}
+
+/** Returns the problem of a container that is not running, or is in a crash loop. */
+function findStateProblem(member: MemberView, { container, details }: ObservedMember): Problem | undefined {
+  const { state } = container;
+  const { exitCode = null, outOfMemory, restarts = 0, startError } = details ?? {};
+  if (outOfMemory && state !== 'running')
+    return createProblem('out of memory: the engine ended it at its memory limit', 'memory');
+  if (isCrashLoop(member)) {
+    const lastExit = exitCode === null ? '' : `, last exit code ${exitCode}`;
+    return explainExit(member, `crash loop: restarted ${restarts} times${lastExit}`, 'logs');
+  }
+  switch (state) {
+    case 'running':
+      return undefined;
+    case 'created':
+      return createProblem(startError ? `never started: ${startError}` : 'never started', 'up');
+    case 'paused':
+      return createProblem('paused', 'up');
+    case 'restarting':
+      return explainExit(member, `restarting after it exited with code ${exitCode ?? 'unknown'}`, 'logs');
+    case 'exited':
+    case 'dead':
+    case 'removing':
+      return explainExit(member, describeNotRunning(exitCode), 'up');
+  }
+}
+
+function describeNotRunning(exitCode: number | null): string {
+  // A swarm keeps the exit code of a container only briefly.
+  if (exitCode === null) return 'not running';
+  const note = exitCode === KILLED_EXIT_CODE ? ' (killed)' : '';
+  return `not running: exited with code ${exitCode}${note}`;
+}
+
+/** Returns the problem of a member that has exited: the summary, followed by the reason if that is known. */
+function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 'logs'): Problem {
+  const log = selectRelevantLog(member);
+  const known = findProblemInEvidence(member) ?? findLogProblem(log) ?? findExitCodeProblem(member);
+  if (known) return { cause: `${summary}: ${known.cause}`, remedy: known.remedy };
+  return createProblem(`${summary}${describeLoggedReason(log)}`, defaultAction);
+}
+
+/** Returns the problem that the exit code shows. This is needed because the log on a swarm may be incomplete. */
+function findExitCodeProblem({ id, observed }: MemberView): Problem | undefined {
+  if (observed?.details?.exitCode !== DATA_ELSEWHERE_EXIT_CODE) return undefined;
+  return createProblem(`the data of member ${id} are not on this host`, 'logs');
 }

@@ -28,27 +28,28 @@ export interface Comparison {
 type Group = readonly [MemberView, ...MemberView[]];
 
 /** Undefined unless both were counted at the same zxid. */
-function hasSameCount(one: MemberView, other: MemberView): boolean | undefined {
-  const isComparable = one.znodes !== undefined && other.znodes !== undefined;
-  return isComparable && one.health.status?.zxid === other.health.status?.zxid
-    ? one.znodes === other.znodes
-    : undefined;
+function hasSameCount(a: MemberView, b: MemberView): boolean | undefined {
+  if (a.znodes === undefined || b.znodes === undefined) return undefined;
+  if (a.health.status?.zxid !== b.health.status?.zxid) return undefined;
+  return a.znodes === b.znodes;
 }
 
 /** Undefined unless both have reported their digests at the same zxid. */
-function hasSameDigest({ digest: one }: MemberView, { digest: other }: MemberView): boolean | undefined {
-  return one && other && one.zxid === other.zxid ? one.value === other.value : undefined;
+function hasSameDigest({ digest: a }: MemberView, { digest: b }: MemberView): boolean | undefined {
+  return a && b && a.zxid === b.zxid ? a.value === b.value : undefined;
 }
 
 function agreesWithLeader(member: MemberView, leader: MemberView): boolean | undefined {
   if (member === leader) return true;
   if (member.isMismatching) return false;
-  return hasSameDigest(member, leader) ?? hasSameCount(member, leader) ?? (member.isMismatching === false || undefined);
+  const isSame = hasSameDigest(member, leader) ?? hasSameCount(member, leader);
+  if (isSame !== undefined) return isSame;
+  return member.isMismatching === false ? true : undefined;
 }
 
 /** Without digests, two followers agree only if the same number of znodes sets them apart from the leader. */
-function agreeWithEachOther(leader: MemberView, one: MemberView, other: MemberView): boolean {
-  return hasSameDigest(one, other) ?? (hasSameCount(one, other) === true && hasSameCount(one, leader) === false);
+function agreeWithEachOther(leader: MemberView, a: MemberView, b: MemberView): boolean {
+  return hasSameDigest(a, b) ?? (hasSameCount(a, b) === true && hasSameCount(a, leader) === false);
 }
 
 /** Groups the members by their data. Those that cannot be compared with the leader are in no group. */

@@ -1,5 +1,5 @@
 /** What keeps a member from being in sync, by its server's answers or their absence. Pure. */
-import { quorumOf, withoutClientPart } from '../../model/members.js';
+import { formatMemberIds, quorumOf, withoutClientPart } from '../../model/members.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
 import { findClaimedLeader, findLeader } from '../leader.js';
@@ -46,27 +46,38 @@ const EXTERNAL_PROBE_CAUSES: Partial<Record<NonNullable<MemberHealth['probeFailu
 
 function findServerProblem(member: MemberView, context: Context): Problem | undefined {
   const { health, observed } = member;
-  const trouble = observed?.container.swarmError;
-  if (health.probeFailure !== null && trouble !== undefined) return createProblem(trouble, 'nothing');
-  if (member.external && health.tlsProblem) {
-    const found = createProblem(`it ${health.tlsProblem}`, 'nothing');
-    return health.probeFailure === 'certificate-expired' ? { ...found, kind: 'certificate-expired' } : found;
-  }
-  const externalCause = member.external && health.probeFailure && EXTERNAL_PROBE_CAUSES[health.probeFailure];
-  if (externalCause) return createProblem(externalCause, 'nothing');
-  if (health.serverId !== null && health.serverId !== member.id)
-    return createProblem(`wrong myid: it identifies itself as member ${health.serverId}`, 'rebuild');
-  if (health.probeFailure === 'not-whitelisted')
-    return createProblem('it does not allow the four-letter words zkd asks (4lw.commands.whitelist)', 'logs');
-  if (health.probeFailure === 'certificate-expired')
-    return { ...createProblem('its certificate has expired', 'up'), kind: 'certificate-expired' };
-  if (health.probeFailure === 'tls-failed')
-    return createProblem('its TLS files do not fit the keys of the ensemble', 'up');
+  const swarmError = observed?.container.swarmError;
+  if (health.probeFailure !== null && swarmError !== undefined) return createProblem(swarmError, 'nothing');
+  const externalProblem = member.external && findExternalProbeProblem(health);
+  if (externalProblem) return externalProblem;
+  const configurationProblem = findConfigurationProblem(member);
+  if (configurationProblem) return configurationProblem;
   if (!health.status?.mode)
     return findProblemInEvidence(member) ?? withLoggedCause(explainProbeFailure(member, context), member, context);
-  const listed = findMembershipCause(member, context);
-  if (listed !== null) return createProblem(listed, 'logs');
+  const membershipCause = findMembershipCause(member, context);
+  if (membershipCause !== null) return createProblem(membershipCause, 'logs');
   return findRoleProblem(member, context) ?? findWriteProblem(member, context);
+}
+
+function findExternalProbeProblem({ tlsProblem, probeFailure }: MemberHealth): Problem | undefined {
+  if (tlsProblem) {
+    const problem = createProblem(`it ${tlsProblem}`, 'nothing');
+    return probeFailure === 'certificate-expired' ? { ...problem, kind: 'certificate-expired' } : problem;
+  }
+  const cause = probeFailure && EXTERNAL_PROBE_CAUSES[probeFailure];
+  return cause ? createProblem(cause, 'nothing') : undefined;
+}
+
+/** Returns a problem with the server's id, whitelist or certificate. */
+function findConfigurationProblem({ id, health: { serverId, probeFailure } }: MemberView): Problem | undefined {
+  if (serverId !== null && serverId !== id)
+    return createProblem(`wrong myid: it identifies itself as member ${serverId}`, 'rebuild');
+  if (probeFailure === 'not-whitelisted')
+    return createProblem('it does not allow the four-letter words zkd asks (4lw.commands.whitelist)', 'logs');
+  if (probeFailure === 'certificate-expired')
+    return { ...createProblem('its certificate has expired', 'up'), kind: 'certificate-expired' };
+  if (probeFailure === 'tls-failed') return createProblem('its TLS files do not fit the keys of the ensemble', 'up');
+  return undefined;
 }
 
 /** Adds what the member's log says about its peers, or its last exception. A peer that is down has its own cause. */
@@ -111,51 +122,68 @@ function findMembershipCause(member: MemberView, { members, claimedLeader: leade
   if (servers === null) return null;
   const missing = members.filter(({ id, external }) => !external && !servers.has(id)).map(({ id }) => id);
   if (missing.includes(member.id)) return 'it is not in the peer list of its own configuration';
-  if (missing.length > 0)
-    return `its configuration does not list member${missing.length > 1 ? 's' : ''} ${missing.join(', ')}`;
+  if (missing.length > 0) return `its configuration does not list ${formatMemberIds(missing)}`;
   const reference = leader?.health.servers;
   if (leader && reference && !reference.has(member.id))
     return `not in the peer list of the leader (member ${leader.id})`;
-  const listed = (map: ReadonlyMap<number, string>): string => [...map].sort(([a], [b]) => a - b).join('\n');
-  const own = listed(servers);
-  const leading = listed(reference ?? servers);
-  // During a conversion to TLS, one of them may have dropped the client parts before the other.
-  const isSame = [own, withoutClientPart(own)].includes(leading) || own === withoutClientPart(leading);
-  return isSame ? null : 'it lists other servers than the leader';
+  return isSameServerList(servers, reference ?? servers) ? null : 'it lists other servers than the leader';
 }
 
-function findRoleProblem(member: MemberView, context: Context): Problem | undefined {
-  const { voters, claimedLeader, members } = context;
-  const { health } = member;
-  const mode = health.status?.mode;
-  if (mode === 'standalone') return undefined;
-  if (!claimedLeader) {
-    if (members.some(isAtConnectionLimit) || member.external?.uncheckedCount) return undefined;
-    const mayHaveLeader = hasRoundTrip(member) || members.some((one) => one.health.probeFailure === 'silent');
-    const why = mayHaveLeader ? 'its leader does not answer' : 'no member leads';
-    return createProblem(`it ${mode === 'observer' ? 'observes' : 'follows'}, but ${why}`, 'nothing');
-  }
-  if (member === claimedLeader) {
-    const synced = health.syncedFollowers ?? Infinity;
-    // Do not blame the leader for followers that have a cause of their own.
-    const healthyFollowers = members.filter(
-      (other) => other !== member && isVoter(other) && !findProblem(other, context),
-    );
-    return synced < healthyFollowers.length
-      ? createProblem(`leads, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing')
-      : undefined;
-  }
-  const own = effectiveEpoch(claimedLeader.health, health);
-  const leading = claimedLeader.health.epoch;
-  if (mode === 'leader')
-    return createProblem(`it says that it leads, but member ${claimedLeader.id} leads in epoch ${leading}`, 'restart');
-  const wanted = health.role === 'observer' ? 'observer' : 'follower';
-  const withArticle = (word: string | null | undefined): string => (word === 'observer' ? 'an observer' : `a ${word}`);
-  if (mode !== wanted) return createProblem(`it is ${withArticle(mode)}, not ${withArticle(wanted)}`, 'logs');
-  return own !== null && leading !== null && own !== leading
-    ? createProblem(`in epoch ${own}, the leader is in epoch ${leading}`, 'nothing')
-    : undefined;
+function isSameServerList(a: ReadonlyMap<number, string>, b: ReadonlyMap<number, string>): boolean {
+  const first = formatServerList(a);
+  const second = formatServerList(b);
+  // During a conversion to TLS, one member may drop the client addresses before the other does.
+  return first === second || withoutClientPart(first) === second || first === withoutClientPart(second);
 }
+
+const formatServerList = (servers: ReadonlyMap<number, string>): string =>
+  [...servers].sort(([a], [b]) => a - b).join('\n');
+
+/** Returns the problem of a serving member whose role or epoch does not match the rest of the ensemble. */
+function findRoleProblem(member: MemberView, context: Context): Problem | undefined {
+  const { claimedLeader } = context;
+  if (member.health.status?.mode === 'standalone') return undefined;
+  if (!claimedLeader) return findMissingLeaderProblem(member, context);
+  if (member === claimedLeader) return findLeaderProblem(member, context);
+  return findLearnerProblem(member, claimedLeader);
+}
+
+function findMissingLeaderProblem(member: MemberView, { members }: Context): Problem | undefined {
+  // The leader may be one of the members that zkd could not check.
+  if (members.some(isAtConnectionLimit) || member.external?.uncheckedCount) return undefined;
+  const mayHaveLeader = hasRoundTrip(member) || members.some(({ health }) => health.probeFailure === 'silent');
+  const reason = mayHaveLeader ? 'its leader does not answer' : 'no member leads';
+  const role = member.health.status?.mode === 'observer' ? 'observes' : 'follows';
+  return createProblem(`it ${role}, but ${reason}`, 'nothing');
+}
+
+function findLeaderProblem(leader: MemberView, context: Context): Problem | undefined {
+  const { voters, members } = context;
+  const synced = leader.health.syncedFollowers ?? Infinity;
+  // Do not blame the leader for followers that have a cause of their own.
+  const healthyFollowers = members.filter(
+    (other) => other !== leader && isVoter(other) && !findProblem(other, context),
+  );
+  if (synced < healthyFollowers.length)
+    return createProblem(`leads, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing');
+  return undefined;
+}
+
+/** Returns the problem of a member that should be a follower or an observer of `leader`. */
+function findLearnerProblem({ health }: MemberView, leader: MemberView): Problem | undefined {
+  const mode = health.status?.mode;
+  const leaderEpoch = leader.health.epoch;
+  if (mode === 'leader')
+    return createProblem(`it says that it leads, but member ${leader.id} leads in epoch ${leaderEpoch}`, 'restart');
+  const expectedMode = health.role === 'observer' ? 'observer' : 'follower';
+  if (mode !== expectedMode)
+    return createProblem(`it is ${withArticle(mode)}, not ${withArticle(expectedMode)}`, 'logs');
+  const epoch = effectiveEpoch(leader.health, health);
+  if (epoch === null || leaderEpoch === null || epoch === leaderEpoch) return undefined;
+  return createProblem(`in epoch ${epoch}, the leader is in epoch ${leaderEpoch}`, 'nothing');
+}
+
+const withArticle = (mode: string | null | undefined): string => (mode === 'observer' ? 'an observer' : `a ${mode}`);
 
 function findWriteProblem(member: MemberView, { leader }: Context): Problem | undefined {
   if (hasRoundTrip(member)) return undefined;

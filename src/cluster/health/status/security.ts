@@ -3,7 +3,7 @@ import type { Engine } from '../../../engine/index.js';
 import { formatMemberIds } from '../../model/members.js';
 import { readRecord } from '../../model/record.js';
 import { renewalWarnings, suggestRenewal } from '../../model/renewal.js';
-import { DAY_MS, isRenewalDue, isTlsOnly } from '../../model/security.js';
+import { DAY_MS, isRenewalDue, isTlsOnly, type User } from '../../model/security.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
 import { rotationWarnings } from '../../observe/security/rotation.js';
 import { findMembersWithOtherUsers } from '../../observe/security/trust.js';
@@ -41,28 +41,36 @@ export async function securityWarnings(engine: Engine, view: EnsembleView): Prom
   if (!record?.security) return [];
   const up = cmd`zkd cluster up ${name}`;
   const secure = cmd`zkd cluster up ${name} --secure`;
-  const renew = (user: string): Advice => suggestRenewal(name, user, 'DIR');
-  const describeExpiry = (time: string): string =>
-    `${Date.parse(time) < Date.now() ? 'has expired' : 'expires'} on ${time.slice(0, 10)}`;
   const otherUsers = await findMembersWithOtherUsers(engine, view.observed, record.security);
   const outdatedIds = otherUsers.map(({ id }) => id);
   const removals = userStates(view.observed, record.security, otherUsers).filter(isRemoval);
-  const newest = new Map(record.security.users.map((user) => [user.name, user.expiresAt]));
-  return [
-    ...(securityOf(view) === 'secure' ? [] : [advice`not secure yet, plain clients still get in: ${secure}`]),
-    ...(outdatedIds.length === 0
-      ? []
-      : [advice`a change of the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`]),
-    ...(await rotationWarnings(engine, view.observed)),
-    ...removals.map((removal) => removalWarning(name, removal)),
-    ...view.members.flatMap(({ id, health: { expiresAt } }) =>
-      expiresAt && isRenewalDue(expiresAt)
-        ? [advice`the certificate of member ${id} ${describeExpiry(expiresAt)}: ${up}`]
-        : [],
-    ),
-    ...renewalWarnings(name, record.security.users),
-    ...[...newest]
-      .filter(([, time]) => Date.parse(time) - Date.now() < USER_EXPIRY_WARNING_MS)
-      .map(([user, time]) => advice`the certificate of user ${user} ${describeExpiry(time)}: ${renew(user)}`),
-  ];
+
+  const warnings: Advice[] = [];
+  if (securityOf(view) !== 'secure') warnings.push(advice`not secure yet, plain clients still get in: ${secure}`);
+  if (outdatedIds.length > 0)
+    warnings.push(advice`a change of the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`);
+  warnings.push(...(await rotationWarnings(engine, view.observed)));
+  warnings.push(...removals.map((removal) => removalWarning(name, removal)));
+  for (const { id, health } of view.members) {
+    if (health.expiresAt && isRenewalDue(health.expiresAt))
+      warnings.push(advice`the certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${up}`);
+  }
+  warnings.push(...renewalWarnings(name, record.security.users));
+  warnings.push(...userExpiryWarnings(name, record.security.users));
+  return warnings;
+}
+
+/** Returns a warning for each user whose newest certificate has expired or expires soon. */
+function userExpiryWarnings(cluster: string, users: readonly User[]): Advice[] {
+  const expiryByUser = new Map(users.map((user) => [user.name, user.expiresAt]));
+  const expiring = [...expiryByUser].filter(([, time]) => Date.parse(time) - Date.now() < USER_EXPIRY_WARNING_MS);
+  return expiring.map(([user, time]) => {
+    const renew = suggestRenewal(cluster, user, 'DIR');
+    return advice`the certificate of user ${user} ${describeExpiry(time)}: ${renew}`;
+  });
+}
+
+function describeExpiry(time: string): string {
+  const verb = Date.parse(time) < Date.now() ? 'has expired' : 'expires';
+  return `${verb} on ${time.slice(0, 10)}`;
 }

@@ -9,7 +9,7 @@ import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/ch
 import { describeCluster, type Cluster } from './describe.js';
 import { activePartition } from '../../observe/faults.js';
 import { findNonMembers, describeNonMembers, suggestLockOut, type NonMembers } from '../checks/non-members.js';
-import { noSuchEnsemble, observe } from '../../observe/observe.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
 import { suggestFixes } from '../fixes/suggest-fixes.js';
 import { diagnoseMembers } from '../checks/diagnose.js';
@@ -96,11 +96,8 @@ export async function checkStatus(
   // While members differ, it is not known whose memory is worth saving.
   const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
   const fileCauses = listProgressCauses(findings);
-  const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
   const fault = activePartition(observed);
-  const causes = withFault(mergeCauses(fileCauses, readiness.causes), fault).map((found) =>
-    isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED_RESTORE}` } : found,
-  );
+  const causes = withRestoreNote(withFault(mergeCauses(fileCauses, readiness.causes), fault), observed);
   const cluster = describeCluster(view, engine.endpoint, causes);
   if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
   const [nonMembers, tlsWarnings] = await Promise.all([
@@ -109,10 +106,9 @@ export async function checkStatus(
   ]);
   const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...tlsWarnings];
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
-  const warnings = [
-    ...(nonMembers && lockOut ? [advice`${describeNonMembers(nonMembers)}. ${lockOut}`] : []),
-    ...security,
-  ];
+  const nonMemberWarnings = nonMembers && lockOut ? [advice`${describeNonMembers(nonMembers)}. ${lockOut}`] : [];
+  const warnings = [...nonMemberWarnings, ...security];
+  const progressFixes = fault ? undefined : suggestProgressFixes(name, findings);
   return {
     view: { ...view, files, nonMembers },
     causeKinds: collectCauseKinds(readiness, fileCauses, fault),
@@ -122,7 +118,7 @@ export async function checkStatus(
       cluster,
       healthy: readiness.ready && !fault && fileCauses.length === 0,
       causes,
-      suggestions: (fault ? undefined : suggestProgressFixes(name, findings)) ?? suggestFixes(view, readiness),
+      suggestions: progressFixes ?? suggestFixes(view, readiness),
       ...(fault && { fault }),
       ...((observed.record.security || warnings.length > 0) && { warnings }),
     },
@@ -152,9 +148,16 @@ function mergeCauses(first: readonly MemberCause[], second: readonly MemberCause
   return Array.from(causes, ([member, cause]) => ({ member, cause }));
 }
 
+function withRestoreNote(causes: readonly MemberCause[], { restore }: ObservedEnsemble): readonly MemberCause[] {
+  if (!restore || restore.isFilled) return causes;
+  return causes.map(({ member, cause }) => ({ member, cause: `${cause}: ${UNFINISHED_RESTORE}` }));
+}
+
+/** Replaces the causes of the members that an injected fault affects. */
 function withFault(causes: readonly MemberCause[], fault: Partition | undefined): readonly MemberCause[] {
   if (!fault) return causes;
-  const cause = `${fault.kind === 'isolate' ? 'isolated' : 'cut off from clients'} by the fault "${fault.kind}" until ${fault.until}`;
+  const effect = fault.kind === 'isolate' ? 'isolated' : 'cut off from clients';
+  const cause = `${effect} by the fault "${fault.kind}" until ${fault.until}`;
   return [
     ...fault.members.map((member) => ({ member, cause })),
     ...causes.filter(({ member }) => !fault.members.includes(member)),

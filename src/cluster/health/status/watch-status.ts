@@ -50,14 +50,16 @@ export async function* watchStatus(
   let isLost = false;
   let check: StatusCheck | undefined;
   // Writes prove the first state and each other one. In between, nothing is written.
-  const look = async (): Promise<StatusCheck> => {
-    const again = check && (await checkOnce(check.view));
-    return again && JSON.stringify(withoutCounters(again.status)) === last ? again : checkOnce();
+  const poll = async (): Promise<StatusCheck> => {
+    if (!check) return checkOnce();
+    const readOnlyCheck = await checkOnce(check.view);
+    const isUnchanged = JSON.stringify(withoutCounters(readOnlyCheck.status)) === last;
+    return isUnchanged ? readOnlyCheck : checkOnce();
   };
   try {
     for (;;) {
       try {
-        check = await withTimeout(look(), checkTimeoutMs, ended);
+        check = await withTimeout(poll(), checkTimeoutMs, ended);
         const { status } = check;
         if (isLost) yield { kind: 'back' };
         isLost = false;

@@ -1,6 +1,7 @@
 /** Finds out which epoch an ensemble has reached, also if it has no quorum. */
 import type { Engine } from '../../../engine/index.js';
 import { observe } from '../observe.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 const ACCEPTED_EPOCH = '/data/version-2/acceptedEpoch';
 
@@ -9,7 +10,9 @@ export async function readLastEpoch(engine: Engine, name: string): Promise<numbe
   const { members } = await observe(engine, name);
   const files = await Promise.all(
     Array.from(members.values(), ({ container }) =>
-      engine.readFile(container.id, ACCEPTED_EPOCH).catch(() => undefined),
+      engine
+        .readFile(container.id, ACCEPTED_EPOCH)
+        .catch(ignoreError('The epoch is taken from the members that can be read')),
     ),
   );
   const epochs = files

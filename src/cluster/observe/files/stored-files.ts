@@ -54,7 +54,8 @@ export class StoredFiles {
 
   /** Reads both folders, once. */
   data(): Promise<StoredData> {
-    return (this.#data ??= this.#readData());
+    this.#data ??= this.#readData();
+    return this.#data;
   }
 
   /** Whether the files have everything up to the recorded transaction. */

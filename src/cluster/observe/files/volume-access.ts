@@ -2,11 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
-import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { runThenCleanUp } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesContainerName } from '../../model/names.js';
 import type { EnsembleRecord } from '../../model/record.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { waitUntil } from '../../../runtime/async/retry-until.js';
 
 /** A member's folders, such as /data, are below `root` in the container. */
 export interface MemberFolders {
@@ -52,7 +53,8 @@ export async function withVolumeAccess<T>(
       await engine.removeContainer(name, { anonymousVolumes: true });
       const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
       // If a member has started to use one meanwhile, it stays.
-      await Promise.allSettled(recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name)));
+      const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name));
+      await Promise.all(removals.map((removal) => removal.catch(ignoreError('A volume that a member uses is kept'))));
     },
     suggestions: [cmd`docker rm --volumes ${name}`],
   });
@@ -70,9 +72,7 @@ export async function removeVolumeAfterAccess(engine: Engine, cluster: string, v
     await engine.removeVolume(volume);
   } catch (error) {
     if (!hasReason(error, 'volume-in-use')) throw error;
-    const hasEnded = async (): Promise<true | undefined> =>
-      (await listAccessContainers(engine, cluster)).length === 0 ? true : undefined;
-    await retryUntil(hasEnded, ACCESS_WAIT_OPTIONS);
+    await waitUntil(async () => (await listAccessContainers(engine, cluster)).length === 0, ACCESS_WAIT_OPTIONS);
     await engine.removeVolume(volume);
   }
 }

@@ -60,9 +60,16 @@ export async function loadKeys(
   const { generation, trusted } = keyStateOf(record.security);
   const key = `${record.ensemble}/${generation}/${trusted}`;
   const reading = cache.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
-  cachesByEngine.set(engine, cache.set(key, reading));
-  if (!(await reading.catch(() => undefined))) cache.delete(key);
-  return reading;
+  cache.set(key, reading);
+  cachesByEngine.set(engine, cache);
+  try {
+    const keys = await reading;
+    if (!keys) cache.delete(key);
+    return keys;
+  } catch (error) {
+    cache.delete(key);
+    throw error;
+  }
 }
 
 /**

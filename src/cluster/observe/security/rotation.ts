@@ -9,6 +9,7 @@ import { isRotationDue, describeKeyChanges, keyStateOf, usersWithoutCa } from '.
 import type { Security } from '../../model/security.js';
 import { loadKeys } from './keys.js';
 import type { ObservedEnsemble } from '../observe.js';
+import { pluralize } from '../../../runtime/text/plural.js';
 
 /**
  * Returns the members that have not taken the last step of a rotation. Those of an ephemeral ensemble keep their
@@ -46,7 +47,7 @@ export async function isRotationUnfinished(engine: Engine, observed: ObservedEns
 export function oldCaWarnings(name: string, security: Security, generation: number): Advice[] {
   const users = usersWithoutCa(security, [generation]);
   if (users.length === 0) return [];
-  const owners = `${users.length === 1 ? 'user' : 'users'} ${users.join(', ')}`;
+  const owners = `${pluralize(users.length, 'user')} ${users.join(', ')}`;
   const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
   return [
     advice`the files of ${owners} keep working, but trust the old CA, so whoever has its key can pose as a member to these clients. Update the files and hand them out again: ${update}`,

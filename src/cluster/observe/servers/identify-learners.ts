@@ -4,6 +4,7 @@
  */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { QUORUM_PORT } from '../../model/members.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /** What is known of a server that follows the leader. */
 export interface Learner {
@@ -23,12 +24,14 @@ export interface LearnerSearch {
   readonly memberContainers?: readonly string[] | undefined;
 }
 
+const LESS_DETAIL = 'Non-members can be reported with less detail';
+
 /** Returns the learners that are not members. Uses the leader's log, and its sockets if the log has too few. */
 export async function identifyLearners(engine: Engine, search: LearnerSearch): Promise<Learner[]> {
   const { leader, count, memberIds, memberContainers } = search;
   const [logged, containers] = await Promise.all([
-    readUnlistedLearners(engine, leader).catch(() => []),
-    listNeighbours(engine, leader).catch(() => new Map<string, string>()),
+    readUnlistedLearners(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: [] })),
+    listNeighbours(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: new Map<string, string>() })),
   ]);
   const withContainer = (learner: Learner): Learner => ({
     ...learner,
@@ -37,7 +40,7 @@ export async function identifyLearners(engine: Engine, search: LearnerSearch): P
   const fromLog = logged.filter(({ id }) => memberIds.every((member) => member !== id)).map(withContainer);
   const located = fromLog.filter(({ address }) => address !== undefined);
   if (located.length >= count || !memberContainers) return fromLog;
-  const addresses = await readPeerAddresses(engine, leader).catch(() => []);
+  const addresses = await readPeerAddresses(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: [] }));
   return addresses
     .map((address) => located.find((learner) => learner.address === address) ?? withContainer({ address }))
     .filter(({ container }) => container === undefined || !memberContainers.includes(container));

@@ -1,7 +1,7 @@
 /**
  * Queries the members' state over their client ports, without using the container's health check. Does not evaluate it.
  */
-import { ZkdError } from '../../../errors.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 import type { ProbeFailure } from '../../../reasons.js';
 import {
   epochOf,
@@ -15,6 +15,7 @@ import {
 } from '../../../zookeeper/index.js';
 import type { Role } from '../../model/members.js';
 import { readLearnerCounts, type LearnerCounts } from './learners.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 export interface ProbeTarget {
   readonly id: number;
@@ -55,7 +56,7 @@ export interface ProbeOptions {
   readonly signal?: AbortSignal;
 }
 
-const PROBE_FAILURES: readonly string[] = [
+const PROBE_FAILURES: readonly ProbeFailure[] = [
   'port-closed',
   'closed',
   'silent',
@@ -67,9 +68,29 @@ const PROBE_FAILURES: readonly string[] = [
 
 /** Converts the error of a failed query to the state of the server. Rethrows errors that do not come from ZooKeeper. */
 function probeFailureOf(error: unknown): ProbeFailure {
-  const reason = error instanceof ZkdError ? error.details.reason : undefined;
-  if (typeof reason === 'string' && PROBE_FAILURES.includes(reason)) return reason as ProbeFailure;
-  throw error;
+  if (!isProbeFailure(error)) throw error;
+  return error.details.reason as ProbeFailure;
+}
+
+const isProbeFailure = (error: unknown): error is ZkdError => hasReason(error, ...PROBE_FAILURES);
+
+/** Sends `srvr`, and returns the status or the reason why there is none. */
+async function queryStatus(
+  probe: FourLetterProbe,
+  address: Address,
+  options: Omit<ProbeOptions, 'probe'>,
+): Promise<Pick<MemberHealth, 'probeFailure' | 'status' | 'tlsProblem' | 'expiresAt'>> {
+  const certificate: { expiresAt?: string } = {};
+  const onCertificate = (expiry: Date): void => {
+    certificate.expiresAt = expiry.toISOString();
+  };
+  let text: string;
+  try {
+    text = await probe(address, 'srvr', { ...options, onCertificate });
+  } catch (error) {
+    return { probeFailure: probeFailureOf(error), status: null, tlsProblem: tlsProblemOf(error), ...certificate };
+  }
+  return { probeFailure: null, status: parseServerStatus(text), ...certificate };
 }
 
 /** Sends `srvr` and the further words to one member. */
@@ -80,35 +101,23 @@ export async function probeMember(
 ): Promise<MemberHealth> {
   // A handshake takes a busy server longer than the answer.
   const options = { timeoutMs: address.tls ? 2 * timeoutMs : timeoutMs, ...(signal ? { signal } : {}) };
-  const optional = async (word: (typeof words)[number]): Promise<string> => {
-    if (!words.includes(word)) return '';
-    try {
-      return await probe(address, word, options);
-    } catch (error) {
-      probeFailureOf(error);
-      return '';
-    }
+  const response = await queryStatus(probe, address, options);
+  const queryOptional = async (word: (typeof words)[number]): Promise<string> => {
+    if (response.probeFailure === 'silent' || !words.includes(word)) return '';
+    const ignoreFailure = ignoreError('The result of srvr is enough', { fallback: '', only: isProbeFailure });
+    return probe(address, word, options).catch(ignoreFailure);
   };
-  const shown: { expiresAt?: string } = {};
-  const answer = await probe(address, 'srvr', {
-    ...options,
-    onCertificate: (end) => (shown.expiresAt = end.toISOString()),
-  }).then(
-    (text) => ({ probeFailure: null, status: parseServerStatus(text) }),
-    (error: unknown) => ({ probeFailure: probeFailureOf(error), status: null, tlsProblem: tlsProblemOf(error) }),
-  );
-  // One at a time, because each connection counts: in the answer to `srvr`, and against `maxClientCnxns`.
-  const monitorText = answer.probeFailure === 'silent' ? '' : await optional('mntr');
-  const configurationText = answer.probeFailure === 'silent' ? '' : await optional('conf');
+  // The queries are sequential, because each connection counts in `srvr` and against `maxClientCnxns`.
+  const monitorText = await queryOptional('mntr');
+  const configurationText = await queryOptional('conf');
   const configuration = configurationText === '' ? null : parseServerConfiguration(configurationText);
   const monitor = parseMonitor(monitorText);
   const numberOf = (key: string): number | null => (monitor.has(key) ? Number(monitor.get(key)) : null);
-  const zxid = answer.status?.zxid ?? null;
+  const zxid = response.status?.zxid ?? null;
   return {
     id,
     role,
-    ...answer,
-    ...shown,
+    ...response,
     ...(address.tls && configuration?.hasPlainPort && { hasPlainPort: true }),
     epoch: zxid === null ? null : epochOf(zxid),
     servers: configuration && configuration.servers.size > 0 ? configuration.servers : null,
@@ -146,8 +155,8 @@ export async function isServing(
   try {
     return parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
   } catch (error) {
-    probeFailureOf(error);
-    return false;
+    if (isProbeFailure(error)) return false;
+    throw error;
   }
 }
 

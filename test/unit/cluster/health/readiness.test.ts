@@ -330,7 +330,7 @@ describe('a member between two crashes', () => {
   };
 
   it.each<[string, Parameters<typeof crashed>, string | undefined]>([
-    ['with a full disk', [1, 100, 'No space left on device'], 'room'],
+    ['with a full disk', [1, 100, 'No space left on device'], 'free-space'],
     ['with room again', [5, 1, 'No space left on device', true], undefined],
     ['with a full heap', [2, 100, 'OutOfMemoryError'], 'heap'],
     ['long after that', [2, 400, 'OutOfMemoryError'], undefined],
