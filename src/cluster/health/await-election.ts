@@ -40,10 +40,10 @@ export async function viewAfterElection(
 /** Whether enough voting members answer for a quorum, but have not formed one yet. */
 export function isElecting(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ health }) => health.role === 'participant');
-  const answering = voters.filter(
+  const responding = voters.filter(
     ({ health }) => health.probeFailure === null || health.probeFailure === 'not-serving',
   );
-  const serving = answering.filter(({ health }) => health.status?.mode);
+  const serving = responding.filter(({ health }) => health.status?.mode);
   const needed = quorumOf(voters.length);
-  return serving.length < needed && answering.length >= needed;
+  return serving.length < needed && responding.length >= needed;
 }

@@ -12,15 +12,15 @@ import type { MemberView } from './member-view.js';
  * for example, the disk may have space again.
  */
 export function watchCrashes({ members }: Pick<ObservedEnsemble, 'members'>): (member: MemberView) => boolean {
-  const before = new Map(
+  const initialRestarts = new Map(
     [...members].flatMap(([id, { details }]) => (details ? [[id, details.restarts] as const] : [])),
   );
   return (member) => {
     const restarts = member.observed?.details?.restarts;
     if (restarts === undefined) return false;
     // An explicit start resets the engine's count.
-    const first = Math.min(before.get(member.id) ?? restarts, restarts);
-    before.set(member.id, first);
+    const first = Math.min(initialRestarts.get(member.id) ?? restarts, restarts);
+    initialRestarts.set(member.id, first);
     return isCrashLoop(member) && restarts > first;
   };
 }

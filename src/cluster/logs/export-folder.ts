@@ -33,9 +33,9 @@ export class ExportFolder {
    * not a folder or contains anything other than an earlier export.
    */
   static async check(path: string): Promise<void> {
-    const foreign = await findObstacle(path);
-    if (foreign === undefined) return;
-    throw new ZkdError('conflict', `${path} ${foreign}`, {
+    const obstacle = await findObstacle(path);
+    if (obstacle === undefined) return;
+    throw new ZkdError('conflict', `${path} ${obstacle}`, {
       suggestions: ['Name a folder that does not exist yet'],
       details: { dir: resolve(path) },
     });
@@ -125,8 +125,8 @@ async function findObstacle(path: string): Promise<string | undefined> {
     return code === 'ENOTDIR' ? 'is not a folder' : `cannot be read: ${messageOf(error)}`;
   }
   if (entries.length === 0) return undefined;
-  const foreign = entries.find((entry) => !EXPORT_FILE.test(entry) && !EXPORT_SUBFOLDER.test(entry));
-  if (foreign !== undefined) return `is not empty: it contains ${foreign}, which does not belong to an export`;
+  const obstacle = entries.find((entry) => !EXPORT_FILE.test(entry) && !EXPORT_SUBFOLDER.test(entry));
+  if (obstacle !== undefined) return `is not empty: it contains ${obstacle}, which does not belong to an export`;
   try {
     const index = await readFile(join(path, INDEX_FILE), 'utf8');
     return index.includes(`"${INDEX_KEY}"`) ? undefined : 'is not empty';

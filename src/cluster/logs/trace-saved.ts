@@ -107,7 +107,7 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
   }
   const present = new Set(members.map(({ member }) => member));
   const mentioned = new Set(members.flatMap(({ log }) => [...log.reader.peers]));
-  const missing = [...mentioned].filter((id) => !present.has(id)).sort((a, other) => a - other);
+  const missing = [...mentioned].filter((id) => !present.has(id)).sort((a, b) => a - b);
   if (missing.length > 0)
     limitations.push(`there is no log of ${formatMemberIds(missing)}, so the timeline is incomplete`);
   const local = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
@@ -116,5 +116,4 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
   return limitations;
 }
 
-const overlap = (a: ServerLog, other: ServerLog): boolean =>
-  a.firstTime < other.lastTime && other.firstTime < a.lastTime;
+const overlap = (a: ServerLog, b: ServerLog): boolean => a.firstTime < b.lastTime && b.firstTime < a.lastTime;

@@ -33,13 +33,15 @@ export async function withDigests(
   const mismatching = members.filter(({ isMismatching }) => isMismatching);
   const leader = findLeader(members);
   if (mismatching.length < 2 || !leader) return members;
-  const before = mismatching.map((member) => earlier?.find(({ id }) => id === member.id));
-  const isUnchanged = mismatching.every(({ health }, index) => before[index]?.health.mismatches === health.mismatches);
+  const previous = mismatching.map((member) => earlier?.find(({ id }) => id === member.id));
+  const isUnchanged = mismatching.every(
+    ({ health }, index) => previous[index]?.health.mismatches === health.mismatches,
+  );
   const read = async (): Promise<Digest[] | undefined> => {
     const addresses = await Promise.all([leader, ...mismatching].map(resolveAddress));
     return addresses.every((address) => address !== undefined) ? readAtNextZxid(leader, addresses, options) : undefined;
   };
-  const digests = isUnchanged ? before.map((member) => member?.digest) : await read();
+  const digests = isUnchanged ? previous.map((member) => member?.digest) : await read();
   return members.map((member) => {
     const digest = digests?.[mismatching.indexOf(member)];
     return digest ? { ...member, digest } : member;

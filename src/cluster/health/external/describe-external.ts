@@ -30,7 +30,7 @@ export function describeExternal(
   const causeKinds = new Map<number, CauseKind>();
   const members = all.map((member): Member => {
     const { id, health } = member.view;
-    const evaluation = evaluations.find((one) => one.id === id);
+    const evaluation = evaluations.find((candidate) => candidate.id === id);
     const identityCause = findIdentityCause(member, identity);
     if (identityCause === undefined && evaluation?.problem?.kind) causeKinds.set(id, evaluation.problem.kind);
     return {

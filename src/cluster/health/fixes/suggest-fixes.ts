@@ -61,8 +61,8 @@ function suggestCommands(
   const change = (...flags: string[]): Advice[] => [up(...flags, ...(size > 2 ? [] : ['--yes']))];
   const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + NON_HEAP_MEMORY_BYTES))];
   // Together, because each waits until all other members are well.
-  const rebuilds = evaluations.flatMap((one) =>
-    one.problem?.remedy.action === 'rebuild' ? ['--rebuild', String(one.id)] : [],
+  const rebuilds = evaluations.flatMap((evaluation) =>
+    evaluation.problem?.remedy.action === 'rebuild' ? ['--rebuild', String(evaluation.id)] : [],
   );
   switch (remedy.action) {
     case 'up':

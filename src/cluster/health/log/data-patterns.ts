@@ -22,11 +22,11 @@ const REPLACE_DATA: LogFix = {
 };
 
 /** A server also reports files that it can do without, such as a damaged snapshot with an intact one before it. */
-const damageRow = (kind: LogKind, regex: RegExp, what: string, requires = hasAbortedStart): PatternRow => ({
+const damageRow = (kind: LogKind, regex: RegExp, damage: string, requires = hasAbortedStart): PatternRow => ({
   kind,
   regex,
   requires,
-  cause: () => `it cannot load its data: ${what}`,
+  cause: () => `it cannot load its data: ${damage}`,
   fix: () => REPLACE_DATA,
   remedy: () => ({ action: 'rebuild' }),
 });
@@ -34,8 +34,8 @@ const damageRow = (kind: LogKind, regex: RegExp, what: string, requires = hasAbo
 export const DATA_ROWS: readonly PatternRow[] = [
   {
     kind: 'directories-mixed',
-    regex: /(?<what>Log directory has snapshot files|Snapshot directory has log files)/,
-    cause: ({ what = '' }) => `dataDir and dataLogDir are mixed up: the ${what.toLowerCase()}`,
+    regex: /(?<problem>Log directory has snapshot files|Snapshot directory has log files)/,
+    cause: ({ problem = '' }) => `dataDir and dataLogDir are mixed up: the ${problem.toLowerCase()}`,
     fix: () => ({
       general: 'Delete nothing. Move the files log.* to dataLogDir/version-2, and snapshot.* to dataDir/version-2',
       image: 'Delete nothing. Move the files log.* to /datalog/version-2, and snapshot.* to /data/version-2',

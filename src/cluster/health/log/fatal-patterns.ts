@@ -57,8 +57,8 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   {
     kind: 'memory-full',
     regex:
-      /OutOfMemoryError: (?<what>unable to create (?:new )?native thread|Direct buffer memory|Metaspace)|Cannot allocate memory|insufficient memory for the Java/,
-    cause: ({ what }) => `it is out of memory outside the Java heap${formatDetail(what)}`,
+      /OutOfMemoryError: (?<resource>unable to create (?:new )?native thread|Direct buffer memory|Metaspace)|Cannot allocate memory|insufficient memory for the Java/,
+    cause: ({ resource }) => `it is out of memory outside the Java heap${formatDetail(resource)}`,
     fix: () => ({ general: 'Raise its limits of memory and of processes, or give it a smaller heap' }),
     remedy: () => ({ action: 'memory' }),
     whileServing: 'any-run',

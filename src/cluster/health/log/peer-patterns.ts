@@ -17,9 +17,9 @@ const ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'epoch-ahead',
-    regex: /Leaders epoch, (?<leading>\d+) is less than accepted epoch, (?<accepted>\d+)/,
-    cause: ({ leading, accepted }) =>
-      `it rejects the leader, whose epoch ${leading} is lower than the ${accepted} in its file acceptedEpoch`,
+    regex: /Leaders epoch, (?<leaderEpoch>\d+) is less than accepted epoch, (?<accepted>\d+)/,
+    cause: ({ leaderEpoch, accepted }) =>
+      `it rejects the leader, whose epoch ${leaderEpoch} is lower than the ${accepted} in its file acceptedEpoch`,
     fix: () => ({
       general:
         'Check that the other members have not lost their data. If they have the right data, move the folders version-2 of this server aside and start it',

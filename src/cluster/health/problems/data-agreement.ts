@@ -55,12 +55,15 @@ function agreeWithEachOther(leader: MemberView, a: MemberView, b: MemberView): b
 /** Groups the members by their data. Those that cannot be compared with the leader are in no group. */
 function groupByData(leader: MemberView, inSync: readonly MemberView[]): [Group, ...Group[]] {
   const differing: [MemberView, ...MemberView[]][] = [];
-  for (const member of inSync.filter((one) => agreesWithLeader(one, leader) === false)) {
+  for (const member of inSync.filter((candidate) => agreesWithLeader(candidate, leader) === false)) {
     const group = differing.find(([first]) => agreeWithEachOther(leader, first, member));
     if (group) group.push(member);
     else differing.push([member]);
   }
-  return [[leader, ...inSync.filter((one) => one !== leader && agreesWithLeader(one, leader))], ...differing];
+  return [
+    [leader, ...inSync.filter((candidate) => candidate !== leader && agreesWithLeader(candidate, leader))],
+    ...differing,
+  ];
 }
 
 const describeDifference = (member: MemberView, other: MemberView): string =>
@@ -76,7 +79,7 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
   const [withLeader, ...others] = groups;
   const differing = others.flat();
   const isMajority = (group: readonly MemberView[]): boolean =>
-    group.filter((one) => isVoter(one) && !one.isFreshCopy).length >= quorumOf(voters);
+    group.filter((candidate) => isVoter(candidate) && !candidate.isFreshCopy).length >= quorumOf(voters);
   const trusted = groups.find(isMajority);
   // Under another leader, those who differ now are compared with each other.
   const needsOtherLeader = isMajority(differing) && differing.some(({ digest }) => !digest);

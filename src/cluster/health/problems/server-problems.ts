@@ -88,7 +88,7 @@ function withLoggedCause(
 ): Problem {
   if (runningVoters < quorumOf(voters)) return found;
   const isDown = (peer: number | undefined): boolean =>
-    members.some((one) => one.id === peer && findContainerProblem(one) !== undefined);
+    members.some((member) => member.id === peer && findContainerProblem(member) !== undefined);
   const logged = evidence?.findings?.find(({ explainsOutage, peer }) => explainsOutage && !isDown(peer));
   if (!logged) return found;
   // A rebuild needs a leader to get the data from.
@@ -101,8 +101,8 @@ function explainProbeFailure({ health, otherNetworks: networks = [] }: MemberVie
     return createProblem('it does not answer on its client port (timeout)', 'restart');
   if (health.probeFailure !== 'port-closed' && health.probeFailure !== 'closed') return explainElection(context);
   if (networks.length === 0) return createProblem('its client port is closed', 'restart');
-  const why = `it is also connected to ${networks.join(', ')}, and Docker may have moved the published port there`;
-  return { cause: `its client port is closed: ${why}`, remedy: { action: 'disconnect', networks } };
+  const reason = `it is also connected to ${networks.join(', ')}, and Docker may have moved the published port there`;
+  return { cause: `its client port is closed: ${reason}`, remedy: { action: 'disconnect', networks } };
 }
 
 function explainElection({ voters, runningVoters, leader }: Context): Problem {
@@ -188,7 +188,7 @@ const withArticle = (mode: string | null | undefined): string => (mode === 'obse
 function findWriteProblem(member: MemberView, { leader }: Context): Problem | undefined {
   if (hasRoundTrip(member)) return undefined;
   if (!member.roundTrip) return createProblem('no write through it was tried yet', 'nothing');
-  const limit = hasTimedOut(member) ? ' (timeout)' : '';
-  const cause = `it reports mode ${member.health.status?.mode}, but a write through it does not succeed${limit}`;
+  const note = hasTimedOut(member) ? ' (timeout)' : '';
+  const cause = `it reports mode ${member.health.status?.mode}, but a write through it does not succeed${note}`;
   return findProblemInEvidence(member) ?? createProblem(cause, leader ? 'restart' : 'nothing');
 }

@@ -47,8 +47,8 @@ export function withRenderedSuggestions(
 const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was killed, run the same command again';
 
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
-export const readStatus = async (engine: Engine, name: string, ask: ServerProbe): Promise<StatusResult> =>
-  (await checkStatus(engine, name, ask)).status;
+export const readStatus = async (engine: Engine, name: string, serverProbe: ServerProbe): Promise<StatusResult> =>
+  (await checkStatus(engine, name, serverProbe)).status;
 
 export interface StatusCheck {
   readonly status: StatusResult;
@@ -80,12 +80,12 @@ async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesChec
 export async function checkStatus(
   engine: Engine,
   name: string,
-  ask: ServerProbe,
+  serverProbe: ServerProbe,
   after?: StatusCheck['view'],
 ): Promise<StatusCheck> {
   const observed = await observe(engine, name, { details: true, readsVolumes: !after });
   if (!observed.record) throw noSuchEnsemble(name);
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, after };
+  const probe = { probe: serverProbe, timeoutMs: PROBE_TIMEOUT_MS, after };
   const queried = await viewMembers(engine, observed, probe);
   const [verified, files] = await Promise.all([
     verifyMembers(engine, queried, probe),

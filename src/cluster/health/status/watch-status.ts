@@ -45,7 +45,7 @@ export async function* watchStatus(
   options: WatchOptions,
 ): AsyncGenerator<StatusUpdate, void, undefined> {
   const { intervalMs, signal, until, checkTimeoutMs = CHECK_TIMEOUT_MS, clock = systemClock } = options;
-  const ended = AbortSignal.any([signal, until]);
+  const stopSignal = AbortSignal.any([signal, until]);
   let last: string | undefined;
   let isLost = false;
   let check: StatusCheck | undefined;
@@ -59,7 +59,7 @@ export async function* watchStatus(
   try {
     for (;;) {
       try {
-        check = await withTimeout(poll(), checkTimeoutMs, ended);
+        check = await withTimeout(poll(), checkTimeoutMs, stopSignal);
         const { status } = check;
         if (isLost) yield { kind: 'back' };
         isLost = false;
@@ -71,7 +71,7 @@ export async function* watchStatus(
         if (!isLost) yield { kind: 'lost', error };
         isLost = true;
       }
-      await clock.sleep(intervalMs, ended);
+      await clock.sleep(intervalMs, stopSignal);
     }
   } catch (error) {
     if (until.aborted && !signal.aborted) return;
@@ -83,7 +83,7 @@ export async function* watchStatus(
  * Adds a timeout to a check. It fails like an unavailable engine, because an engine that hangs would block the watch
  * without any message.
  */
-async function withTimeout<T>(look: Promise<T>, timeoutMs: number, ended: AbortSignal): Promise<T> {
+async function withTimeout<T>(work: Promise<T>, timeoutMs: number, stopSignal: AbortSignal): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<never>((_, reject) => {
     const message = `The engine has not answered for ${formatDurationMs(timeoutMs)}`;
@@ -93,7 +93,7 @@ async function withTimeout<T>(look: Promise<T>, timeoutMs: number, ended: AbortS
     );
   });
   try {
-    return await unlessAborted(Promise.race([look, timeout]), ended);
+    return await unlessAborted(Promise.race([work, timeout]), stopSignal);
   } finally {
     clearTimeout(timer);
   }
