@@ -8,14 +8,14 @@ import type { MemberView } from './member-view.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
-/** Longer than an election in a healthy ensemble takes. */
+/** An election in a healthy ensemble takes less than this. */
 const ELECTION_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 const STEP_NAME = 'wait until the election is over';
 
 /**
- * Returns the members' proven state as soon as no election is running, but after ten seconds at the latest. During an
- * election no member serves clients, so a healthy ensemble would look as if it had no quorum to lose.
+ * Returns the members' verified state as soon as no election is running, or after ten seconds at the latest. During an
+ * election no member serves clients, so a healthy ensemble would look as if it had already lost its quorum.
  */
 export async function viewAfterElection(
   engine: Engine,
@@ -37,7 +37,7 @@ export async function viewAfterElection(
   return verifyMembers(engine, last, probe);
 }
 
-/** Whether enough voting members answer for a quorum, but have not formed one yet. */
+/** Returns whether enough voting members respond to form a quorum, but have not formed one yet. */
 export function isElecting(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ health }) => health.role === 'participant');
   const responding = voters.filter(

@@ -16,12 +16,12 @@ import { watchCrashes } from './crash-watch.js';
 import { evaluateReadiness, type ReadinessCriteria, type MemberCause, type ReadinessResult } from './readiness.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 
-/** By default, past crashes do not count. */
+/** The options of a wait. Its default `level` is `same-data`, so past crashes do not count. */
 export interface AwaitOptions extends ReadinessCriteria {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   readonly probe: ServerProbe;
-  /** Also wait for members that are stopped or missing, because another process may start or recreate them. */
+  /** Whether to keep waiting for stopped or missing members, because another process may start or recreate them. */
   readonly untilStarted?: boolean;
   /** Called with the causes after every check that finds the ensemble not ready. */
   onWait?(readiness: ReadinessResult): void;
@@ -35,22 +35,22 @@ export interface AwaitResult {
 }
 
 /**
- * Check often at first, when the ensemble is likely to become ready soon. Each query adds a line to the servers' logs,
- * so check less often later.
+ * Returns the pause between two polls. It is short at first, when the ensemble is likely to become ready soon, and
+ * longer later, because each query adds a line to the servers' logs.
  */
 const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 40 : 250);
-/** A question over TLS costs a starting server 25 times as much. */
+/** The pause between polls over TLS, which cost a starting server 25 times as much CPU time as plain ones. */
 const TLS_INTERVAL_MS = 200;
-/** How often to ask the engine whether the containers still run. */
+/** How often zkd queries the engine to see whether the containers are still running. */
 const OBSERVE_INTERVAL_MS = 1000;
 /** The number of failed verifications after which zkd verifies only once a second, because each one writes. */
 const MAX_QUICK_VERIFICATIONS = 5;
 
 /**
- * Waits until all is ready, a member is in a crash loop (and crashes once more during the wait), containers have exited
- * or disappeared, or the time is up. None of these throws an error. Starting servers need the CPU, so zkd queries as
- * little as possible: until all members serve, it sends one four-letter word to those that do not, and rarely asks the
- * engine.
+ * Waits until the members are ready, a member is in a crash loop (and crashes once more during the wait), containers
+ * have exited or disappeared, or the timeout expires. None of these outcomes throws an error.
+ * Starting servers need the CPU, so zkd queries as little as possible: until all members serve, it sends one
+ * four-letter word to those that do not, and rarely queries the engine.
  */
 export async function awaitReady(engine: Engine, first: ObservedEnsemble, options: AwaitOptions): Promise<AwaitResult> {
   const poller = new ReadinessPoller(engine, first, options);
@@ -182,7 +182,7 @@ async function areAllServing(
   serving: Set<number>,
   { probe, signal, only }: AwaitOptions,
 ): Promise<boolean> {
-  // A slower member is left to the full check, which is due by then.
+  // If a member takes longer than this to respond, the full check is due anyway.
   const probeOptions = { probe, timeoutMs: OBSERVE_INTERVAL_MS, signal };
   const pending = membersOf(observed).filter(({ id }) => !serving.has(id) && (!only || only.includes(id)));
   await Promise.all(
@@ -194,7 +194,7 @@ async function areAllServing(
   return pending.every(({ id }) => serving.has(id));
 }
 
-/** Whether containers are being removed by someone else. Waiting longer would not help. */
+/** Returns whether another process is removing the containers, in which case waiting longer would not help. */
 function isBeingRemoved(observed: ObservedEnsemble, only: readonly number[] | undefined): boolean {
   const expectedIds = only ?? membersOf(observed).map(({ id }) => id);
   const onLostHosts = findLostHosts(observed).map(({ member }) => member.id);

@@ -16,19 +16,23 @@ export interface BackupMember {
   readonly id: number;
   readonly containerId: string;
   readonly record: EnsembleRecord;
-  /** The version of ZooKeeper it runs. */
+  /** The member's ZooKeeper version. */
   readonly version: string | null;
-  /** Its last transaction. All that was acknowledged before the search is at or before it. */
+  /** The member's last zxid. Every write that was acknowledged before the search has this zxid or a lower one. */
   readonly zxid: bigint;
-  /** It has the majority's data, but has logged transactions with the digests of a leader that had other data. */
+  /**
+   * Whether the member has the majority's data, but logged transactions with the digests of a leader that had different
+   * data.
+   */
   readonly hasDisputedDigests: boolean;
 }
 
 export type BackupMemberOptions = Pick<ActionContext, 'probe' | 'observer' | 'signal'>;
 
 /**
- * Returns the members that have every acknowledged write, the leader last, because it has more to do. Rejects with
- * `not-found` if the ensemble does not exist, and with `zookeeper-unavailable` if no member is proven to have them.
+ * Returns the members that have every acknowledged write. The leader comes last, because it is the busiest. Rejects
+ * with `not-found` if the ensemble does not exist, and with `zookeeper-unavailable` if no member can be verified to
+ * have all writes.
  */
 export async function findBackupMembers(
   engine: Engine,

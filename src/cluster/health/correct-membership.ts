@@ -1,7 +1,6 @@
 /**
- * Corrects an ensemble's record by the list of servers that its leader uses. They differ after
- * `docker volume prune`, which up to Docker 22 removes the volume with the record of a change of size, and after a
- * `reconfig` by hand.
+ * Corrects an ensemble's record with the list of servers that its leader uses. The two differ after a manual
+ * `reconfig`, and after `docker volume prune`, which up to Docker 22 removes the volume that records a resize.
  */
 import type { Engine } from '../../engine/index.js';
 import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
@@ -11,8 +10,8 @@ import { viewMembers, type ViewOptions } from './view.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 /**
- * Members without a container that the servers do not list have left. Servers that are listed, and that the record does
- * not know, have to leave. Without a leader nothing is corrected.
+ * Returns the ensemble with a corrected record. A member counts as leaving if it has no container and is not in the
+ * leader's list, or if it is in that list but not in the record. Without a leader, nothing is corrected.
  */
 export async function correctMembership(
   engine: Engine,

@@ -7,9 +7,9 @@ import { isCrashLoop } from './problems/container-problems.js';
 import type { MemberView } from './member-view.js';
 
 /**
- * Returns a function that tells, at every check, whether a member keeps crashing: it is in a crash loop and has
- * restarted again since the first check. Failures from before the wait do not count, because their cause may be fixed;
- * for example, the disk may have space again.
+ * Returns a function that reports, at every check, whether a member keeps crashing: it is in a crash loop and has
+ * restarted again since the first check. Earlier failures do not count, because their cause may have been fixed. For
+ * example, the disk may have free space again.
  */
 export function watchCrashes({ members }: Pick<ObservedEnsemble, 'members'>): (member: MemberView) => boolean {
   const initialRestarts = new Map(

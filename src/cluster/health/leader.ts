@@ -1,9 +1,11 @@
-/** Decides who leads. A leader that was paused or cut off still says so while the others have a new one. Pure. */
+/**
+ * Determines the leader. A paused or partitioned leader still claims that role after the others elect a new one. Pure.
+ */
 import { quorumOf } from '../model/members.js';
 import { effectiveEpoch } from '../observe/servers/probe-member.js';
 import { hasRoundTrip, isVoter, type MemberView } from './member-view.js';
 
-/** Of the members that say that they lead, the one with the highest epoch. */
+/** Returns the member with the highest epoch among those that claim to be the leader. */
 export function findClaimedLeader(members: readonly MemberView[]): MemberView | undefined {
   const modes = members.filter(({ change }) => !change).length > 1 ? ['leader'] : ['leader', 'standalone'];
   const claiming = members.filter(({ health }) => modes.includes(health.status?.mode ?? ''));
@@ -11,8 +13,8 @@ export function findClaimedLeader(members: readonly MemberView[]): MemberView | 
 }
 
 /**
- * That member, if a majority follows it. A write in its epoch proves this. Where none was tried, it is enough that no
- * majority says otherwise.
+ * Returns the claimed leader if a majority follows it, which a successful write in its epoch confirms. If no write was
+ * attempted, it is enough that no majority is in a later epoch.
  */
 export function findLeader(members: readonly MemberView[]): MemberView | undefined {
   const claimant = findClaimedLeader(members);

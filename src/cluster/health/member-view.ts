@@ -1,24 +1,24 @@
-/** What is known of one member, and what can be wrong with it. */
+/** Defines the facts that zkd collects about one member. */
 import type { RoundTrip } from '../../zookeeper/index.js';
 import type { MemberHealth } from '../observe/servers/probe-member.js';
 import type { LogFinding } from './log/analyze.js';
 import type { ObservedMember } from '../observe/observe.js';
 
-/** What the engine knows about a member in trouble. It is read only when needed. */
+/** The facts from the log and files of an unhealthy member. They are read only when needed. */
 export interface Evidence {
   /** The last log lines, oldest first. */
   readonly logTail: readonly string[];
-  /** The last lines before the engine restarted it. */
+  /** The last log lines before the engine restarted the container. */
   readonly lastCrash?: readonly string[];
-  /** What the table of log patterns finds in all lines that were read. */
+  /** What the log patterns found in all the lines that were read. */
   readonly findings?: readonly LogFinding[];
-  /** Content of /data/myid. */
+  /** The content of /data/myid. */
   readonly myid: string | null;
-  /** The server has just turned a connection away, because it has too many. */
+  /** Whether the server has just rejected a connection because it has too many. */
   readonly isAtConnectionLimit?: boolean;
-  /** Its data volumes have room again. */
+  /** Whether the data volumes have free space again after a full disk. */
   readonly hasFreeSpace?: boolean;
-  /** The files of its data are gone. */
+  /** Whether the member's data files are missing. */
   readonly isEmptied?: boolean;
 }
 
@@ -31,29 +31,31 @@ export interface Digest {
 export interface MemberView {
   readonly id: number;
   readonly health: MemberHealth;
-  /** Undefined if there is no container. */
+  /** The member's container, or undefined if it has none. */
   readonly observed: ObservedMember | undefined;
   /** Whether the container is attached to the ensemble's network. */
   readonly isAttached: boolean;
   readonly otherNetworks?: readonly string[];
-  /** Why zkd cannot reach it; null if it can. */
+  /** Why zkd cannot reach the member, or null if it can. */
   readonly unreachableReason: string | null;
-  /** Set while a change of the ensemble's size is not finished. The member may lead, but the others do not need it. */
+  /** The member's part in an unfinished resize. It may be the leader, but the others do not depend on it. */
   readonly change?: 'joining' | 'leaving';
-  /** Undefined if none was tried. */
+  /** The result of a write through the member, or undefined if none was attempted. */
   readonly roundTrip?: RoundTrip;
-  /** Its count of digest mismatches grows with each write. An old count may be from a leader that is gone. */
+  /** Whether its digest mismatch count grows with each write. A constant count may date from a former leader. */
   readonly isMismatching?: boolean;
-  /** Its number of znodes, if that certainly belongs to the zxid in its status. */
+  /** The number of znodes, if it is known to correspond to the zxid in the member's status. */
   readonly znodes?: number;
-  /** Read only while members differ. */
+  /** A recent digest of the member's tree. It is read only if the members' data differs. */
   readonly digest?: Digest;
-  /** While members differ: it has received a leader's whole tree since they last agreed. */
+  /** Whether it has received a full snapshot since the members last agreed. Set only if their data differs. */
   readonly isFreshCopy?: boolean;
-  /** Where the round trip has reached it, as `host:port`. */
+  /** The address that the round trip used, as `host:port`. */
   readonly address?: string;
   readonly evidence?: Evidence;
-  /** Set if it is known by its address only. `uncheckedCount`: how many members of its ensemble were not asked. */
+  /**
+   * Set if the member is known only by its address. `uncheckedCount` is the number of its peers that were not queried.
+   */
   readonly external?: { readonly uncheckedCount: number };
 }
 
@@ -61,10 +63,10 @@ export const isVoter = ({ health }: MemberView): boolean => health.role === 'par
 
 export const hasRoundTrip = ({ roundTrip }: MemberView): boolean => roundTrip?.outcome === 'done';
 
-/** Whether a probe got no answer in time. That says nothing about the quorum: the member may only be busy. */
+/** Returns whether a probe timed out. That does not mean that the quorum is lost: the member may only be busy. */
 export const hasTimedOut = ({ health, roundTrip }: MemberView): boolean =>
   health.probeFailure === 'silent' || roundTrip?.outcome === 'silent';
 
-/** Whether it could not be checked because it takes no further connection. That is no fault. */
+/** Returns whether a member could not be checked because it accepts no more connections. That is not a fault. */
 export const isAtConnectionLimit = ({ evidence, health, roundTrip }: MemberView): boolean =>
   evidence?.isAtConnectionLimit === true && (health.probeFailure === 'closed' || roundTrip?.outcome === 'closed');

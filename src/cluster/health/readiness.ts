@@ -1,4 +1,4 @@
-/** The one judgement of an ensemble's health, from which all commands and guards take their answers. Pure. */
+/** Evaluates the health of an ensemble. All commands and guards use this one evaluation. Pure. */
 import { findCrashProblem } from './problems/container-problems.js';
 import { compareData, type Dispute } from './problems/data-agreement.js';
 import { effectiveEpoch, hasBadCertificate } from '../observe/servers/probe-member.js';
@@ -12,14 +12,14 @@ export interface MemberCause {
   readonly cause: string;
 }
 
-/** Null stands for "zkd cannot know". */
+/** The evaluation of one member. A null field means that zkd cannot know. */
 export interface MemberEvaluation {
   readonly id: number;
-  /** It takes clients. */
+  /** Whether the member accepts clients. */
   readonly serves: boolean | null;
-  /** A write through it has just been committed by the leader. */
+  /** Whether the leader has just committed a write through the member. */
   readonly inSync: boolean | null;
-  /** It has the data that a majority has. */
+  /** Whether the member has the same data as the majority. */
   readonly sameData: boolean | null;
   readonly problem: Problem | undefined;
 }
@@ -33,9 +33,9 @@ export interface ReadinessResult {
 }
 
 export interface ReadinessCriteria {
-  /** What the members have to be; each includes the ones before. Repairs ask for less, so that they are not blocked. */
+  /** The required level. Each level includes the previous ones. Repairs require less, so that they are not blocked. */
   readonly level?: 'in-sync' | 'same-data' | 'stable';
-  /** Only these members count for `ready` and `causes`; all if absent. */
+  /** The members that count for `ready` and `causes`. The default is all members. */
   readonly only?: readonly number[] | undefined;
 }
 
@@ -83,11 +83,11 @@ function isInSync(member: MemberView, leader: MemberView | undefined, all: reado
   if (!hasRoundTrip(member) || servesClients(member) === false) return false;
   if (member === leader) return true;
   if (health.status?.mode === 'leader' || (health.status?.mode === 'standalone' && all.length > 1)) return false;
-  // The write proves that there is a leader, also if that one or this member hides its status.
+  // The write shows that there is a leader, even if the leader or this member does not report its status.
   return !leader || health.epoch === null || effectiveEpoch(leader.health, health) === leader.health.epoch;
 }
 
-/** A running server that zkd cannot ask may serve others. */
+/** Returns whether a member serves clients, or null if zkd cannot query a server that may be serving others. */
 function servesClients(member: MemberView): boolean | null {
   const { health, observed, isAttached, unreachableReason, otherNetworks = [] } = member;
   if (health.status) return health.status.mode !== null;

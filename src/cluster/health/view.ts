@@ -12,11 +12,11 @@ import type { MemberView } from './member-view.js';
 import { membershipOf, desiredMember, desiredMembers, type MemberEntry, type DesiredMember } from '../model/members.js';
 import { ensembleReachability, addressOf } from '../observe/addresses.js';
 
-/** Timeout for the answer to a four-letter word. */
+/** The timeout for the response to a four-letter word. */
 export const PROBE_TIMEOUT_MS = 2000;
 /**
- * The same for a member that does not run as far as the swarm knows, for example because its host is lost. It may serve
- * nevertheless, so it is asked, but nothing waits long for it.
+ * The probe timeout for a member that the swarm reports as not running, for example because its host is lost. The
+ * member may still be serving, so zkd queries it, but does not wait long.
  */
 const LOST_MEMBER_TIMEOUT_MS = 500;
 
@@ -33,7 +33,7 @@ export interface ViewOptions {
 
 type ProbeCandidate = DesiredMember & Pick<MemberView, 'change'>;
 
-/** The members, and running ones that an unfinished change of the ensemble's size adds or removes. */
+/** Returns the members, including running ones that an unfinished resize adds or removes. */
 function membersToProbe(observed: ObservedEnsemble): ProbeCandidate[] {
   const { record } = observed;
   if (!record) return [];
@@ -47,7 +47,7 @@ function membersToProbe(observed: ObservedEnsemble): ProbeCandidate[] {
   return [...members, ...selectChanging(joining, 'joining'), ...selectChanging(leaving, 'leaving')];
 }
 
-/** Asks every member whose container is running and reachable what it says of itself. `proveMembers` checks that. */
+/** Queries the state of every member that is running and reachable. `verifyMembers` verifies what they report. */
 export async function viewMembers(
   engine: Engine,
   observed: ObservedEnsemble,

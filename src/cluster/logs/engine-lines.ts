@@ -1,4 +1,4 @@
-/** What the engine has seen happen to the members, as lines beside those of their logs. */
+/** Turns the engine's events for the members into lines that are shown together with their logs. */
 import type { Engine, EngineEvent } from '../../engine/index.js';
 import { readPartition } from '../model/fault.js';
 import { containerName, partitionContainerName, LABEL } from '../model/names.js';
@@ -6,14 +6,17 @@ import { containerName, partitionContainerName, LABEL } from '../model/names.js'
 export interface EngineLine {
   readonly time: string;
   readonly member: number;
-  /** `fault`: a member is taken away, by any hand. */
+  /** `fault` means that a member was stopped, paused or cut off, whether by zkd or by something else. */
   readonly kind: 'fault' | 'container';
   readonly text: string;
 }
 
 const SIGNAL_TEXTS: Readonly<Record<string, string>> = { 9: 'killed', 15: 'asked to stop' };
 
-/** Without `until` it goes on until the signal aborts. An engine remembers only its last events. */
+/**
+ * Yields the events of an ensemble. Without `until`, it continues until `signal` aborts. Engines keep only recent
+ * events.
+ */
 export async function* readEngineLines(
   engine: Engine,
   name: string,
@@ -27,7 +30,7 @@ export async function* readEngineLines(
   }
 }
 
-/** The engine's time, in the form of its logs. */
+/** Returns the engine's current time, in the format of its log timestamps. */
 export const readEngineTime = async (engine: Engine): Promise<string> =>
   new Date(await engine.readClock()).toISOString().replace('Z', '000000Z');
 

@@ -1,6 +1,6 @@
 /**
- * Manages the folder of an export. It is used only if it is empty or contains nothing but an earlier export, is
- * readable only by its owner, and is emptied again if the export fails.
+ * Manages the folder of an export. The folder must be empty or contain only an earlier export. It is readable only by
+ * its owner, and is emptied again if the export fails.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Written last. Its presence marks a folder as an export. */
+/** The file that marks a folder as an export. It is written last. */
 export const INDEX_FILE = 'export.json';
 const INDEX_KEY = 'zkdExport';
 /** All file names that an export may use. */
@@ -93,7 +93,7 @@ export class ExportFolder {
   async discard(): Promise<void> {
     const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
     for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
-    // Others may have put files into a parent by now.
+    // Other processes may have put files into a parent folder by now.
     for (const created of this.#createdFolders)
       await rmdir(created).catch(ignoreError('A folder that is not empty is kept'));
   }

@@ -26,7 +26,7 @@ import type { ActionContext } from '../../action-context.js';
 export interface ExportRequest {
   readonly name: string;
   readonly directory: string;
-  /** Only these members; all when empty. */
+  /** The members to export. An empty list means all members. */
   readonly members: readonly number[];
   readonly tail?: number | undefined;
   readonly since?: string | undefined;
@@ -45,7 +45,7 @@ export interface ExportGap {
 
 export interface ExportResult {
   readonly dir: string;
-  /** Relative to the folder, sorted. Empty in a dry run. */
+  /** The written files, relative to the folder and sorted. Empty in a dry run. */
   readonly files: readonly string[];
   readonly missing: readonly ExportGap[];
   readonly dryRun: boolean;
@@ -234,7 +234,7 @@ async function awaitAll(work: readonly Promise<void>[]): Promise<void> {
 
 type ConfigurationFiles = ReadonlyMap<string, Buffer>;
 
-/** The credential in plain text, and its digest. */
+/** Returns the super user's credential and its digest. */
 function findSecrets(files: ConfigurationFiles | undefined): string[] {
   const credential = files?.get(CREDENTIAL_FILE)?.toString('utf8');
   const digest = parseProperties(files?.get(ZOO_CFG)?.toString('utf8') ?? '').get(SUPER_DIGEST);

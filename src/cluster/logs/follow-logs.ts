@@ -23,15 +23,15 @@ export interface FollowOptions {
   readonly onEngineAvailability: (isAvailable: boolean) => void;
 }
 
-/** Minimum time between two checks, so that a container that exits at once is not read in a tight loop. */
+/** The minimum time between two polls, so that a container that exits immediately is not read in a tight loop. */
 const MIN_POLL_INTERVAL_MS = 100;
-/** Maximum time between two checks. */
+/** The maximum time between two polls. */
 const MAX_POLL_INTERVAL_MS = 5000;
-/** Time between two attempts to reach an unavailable engine. */
+/** The time between two attempts to reach an unavailable engine. */
 const RECONNECT_INTERVAL_MS = 1000;
 /**
- * The ensemble counts as removed after this time without any container, so that following continues through a `down`
- * with an `up` right after it.
+ * The ensemble counts as removed after this time without any container. The delay keeps the logs streaming through a
+ * `down` that is immediately followed by an `up`.
  */
 const REMOVED_AFTER_MS = 5000;
 /** Reading a log may fail while its container is removed. This many failures in a row are reported as an error. */
@@ -103,7 +103,7 @@ export class LogFollower {
     }
   }
 
-  /** Lists the ensemble's containers; undefined while the engine is unavailable. */
+  /** Lists the ensemble's containers. Returns undefined while the engine is unavailable. */
   async #listContainers(): Promise<ContainerSummary[] | undefined> {
     const { engine, name } = this.#options;
     try {
@@ -196,7 +196,7 @@ export class LogFollower {
     this.#interruptWait();
   }
 
-  /** Waits until something has changed, at least MIN_POLL_INTERVAL_MS and at most `maxMs`. */
+  /** Waits until something has changed, for at least `MIN_POLL_INTERVAL_MS` and at most `maxMs`. */
   async #waitForChange(maxMs: number): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#stop;

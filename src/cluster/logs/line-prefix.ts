@@ -5,7 +5,7 @@ import { TIMESTAMP } from './log-time.js';
 export interface UnwrappedLine {
   /** The pod, container or unit, if the line names one. */
   readonly source: string | undefined;
-  /** When the line was collected, if it has that time. */
+  /** The time at which the line was collected, if a prefix contains it. */
   readonly timestamp: string | undefined;
   /** The line as the program wrote it, without colours. */
   readonly line: string;
@@ -14,7 +14,7 @@ export interface UnwrappedLine {
 const ENGINE_TIME = String.raw`(?<timestamp>\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{4,9}(?:Z|[+-]\d\d:\d\d))`;
 const JOURNAL_TIME = String.raw`(?:(?<timestamp>${TIMESTAMP})|\p{L}{3,4}\.? [ \d]\d \d\d:\d\d:\d\d(?:\.\d+)?)`;
 
-/** They are tried in this order, and a line may have several. */
+/** The known prefixes, in the order in which they are removed. A line may have several. */
 const PREFIXES: readonly RegExp[] = [
   // journalctl and syslog
   new RegExp(String.raw`^${JOURNAL_TIME} (?<source>(?![A-Z]{4,5} )[\w.-]+ [\w.@/()-]+)\[\d+\]:(?: |$)`, 'u'),

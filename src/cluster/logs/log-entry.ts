@@ -2,10 +2,10 @@
 import { TIMESTAMP } from './log-time.js';
 
 export interface LogEntry {
-  /** As the server wrote it. Empty if the layout has none. */
+  /** The timestamp as the server wrote it, or an empty string if the layout has none. */
   readonly timestamp: string;
   readonly level: string;
-  /** Empty if the layout has none. Confluent's has none. */
+  /** The name of the thread, or an empty string if the layout has none, like Confluent's. */
   readonly thread: string;
   /** The class that logged the line, in full or abbreviated. */
   readonly logger: string;
@@ -20,10 +20,12 @@ const LOGGER = String.raw`(?<logger>\w+\.[\w.$]+)`;
 
 const GROUP_NAME = /(?<=\()\?<(\w+)>/g;
 
-/** Replaces the names of the groups by numbers, because an object of named groups for each line is slow. */
+/**
+ * Compiles a layout with numbered instead of named groups, because creating an object of groups for each line is slow.
+ */
 function compileLayout(source: string) {
   const names = Array.from(source.matchAll(GROUP_NAME), ([, name]) => name);
-  // A field that the layout lacks gets the empty group at the end.
+  // A field that is missing from the layout maps to the empty group at the end.
   const groupOf = (name: string): number => 1 + (names.includes(name) ? names.indexOf(name) : names.length);
   return {
     pattern: new RegExp(`^${source.replace(GROUP_NAME, '')}()$`, 's'),
@@ -36,7 +38,7 @@ function compileLayout(source: string) {
   };
 }
 
-/** Each group that captures must have a name. */
+/** The known log layouts. Every capturing group must have a name. */
 const LAYOUTS = [
   // Apache, the official image and Bitnami; Debian omits the id
   String.raw`${TIME} (?:\[myid:(?<myid>[^\]]*)\] )?- ${LEVEL} +\[(?<thread>.*?)(?::(?<logger>[\w.$?]+)@[\d?-]+)?\] - (?<message>.*)`,
@@ -52,10 +54,12 @@ const LAYOUTS = [
 
 const NUMBER = /^\d+$/;
 const ID_IN_THREAD = /^\w+\[myid=(\d+)\]/;
-/** It matches only at the start of a message, because clients can get their texts into a log. */
+/** Matches the server's id only at the start of a message, because clients can inject text into a log. */
 const ID_IN_MESSAGE = /^(?:New election\. My id = +|Starting quorum peer, myid=)(\d+)/;
 
-/** Returns undefined for other lines, such as those of a stack trace or a start script. */
+/**
+ * Parses a log line. Returns undefined if it has no known layout, like the lines of a stack trace or a start script.
+ */
 export function parseLogEntry(line: string): LogEntry | undefined {
   for (const layout of LAYOUTS) {
     const fields = layout.pattern.exec(line);
@@ -73,7 +77,7 @@ export function parseLogEntry(line: string): LogEntry | undefined {
 }
 
 const SERVER_PACKAGE = /\bo(?:rg)?\.a(?:pache)?\.z(?:ookeeper)?\.s(?:erver)?\./;
-/** Before 3.8, the usual layout has no package. */
+/** Matches the server's classes by name, because the usual layout before 3.8 omits the package. */
 const SERVER_CLASS =
   /^(?:Quorum|Leader|Learner|Follower|Observer|FastLeaderElection|ZooKeeperServer|N(?:IO|etty)ServerCnxn|File(?:Txn|Snap)|SessionTrackerImpl|(?:Prep|Sync|Final)RequestProcessor|DatadirCleanupManager|PurgeTxnLog)/;
 

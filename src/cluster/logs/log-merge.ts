@@ -66,7 +66,7 @@ export async function* inBatches<T extends LogLine>(
 export class LogPosition {
   #time: string | undefined;
   #seen = 0;
-  /** Number of lines with the latest time that will be read again and must be skipped. */
+  /** The number of lines with the latest time that will be read again and must be skipped. */
   #toSkip = 0;
 
   /**
@@ -77,7 +77,7 @@ export class LogPosition {
     return this.#time;
   }
 
-  /** Must be called before the log is read again. */
+  /** Prepares to skip the lines that were already seen. Call this before reading the log again. */
   reopen(): void {
     this.#toSkip = this.#seen;
   }

@@ -10,7 +10,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface QueueOptions {
   readonly clock: Clock;
   readonly windowMs: number;
-  /** Number of characters in the queue from which {@link LogQueue.put} waits. */
+  /** The number of queued characters at which {@link LogQueue.put} starts to wait. */
   readonly capacity: number;
 }
 

@@ -1,6 +1,8 @@
 /** Parses the timestamps of logs. Pure. */
 
-/** The source of a pattern, without groups. It matches ISO 8601, also with the space and the comma of log4j. */
+/**
+ * The source of a pattern without groups that matches ISO 8601 timestamps, including log4j's with a space and a comma.
+ */
 export const TIMESTAMP = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)?`;
 
 const TIMESTAMP_PARTS = /^(.{10}).(.{8})(?:[.,](\d+))?(.*)$/;
@@ -8,14 +10,14 @@ const TIMESTAMP_PARTS = /^(.{10}).(.{8})(?:[.,](\d+))?(.*)$/;
 const ZONE_STEP_MS = 15 * 60_000;
 
 export interface LogTime {
-  /** In the format of the engine's logs, so that times can be compared as strings. */
+  /** The time in the format of the engine's logs, so that times can be compared as strings. */
   readonly time: string;
-  /** If false, the log's local time was taken for UTC. */
+  /** Whether the timestamp had a time zone. If not, it was interpreted as UTC. */
   readonly hasZone: boolean;
   readonly hasFraction: boolean;
 }
 
-/** Returns undefined for a date that does not exist. */
+/** Parses a timestamp. Returns undefined if it is missing or is not a valid date. */
 export function parseLogTime(timestamp: string | undefined): LogTime | undefined {
   const [, date, clock, fraction = '', zone = ''] = TIMESTAMP_PARTS.exec(timestamp ?? '') ?? [];
   if (date === undefined) return undefined;

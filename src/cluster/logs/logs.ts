@@ -15,12 +15,12 @@ import type { ActionContext } from '../../action-context.js';
 
 export interface LogsRequest {
   readonly name: string;
-  /** Only these members; all when empty. */
+  /** The members whose logs are read. An empty list means all members. */
   readonly members: readonly number[];
   readonly follow: boolean;
-  /** The last N lines of each member; all when absent. */
+  /** The number of lines to read from the end of each log. The default is all lines. */
   readonly tail?: number | undefined;
-  /** ISO-8601, UTC: lines of that time and later. */
+  /** The time of the earliest lines to read, in ISO 8601 format and UTC. */
   readonly since?: string | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly clock?: Clock;
 }
 
-/** Number of characters per batch. */
+/** The approximate number of characters in a batch. */
 const BATCH_CHARS = 64 * 1024;
 const QUEUE_CAPACITY = MIB;
 /** Lines that arrive within this time are sorted. */
@@ -96,7 +96,7 @@ async function* readExistingLog(
   { engine, signal }: LogsContext,
 ): AsyncGenerator<MemberLine, void, undefined> {
   if (tail === 0 && !follow) return;
-  // With `tail` 0, still read the last line, without showing it: its time tells where to continue.
+  // With `tail` 0, the last line is read but not shown, because following continues from its time.
   const options = {
     signal,
     ...(since !== undefined && { since }),
@@ -105,7 +105,7 @@ async function* readExistingLog(
   try {
     for await (const line of engine.logs(container.id, options)) {
       position?.isNew(line);
-      // Field by field: over a full log, a spread is much slower.
+      // The fields are copied one by one, because a spread is much slower on a large log.
       if (tail !== 0) yield { time: line.time, stream: line.stream, line: line.line, member: id };
     }
   } catch (error) {

@@ -11,7 +11,7 @@ export const EVENTS_FILE = 'events.txt';
 export const formatEngineLine = ({ time, member, kind, text }: EngineLine): string =>
   `${time} ${member} ${kind} ${text}\n`;
 
-/** Earlier releases have exported none. */
+/** Reads the engine's events. Returns none if the export has no such file, or with a warning if it cannot be read. */
 export async function readExportedEvents(folder: string, warn: (text: string) => void): Promise<EngineLine[]> {
   let content: string;
   try {
@@ -30,7 +30,7 @@ export async function readExportedEvents(folder: string, warn: (text: string) =>
   }));
 }
 
-/** One member after the other. */
+/** Yields the log lines in batches, one member after another. A log that cannot be read causes a warning. */
 export async function* readExportedLogs(
   folder: string,
   warn: (text: string) => void,

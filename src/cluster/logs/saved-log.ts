@@ -9,11 +9,11 @@ import { MIB } from '../../runtime/bytes.js';
 
 export interface SavedLine {
   /**
-   * In the format of the engine's logs. A line without a time, as in a stack trace, has that of the line before it.
-   * Undefined before the first time.
+   * The time in the format of the engine's logs. A line without one, as in a stack trace, gets the time of the previous
+   * line. Undefined before the first timestamp.
    */
   readonly time: string | undefined;
-  /** As the server wrote it: without prefixes and colours. */
+  /** The line as the server wrote it, without prefixes and colours. */
   readonly line: string;
 }
 
@@ -25,7 +25,7 @@ export interface SavedSource {
   readonly isZooKeeper: boolean;
   /** The ids that the server reports as its own. There are several if logs were joined without prefixes. */
   readonly memberIds: readonly number[];
-  /** If false, at least one time is a local time that was taken for UTC. */
+  /** Whether all timestamps have a time zone. Those without one are interpreted as UTC. */
   readonly hasTimeZone: boolean;
   /** The last lines, oldest first. Blank lines are left out. */
   readonly lines: readonly SavedLine[];
@@ -35,7 +35,7 @@ export interface SavedSource {
 
 export interface SavedLogOptions {
   readonly stdin: InputChunks;
-  /** If false, `lines` stays empty. For callers that need only `onLine`. */
+  /** Whether to fill `lines`. Callers that need only `onLine` can turn it off. */
   readonly keepsLines?: boolean;
   /** Receives every line, including those that are not kept. `source` describes the log up to this line. */
   readonly onLine?: (line: SavedLine, source: SavedSource, entry: LogEntry | undefined) => void;
@@ -45,12 +45,12 @@ const MAX_SOURCES = 1000;
 /** Limits for the kept lines, in characters. */
 const MAX_SOURCE_CHARS = 8 * MIB;
 const MAX_FILE_CHARS = 32 * MIB;
-/** What a kept line costs besides its text. */
+/** The memory that a kept line needs in addition to its text. */
 const LINE_OVERHEAD = 100;
 /** `tail` and `head` print this before each of several files. */
 const FILE_HEADING = /^==> (.+) <==$/;
 
-/** Names the file at the start of an error message. */
+/** Returns the name of a log file, worded for the start of an error message. */
 export const describeSavedLog = (file: string): string => (file === '-' ? 'The log on stdin' : `The log ${file}`);
 
 /**
@@ -112,7 +112,7 @@ class Source implements SavedSource {
     return added;
   }
 
-  /** Drops the oldest quarter at once, because dropping single lines would move all others each time. */
+  /** Drops the oldest quarter of the lines if they exceed the size. Dropping single lines would be too slow. */
   limitSize(maxSize: number): void {
     if (this.#size <= maxSize) return;
     const dropped = this.lines.splice(0, Math.ceil(this.lines.length / 4));

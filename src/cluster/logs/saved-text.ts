@@ -5,7 +5,7 @@ import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
 import { splitLines, detectUtf16 } from '../../runtime/text/decode-text.js';
 
-/** The rest of a longer line is dropped. */
+/** Longer lines are truncated to this length. */
 const MAX_LINE_LENGTH = 16 * 1024;
 /** The format is detected from this many bytes. */
 const HEAD_BYTES = 4096;

@@ -1,4 +1,4 @@
-/** `trace --log`: the timeline of saved logs. */
+/** `trace --log`: builds a timeline from saved logs. */
 import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { formatMemberIds } from '../model/members.js';
@@ -13,7 +13,7 @@ interface SavedTraceRequest {
   readonly stdin: InputChunks;
 }
 
-/** The steps of one log that are kept in memory. */
+/** The maximum number of steps of one log that are kept in memory. */
 const MAX_STEPS = 100_000;
 
 /** Collects the steps of one server's log. */
@@ -46,7 +46,9 @@ interface MemberLog {
   readonly log: ServerLog;
 }
 
-/** Rejects with `usage` if a file cannot be read or is not a server's log, and if no log can be traced. */
+/**
+ * Shows the timeline. Rejects with `usage` if a file is unreadable or not a server's log, or if no log can be traced.
+ */
 export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest, output: TraceOutput): Promise<void> {
   const logs: ServerLog[] = [];
   for (const file of new Set(files)) logs.push(...(await readServerLogs(file, stdin)));
@@ -82,7 +84,7 @@ async function readServerLogs(file: string, stdin: InputChunks): Promise<ServerL
   return servers;
 }
 
-/** Returns the id of the member, or the reason why its log has no place on a timeline. */
+/** Returns the id of the member, or the reason why its log cannot be placed on a timeline. */
 function identifyMember({ source, firstTime }: ServerLog): number | string {
   const [id, ...others] = source.memberIds;
   if (id === undefined) return "does not show the server's id, so it is of a standalone server or has no election";

@@ -1,4 +1,4 @@
-/** `trace`: one timeline of what the members' logs and the engine's events show of elections and Zab. */
+/** `trace`: builds one timeline of elections and Zab phases from the members' logs and the engine's events. */
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { compare } from '../../runtime/compare.js';
 import { readEngineTime, readEngineLines, type EngineLine } from './engine-lines.js';
@@ -10,7 +10,7 @@ import { ZabReader, type ZabStep } from './zab-reader.js';
 
 export interface TraceEvent {
   readonly time: string;
-  /** Since the last fault that the engine remembers; null without one in the ten minutes before. */
+  /** The time since the last fault that the engine reports, or null if there was none in the previous ten minutes. */
   readonly afterMs: number | null;
   readonly member: number;
   readonly kind: ZabStep['kind'] | EngineLine['kind'] | 'log';
@@ -48,7 +48,7 @@ export class Timeline {
     }
   }
 
-  /** Events before all logs are of containers that are gone, perhaps of another ensemble with this name. */
+  /** Adds an event, unless it predates all logs: it is then of a removed container, perhaps of an earlier ensemble. */
   add(event: TimelineStep): void {
     if (event.time >= (this.#firstLineTime ?? '')) this.#steps.push(event);
   }
@@ -94,7 +94,10 @@ interface TraceRequest {
   readonly follow: boolean;
 }
 
-/** Reads the logs from their begin: earlier lines say which member a connection belongs to. */
+/**
+ * Shows the timeline of an ensemble. The logs are read from their start even with `since`, because earlier lines show
+ * which member a connection belongs to.
+ */
 export async function traceEnsemble(
   { name, since, follow }: TraceRequest,
   context: LogsContext,

@@ -1,4 +1,4 @@
-/** Reads the election and the phases of Zab from one member's log, as 3.8 and 3.9 write it. Pure. */
+/** Reads elections and Zab phases from one member's log, in the format of ZooKeeper 3.8 and 3.9. Pure. */
 import { epochOf, formatHex } from '../../zookeeper/index.js';
 import { formatMemberIds } from '../model/members.js';
 import type { LogEntry } from './log-entry.js';
@@ -16,8 +16,8 @@ interface Vote {
 }
 
 /**
- * A member sends its votes to itself too, and another thread logs them when they arrive. The election may be over by
- * then, so `my state` can be any state.
+ * Matches a vote. A member also sends its votes to itself, and another thread logs them on arrival. The election may be
+ * over by then, so `my state` can be any state.
  */
 const VOTE =
   /^Notification: my state:\w+; n\.sid:(\d+), n\.state:LOOKING, n\.leader:(\d+), n\.round:(0x[\da-f]+), n\.peerEpoch:(0x[\da-f]+), n\.zxid:(0x[\da-f]+),/;
@@ -45,7 +45,7 @@ export class ZabReader {
   #lastVote: Vote | undefined;
   #isElecting = false;
 
-  /** Rules match at the start of a message only, because clients can get their texts into a log. */
+  /** The rules match only at the start of a message, because clients can inject text into a log. */
   readonly #rules: readonly Rule[] = [
     [
       VOTE,
@@ -115,12 +115,12 @@ export class ZabReader {
     [/^Shutdown called\. For the reason ([^,]+)/, ([reason]) => ({ kind: 'lost', text: `stops leading: ${reason}` })],
   ];
 
-  /** Most lines match nothing, and one pattern finds that out much faster than all of them in turn. */
+  /** All patterns combined. Most lines match nothing, and one pattern detects that much faster than many. */
   readonly #anyPattern = new RegExp(
     `^(?:${[PEER, ...this.#rules.map(([pattern]) => pattern)].map(({ source }) => source).join('|')})`,
   );
 
-  /** Without an id, the reader uses the first that the log shows. */
+  /** If no id is passed, the reader uses the first one that the log shows. */
   constructor(id?: number) {
     this.#id = id;
   }
@@ -148,7 +148,10 @@ export class ZabReader {
     return this.#hasInfo ? undefined : 'has no INFO lines, so its log level may hide elections';
   }
 
-  /** Votes repeat, and old ones arrive late. In a new round a member compares with its own data again. */
+  /**
+   * Returns a step if the member has changed its vote. Votes are repeated, and old ones arrive late. In each new round,
+   * a member starts again from its own data.
+   */
   #readVote(vote: Vote): ZabStep | undefined {
     const last = this.#lastVote;
     if (last && vote.round < last.round) return undefined;
@@ -168,7 +171,9 @@ function explainVote(vote: Vote, other: Vote | undefined): string {
   return vote.zxid === other.zxid && vote.leader > other.leader ? 'same epoch and zxid, higher id' : '';
 }
 
-/** On a swarm a member has the name of its host. */
+/**
+ * Describes the server at an address. On a swarm, the address contains the name of the host instead of the member's.
+ */
 function describeServer(address: string): string {
   const [, id] = /^zkd-[^/]+-(\d+)\//.exec(address) ?? [];
   return id === undefined ? `the member on ${address.split('/')[0] || address}` : `member ${id}`;

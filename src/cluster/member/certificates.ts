@@ -1,4 +1,6 @@
-/** Issues certificates: ECDSA P-256, in a form that Java, Node and Python's strict check accept. Loads at first use. */
+/**
+ * Issues ECDSA P-256 certificates that Java, Node and Python's strict mode accept. This module is loaded on first use.
+ */
 import 'reflect-metadata';
 import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -10,7 +12,7 @@ import { DAY_MS, ZKD_USER, type UserCertificate } from '../model/security.js';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const YEAR_MS = 365 * DAY_MS;
 const CA_VALIDITY_MS = 30 * YEAR_MS;
-/** The clocks of other machines may be behind. */
+/** How far certificates are backdated, because the clocks of other machines may be behind. */
 const BACKDATED_MS = 3 * DAY_MS;
 const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
 
@@ -26,7 +28,10 @@ interface Signer extends Pick<CertificateRequest, 'subject' | 'publicKey'> {
   readonly privateKey: webcrypto.CryptoKey;
 }
 
-/** The ensemble's CA has no `pathLength`, because some clients count the links between generations against it. */
+/**
+ * Returns the extensions of a CA. The ensemble's CA has no `pathLength`, because some clients count the links between
+ * generations against it.
+ */
 const caExtensions = (pathLength?: number): x509.Extension[] => [
   new x509.BasicConstraintsExtension(true, pathLength, true),
   new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
@@ -44,7 +49,7 @@ async function createSigner({ key, certificate }: Identity): Promise<Signer> {
   return { subject: subjectName, publicKey, privateKey };
 }
 
-/** Returns the certificate as PEM. */
+/** Signs a certificate, and returns it as PEM. */
 async function sign({ subject, publicKey, validMs, extensions }: CertificateRequest, signer: Signer): Promise<string> {
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: `01${randomBytes(15).toString('hex')}`,
@@ -64,7 +69,7 @@ async function sign({ subject, publicKey, validMs, extensions }: CertificateRequ
   return `${certificate.toString('pem').trim()}\n`;
 }
 
-/** Creates a key and its certificate. Without an issuer the certificate signs itself. */
+/** Creates a key and its certificate. Without an issuer, the certificate is self-signed. */
 async function issue(request: Omit<CertificateRequest, 'publicKey'>, issuer?: Identity): Promise<Identity> {
   const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const signer = issuer ? await createSigner(issuer) : { subject: request.subject, publicKey, privateKey };
@@ -81,7 +86,7 @@ function issueClient(name: string, validMs: number, issuer: Identity): Promise<I
   return issue({ subject: `CN=${name}`, validMs, extensions }, issuer);
 }
 
-/** Of two authorities with one name, Java keeps only the last. */
+/** Returns an id that makes a CA's name unique. If two CAs have the same name, Java keeps only the last one. */
 const randomId = (): string => randomBytes(6).toString('hex');
 
 export async function issueKeys(cluster: string, generation = FIRST_GENERATION): Promise<Keys> {
@@ -90,8 +95,9 @@ export async function issueKeys(cluster: string, generation = FIRST_GENERATION):
 }
 
 /**
- * Creates the next generation of the keys. A chain of links leads from its CA to the present one, and on to the older
- * ones that are `inUse`. All have one subject, so that the links do not count against a limit of the path length.
+ * Creates the next generation of the keys. A chain of link certificates leads from the new CA to the current one, and
+ * on to the older ones that are `inUse`. All have the same subject, so that the links do not count against a path
+ * length limit.
  */
 export async function issueNextKeys(current: Keys, inUse: ReadonlySet<number>): Promise<Keys> {
   const { subjectName: subject } = new x509.X509Certificate(current.authority.certificate);
@@ -131,7 +137,7 @@ export async function issueMember(keys: Keys, names: readonly string[], validMs 
   return withLinks(await issue({ subject: `CN=${ZKD_USER}`, validMs, extensions }, keys.authority), keys.former);
 }
 
-/** The issuer's key is thrown away, so that trusting the issuer lets exactly this certificate in. */
+/** Issues a user's certificate from a new CA whose key is discarded, so that trusting the CA admits only this user. */
 export async function issueUser(
   name: string,
   validMs: number,

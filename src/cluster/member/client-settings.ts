@@ -4,9 +4,9 @@ import { TLS_FILE } from '../model/keys.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { usesTls } from '../model/security.js';
 
-/** Absolute paths. */
+/** The absolute paths of a client's TLS files. */
 export interface ClientFiles {
-  /** A key and its certificate. */
+  /** The file with the client's key and certificate. */
   readonly identity: string;
   readonly ca: string;
 }
@@ -15,13 +15,13 @@ export const VARIABLES_FILE = 'zkd.env';
 
 const NETTY_SOCKET_CLASS = 'org.apache.zookeeper.ClientCnxnSocketNetty';
 
-/** Java reads such files as Latin-1. */
+/** Formats a properties file. Non-ASCII characters are escaped, because Java reads such files as Latin-1. */
 const formatProperties = (entries: Readonly<Record<string, string>>): string =>
   Object.entries(entries)
     .map(([key, value]) => `zookeeper.${key}=${value.replace(/[^ -[\]-~]/g, escapeCharacter)}\n`)
     .join('');
 
-/** For ZooKeeper's Java client, Curator and `zkCli.sh`. */
+/** Formats the settings for ZooKeeper's Java client, Curator and `zkCli.sh`. */
 export const formatJavaSettings = ({ identity, ca }: ClientFiles): string =>
   formatProperties({
     'client.secure': 'true',
@@ -33,7 +33,7 @@ export const formatJavaSettings = ({ identity, ca }: ClientFiles): string =>
     'sasl.client': 'false',
   });
 
-/** The files of a user beside the certificates, by name. */
+/** Returns the contents of the settings files that a user gets with the certificates, by file name. */
 export function clientSettingsFiles(files: ClientFiles, connect: string): Readonly<Record<string, string>> {
   const variables = Object.entries(zkdVariables(files, connect));
   return {
@@ -58,7 +58,7 @@ export const zkdVariables = ({ identity, ca }: ClientFiles, connect: string): Re
   ZKD_TLS_KEY: identity,
 });
 
-/** The arguments with which `zkCli.sh` in a member connects to a server. */
+/** Returns the arguments with which `zkCli.sh` in a member's container connects to a server. */
 export const zkCliArguments = (server: string, record: EnsembleRecord | undefined): string[] => [
   '-server',
   server,

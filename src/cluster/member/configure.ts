@@ -39,9 +39,9 @@ export interface ConfigureRequest {
   readonly members: readonly DesiredMember[];
   readonly record: EnsembleRecord;
   readonly secrets: Secrets;
-  /** The member's volumes are new, so there is nothing to read. */
+  /** Whether the member's volumes are new, so that there is nothing to read. */
   readonly isNew: boolean;
-  /** Gets the warnings about the files that the member receives from its image. */
+  /** Called with each warning about the files that the member receives from its image. */
   readonly warn?: (text: string) => void;
 }
 
@@ -119,8 +119,8 @@ export async function writeMemberFiles(
 }
 
 /**
- * Adds a running member's port to its own zoo.cfg. Without that, it would have no client port after a restart between
- * the moment when the server list loses its client parts and the member's replacement.
+ * Adds a running member's port to its own zoo.cfg. Otherwise the member would have no client port if it restarted after
+ * the client addresses were removed from the server list, but before it was replaced.
  */
 export async function pinClientPort(engine: Engine, containerId: string, port: number): Promise<void> {
   const folder = await engine.readFiles(containerId, posix.dirname(ZOO_CFG));
@@ -130,7 +130,7 @@ export async function pinClientPort(engine: Engine, containerId: string, port: n
   await engine.writeFiles(containerId, zooCfgFiles(withClientPort(zooCfg, port), withClientPort(written, port)));
 }
 
-/** Returns the files that a member needs because it runs another image than before. */
+/** Returns the files that a member needs because its image has changed. */
 async function planImageConfUpdate(
   engine: Engine,
   present: ConfContents,
@@ -147,7 +147,7 @@ async function planImageConfUpdate(
  * the member is down.
  */
 export async function isConfigured(engine: Engine, request: ConfigureRequest): Promise<boolean> {
-  // It gets a new certificate.
+  // A secure member gets a new certificate each time.
   if (request.record.security) return false;
   const found = await inspectConfiguration(engine, request, await request.secrets.credential());
   return (
@@ -162,7 +162,7 @@ export async function isConfigured(engine: Engine, request: ConfigureRequest): P
 
 type ConfigurationState = Awaited<ReturnType<typeof inspectConfiguration>>;
 
-/** Reads a member's configuration and determines what the settings require to change. */
+/** Reads a member's configuration, and determines which changes the settings require. */
 async function inspectConfiguration(
   engine: Engine,
   { containerId, member, members, record, secrets }: ConfigureRequest,
@@ -190,7 +190,7 @@ async function inspectConfiguration(
     zooCfg,
     update,
     updateFiles: zooCfgFiles(update.text, desired),
-    /** The user may edit `java.security`, which earlier releases did not write. */
+    /** `java.security` is written only if it is missing, as after an earlier release, because the user may edit it. */
     pendingFiles: [
       ...imageConf.files,
       ...(record.security?.keys ? [credentialFile(credential)] : []),
@@ -201,7 +201,7 @@ async function inspectConfiguration(
   };
 }
 
-/** Removes the client parts from the lists of a member that was down when the servers dropped them. */
+/** Returns a member's server lists without client addresses, in case it was down when the others removed them. */
 const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry[] =>
   [...folder]
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))

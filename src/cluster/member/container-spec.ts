@@ -14,13 +14,16 @@ import { MIB } from '../../runtime/bytes.js';
  * (docs/adr/0029-servers-are-tuned-to-start.md).
  */
 const SMALL_HEAP_BYTES = 1024 * MIB;
-/** Initial heap size, large enough that a starting server needs no garbage collection. Unused pages cost nothing. */
+/** The initial heap size. It lets a server start without a garbage collection, and unused pages cost nothing. */
 const INITIAL_HEAP_MIB = 64;
 
 const COLLECTOR_OPTION = /-XX:\+Use(Serial|Parallel(Old)?|G1|Z|Shenandoah|Epsilon|ConcMarkSweep)GC\b/;
 const MAX_HEAP_OPTION = /-Xmx|-XX:MaxHeapSize=/;
 
-/** Java does not start with two garbage collectors, or with an initial heap above the largest. */
+/**
+ * Returns Java options for a fast start. It leaves out those that conflict with the user's, because Java does not start
+ * with two garbage collectors, or with an initial heap above the maximum.
+ */
 function quickStartOptions(heapMib: number, userOptions: string): string[] {
   return [
     ...(COLLECTOR_OPTION.test(userOptions) ? [] : ['-XX:+UseSerialGC']),
@@ -31,14 +34,14 @@ function quickStartOptions(heapMib: number, userOptions: string): string[] {
   ];
 }
 
-/** Options given by the user come last: the last one of a kind is valid. */
+/** Returns a server's Java options. The user's options come last, so that they override zkd's. */
 function javaOptions({ heapBytes, set, secure, javaOptions: userOptions }: Settings, heapMib: number): string {
   return [
     ...(heapBytes <= SMALL_HEAP_BYTES ? quickStartOptions(heapMib, userOptions ?? '') : []),
     `-Djava.security.properties=${JAVA_SECURITY}`,
-    // A server that goes on after a full heap can lose a write. The "kill -9" of zkServer.sh does not end process 1.
+    // A server that continues with a full heap can lose a write, and the "kill -9" of zkServer.sh cannot kill PID 1.
     '-XX:+ExitOnOutOfMemoryError',
-    // Netty would reserve 60 MB more.
+    // Without this option, Netty would reserve 60 MB more.
     ...(secure ? ['-Dio.netty.allocator.maxOrder=7'] : []),
     ...javaProperties(set),
     ...(userOptions === null ? [] : [userOptions]),
@@ -83,7 +86,7 @@ export function memberContainerSpec(
       noCopy: kind === 'conf',
       ...(settings.ephemeral ? {} : { volume: volumeName(record.cluster, member.id, kind) }),
     })),
-    // Podman knows no owner of a tmpfs, so everybody may write to it. Only ZooKeeper runs there.
+    // Podman cannot set the owner of a tmpfs, so it is world-writable. Only ZooKeeper runs in the container.
     tmpfs: { '/logs': 'mode=1777,size=64m' },
     restart: 'no',
     deferredRestart: settings.restart,

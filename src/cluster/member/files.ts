@@ -15,19 +15,19 @@ import { formatJavaSettings } from './client-settings.js';
 import { CREDENTIAL_FILE, type Secrets } from './secrets.js';
 import { formatZooCfg, serverSettings } from './zoo-cfg.js';
 
-/** uid and gid of the official image's `zookeeper` user. */
+/** The uid and gid of the official image's `zookeeper` user. */
 export const ZOOKEEPER_UID = 1000;
 
 export const FILE_OWNER = { uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
 export const ZOO_CFG = '/conf/zoo.cfg';
-/** Copy of zoo.cfg as zkd last wrote it, to tell manual edits from settings that zkd has to update. */
+/** A copy of zoo.cfg as zkd last wrote it, used to distinguish manual edits from settings that zkd has to update. */
 export const WRITTEN_ZOO_CFG = '/conf/zoo.cfg.zkd';
 export const JAVA_SECURITY = '/conf/java.security';
 
 /**
- * How long a server keeps the addresses of the others. After a restart, two members may have swapped theirs. A server
- * with the old ones would follow the wrong leader and keep the right one out for good. Java keeps a name that it could
- * not look up for ten seconds, and takes another value only from a file.
+ * Settings that limit Java's DNS cache. Two members may swap addresses in a restart, and a server with the old ones
+ * would follow the wrong leader and permanently reject the right one. Java also caches a failed lookup for ten seconds,
+ * which can be changed only in a file.
  */
 const DNS_CACHE_SETTINGS = 'networkaddress.cache.ttl=0\nnetworkaddress.cache.negative.ttl=1\n';
 
@@ -43,8 +43,8 @@ const secretFile = (path: string, content: string): ConfFile => ({
 });
 
 /**
- * What a member needs in /conf beside zoo.cfg and the files of its image, wherever it runs. A secure member gets a new
- * certificate each time.
+ * Returns the files that a member needs in /conf besides zoo.cfg and those of its image, on one engine or on a swarm. A
+ * secure member gets a new certificate on each call.
  */
 export async function confFiles(
   member: DesiredMember,
@@ -83,7 +83,7 @@ export const credentialFile = (credential: string): FileEntry => secretFile(CRED
 
 export const nextKeysFile = (keys: Keys): FileEntry => secretFile(TLS_FILE.nextKeys, formatKeys(keys));
 
-/** The file entries for zoo.cfg and for the copy of what zkd wrote. */
+/** Returns the file entries for zoo.cfg and for the copy of what zkd wrote. */
 export const zooCfgFiles = (text: string, desired: string): FileEntry[] => [
   { path: WRITTEN_ZOO_CFG, content: desired, mode: 0o600, ...FILE_OWNER },
   { path: ZOO_CFG, content: text, mode: 0o600, ...FILE_OWNER },
@@ -91,7 +91,7 @@ export const zooCfgFiles = (text: string, desired: string): FileEntry[] => [
 
 export const directoryEntry = (path: string): FileEntry => ({ path, mode: 0o755, ...FILE_OWNER });
 
-/** The files a member needs on its data volumes. The directories are listed so that they belong to ZooKeeper's user. */
+/** Returns the files for a member's data volumes. The directories are included so that ZooKeeper's user owns them. */
 export function dataFiles(member: DesiredMember): FileEntry[] {
   return [
     directoryEntry('/data'),
@@ -101,7 +101,7 @@ export function dataFiles(member: DesiredMember): FileEntry[] {
   ];
 }
 
-/** All files a member needs before its first start. */
+/** Returns all files that a member needs before its first start. */
 export async function memberFiles(
   member: DesiredMember,
   members: readonly DesiredMember[],
@@ -117,7 +117,7 @@ export async function memberFiles(
     credentialFile(credential),
     ...imageFiles,
     ...memberConf,
-    // Written last: if zoo.cfg exists, all other files do too.
+    // zoo.cfg is written last, so if it exists, all other files do too.
     ...zooCfgFiles(zooCfg, zooCfg),
   ];
 }

@@ -1,7 +1,6 @@
 /**
  * Decides which files of an image's /conf a member gets, such as a JAAS file or logback.xml. A list in the member's
- * volume records what zkd has copied. So another image replaces these files, but not those that were edited by hand.
- * Pure.
+ * volume records what zkd has copied, so that a new image replaces these files unless they were edited by hand. Pure.
  */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
@@ -46,7 +45,7 @@ const replacesJavaOptions = (path: string, content: Buffer): boolean =>
 const readList = (present: ConfContents): Partial<CopiedList> =>
   parseStoredObject(present.get(COPIED_LIST) ?? '') ?? {};
 
-/** Returns whether a member has the files of this image already. A list of a newer zkd is left alone. */
+/** Returns whether a member already has the files of this image. A list written by a newer zkd is left unchanged. */
 export function hasImageConf(present: ConfContents, { image }: EnsembleRecord): boolean {
   const { version = LIST_VERSION, image: copiedFrom } = readList(present);
   return version !== LIST_VERSION || copiedFrom === image.id;
@@ -90,7 +89,7 @@ export function planImageConf(
   return { files: [...foldersOf(files).map(directoryEntry), ...files, listFile], warnings };
 }
 
-/** Only the server reads these files, and they may contain passwords. */
+/** Returns the entry for a file that only the server can read, because it may contain passwords. */
 const privateFile = (path: string, content: Buffer | string): FileEntry => ({
   path,
   content,

@@ -1,7 +1,7 @@
 /** Provides the logging configuration of members whose image has none, and checks that of an image. Pure. */
 import { parseProperties } from './zoo-cfg.js';
 
-/** Logback configuration (ZooKeeper 3.8 and later): logs to stdout at INFO level, like the official image. */
+/** The Logback configuration for ZooKeeper 3.8 and later. It logs to stdout at level INFO, like the official image. */
 const LOGBACK_XML = `<configuration>
   <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
@@ -17,7 +17,7 @@ const LOGBACK_XML = `<configuration>
 </configuration>
 `;
 
-/** The same for Log4j 1 (before 3.8). */
+/** The equivalent Log4j 1 configuration, for ZooKeeper before 3.8. */
 const LOG4J_PROPERTIES = `zookeeper.root.logger=INFO, CONSOLE
 log4j.rootLogger=INFO, CONSOLE
 log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
@@ -34,7 +34,7 @@ export const DEFAULT_LOGGING: ReadonlyMap<string, Buffer> = new Map([
   [LOG4J_FILE, Buffer.from(LOG4J_PROPERTIES)],
 ]);
 
-/** The loggers that decide on the lines of an election, the most specific one first. */
+/** The loggers whose level applies to election messages, most specific first. */
 const ELECTION_LOGGERS = [
   'org.apache.zookeeper.server.quorum',
   'org.apache.zookeeper.server',
@@ -44,10 +44,10 @@ const ELECTION_LOGGERS = [
 ];
 const ABOVE_INFO = /^(WARN|ERROR|FATAL|OFF)\b/i;
 
-/** What a configuration says about the lines of an election. */
+/** The parts of a logging configuration that affect election messages. */
 interface LoggingConfiguration {
   readonly hasConsole: boolean;
-  /** The level of their logger and the threshold of the console, as far as they are set. */
+  /** The level of the election logger and the threshold of the console, if they are set. */
   readonly levels: readonly (string | undefined)[];
   readonly variable: (name: string) => string | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the files that an image has in /conf. A member's volume hides them, so zkd copies them into it. An engine shows
- * the files of an image only through a container, which is never started.
+ * Reads the files that an image has in /conf. A member's volume hides them, so zkd copies them into the volume. An
+ * engine gives access to an image's files only through a container, so zkd creates one without starting it.
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
@@ -8,7 +8,7 @@ import { retryWhile } from '../../runtime/async/retry-until.js';
 import { imageReaderName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 
-/** Contents by absolute path. */
+/** The contents of files, by absolute path. */
 export type ConfContents = ReadonlyMap<string, Buffer>;
 
 type ImageOfEnsemble = Pick<EnsembleRecord, 'cluster' | 'image'>;
@@ -19,7 +19,7 @@ type ImageOfEnsemble = Pick<EnsembleRecord, 'cluster' | 'image'>;
  */
 const STOCK_IMAGE = /^(zkd\/)?zookeeper:\d+\.\d+(\.\d+)?$/;
 
-/** By engine and by image id. All members of a command share one reading. */
+/** The files of each image, by engine and image id, so that a command reads them once for all members. */
 const cachesByEngine = new WeakMap<Engine, Map<string, Promise<ConfContents | undefined>>>();
 
 /** Returns the files of the ensemble's image, or undefined if the engine no longer has that image. */
@@ -61,7 +61,7 @@ async function readThroughContainer(engine: Engine, { cluster, image }: ImageOfE
       tmpfs: { '/data': '', '/datalog': '', '/logs': '' },
     });
   } catch (error) {
-    // It is the container of another zkd, or of one that was killed.
+    // The existing container belongs to another zkd process, or was left by one that was killed. It works just as well.
     if (!hasReason(error, 'name-taken')) throw error;
   }
   try {

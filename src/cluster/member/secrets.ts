@@ -1,4 +1,4 @@
-/** The secrets that all members of an ensemble share. The first writer determines them. */
+/** Provides the secrets that all members of an ensemble share. The first process that writes them determines them. */
 import { createHmac, randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -12,22 +12,22 @@ import { superCredential } from './zoo-cfg.js';
 export const CREDENTIAL_FILE = '/conf/zkd-super';
 const CREDENTIAL_BYTES = 24;
 
-/** Each is read or created at its first use, and then stays the same. */
+/** The secrets of an ensemble. Each one is read or created on first use, and then stays the same. */
 export interface Secrets {
-  /** That of the super user. */
+  /** Returns the super user's credential. */
   readonly credential: () => Promise<string>;
-  /** Undefined for a plain ensemble. */
+  /** Returns the TLS keys, or undefined for a plain ensemble. */
   readonly keys: () => Promise<Keys | undefined>;
-  /** Whether `keys` has created them, because no member had any. */
+  /** Returns whether `keys` created new keys because no member had any. */
   readonly hasNewKeys?: () => boolean;
 }
 
 export interface SecretSources {
-  /** The containers that may have the keys already. */
+  /** Returns the containers that may already have the keys. */
   readonly keyContainers: () => readonly string[];
-  /** The containers that may have the credential already. */
+  /** Returns the containers that may already have the credential. */
   readonly credentialContainers: () => readonly string[];
-  /** Stores new keys, and returns those that count. */
+  /** Stores new keys, and returns the stored ones, which differ if another process stored its keys first. */
   readonly storeKeys?: (keys: Keys) => Promise<Keys>;
 }
 
@@ -60,11 +60,11 @@ async function readOrCreateCredential(engine: Engine, containers: readonly strin
   return superCredential(randomBytes(CREDENTIAL_BYTES));
 }
 
-/** After a rotation the credential follows from the CA's key, so that both change in one step. */
+/** Derives the credential from the CA's key, so that a rotation changes both in one step. */
 const deriveCredential = ({ authority }: Keys): string =>
   superCredential(createHmac('sha256', authority.key).update('super').digest().subarray(0, CREDENTIAL_BYTES));
 
-/** Rejects with `conflict` if the members have newer keys than the record. */
+/** Reads the keys from the members. Rejects with `conflict` if they are newer than the record. */
 async function findCurrentKeys(
   engine: Engine,
   record: EnsembleRecord,

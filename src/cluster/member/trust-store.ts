@@ -25,7 +25,7 @@ export async function replaceTrustStore(
   throw new ZkdError('failure', `Cannot write ${TLS_FILE.users} in container "${container}": ${cause}`);
 }
 
-/** Gives a stopped member exactly these users. A member without a trust store lets nobody in, and stays as it is. */
+/** Makes a stopped member trust exactly these users. A member without a trust store accepts nobody, and is skipped. */
 export async function writeUsers(engine: Engine, container: string, users: readonly UserCertificate[]): Promise<void> {
   const present = await engine.readFile(container, TLS_FILE.users);
   if (!present?.length) return;

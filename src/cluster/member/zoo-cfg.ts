@@ -18,18 +18,17 @@ import type { Settings } from '../model/settings.js';
  * server.
  */
 export const BASIC_FOUR_LETTER_WORDS = ['srvr', 'mntr', 'conf', 'cons', 'dump'] as const;
-/** Other tools need these: health checks and Solr send `ruok` or `stat`, and kazoo reads the version with `envi`. */
+/** The words that other tools need: health checks and Solr send `ruok` or `stat`, and kazoo sends `envi`. */
 const COMMON_WORDS = ['ruok', 'stat', 'envi'];
-/** `wchc` lists watches, and zkd uses it only on request. `hash` lists digests, for members whose data differs. */
+/** All allowed words. zkd sends `wchc` (watches) only on request, and `hash` (digests) if the members' data differs. */
 const WHITELISTED_WORDS = [...BASIC_FOUR_LETTER_WORDS, 'wchc', ...COMMON_WORDS, 'hash'];
 const DIGEST_KEY = 'DigestAuthenticationProvider.superDigest';
 const PORT_KEY = 'clientPort';
 const WHITELIST_KEY = '4lw.commands.whitelist';
 
 /**
- * The digest that ZooKeeper's `DigestAuthenticationProvider` expects for a credential `user:password`:
- * `user:base64(hash(user:password))`, with the algorithm that the ensemble is set to. Do not print the digest either:
- * it allows offline guessing.
+ * Returns the digest that ZooKeeper's `DigestAuthenticationProvider` expects for a credential `user:password`, which is
+ * `user:base64(hash(user:password))` with the ensemble's algorithm. Never print the digest: it allows offline guessing.
  */
 export function superDigest(credential: string, algorithm = 'sha1'): string {
   const [user = ''] = credential.split(':');
@@ -46,8 +45,8 @@ function formatWhitelist(userWords = ''): string {
 export const superCredential = (random: Buffer): string => `super:${random.toString('base64url')}`;
 
 /**
- * The settings as the servers' configuration needs them: an ensemble that was resized once can always be resized again,
- * also with a single member.
+ * Returns the settings for a server's configuration. An ensemble that was resized once stays resizable, even with a
+ * single member.
  */
 export const serverSettings = (
   { settings, membership, security }: EnsembleRecord,
@@ -63,19 +62,19 @@ type ServerSettings = Settings & { readonly internalPort: number; readonly secur
 
 const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, string>> => ({
   serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
-  // Without it, TLS clients are dropped during a conversion.
+  // Without this provider, TLS clients are disconnected during a conversion.
   'authProvider.x509': 'org.apache.zookeeper.server.auth.X509AuthenticationProvider',
-  // Without it, ZooKeeper 3.9 refuses the Java client 3.8.
+  // Without this list, ZooKeeper 3.9 rejects the Java client 3.8.
   'ssl.enabledProtocols': 'TLSv1.3,TLSv1.2',
   'ssl.keyStore.location': TLS_FILE.member,
   'ssl.trustStore.location': TLS_FILE.users,
-  // Without it, the server refuses users that were added to the trust store after its start.
+  // Without reloading, the server rejects users that were added to the trust store after it started.
   'client.certReload': 'true',
   'ssl.quorum.keyStore.location': TLS_FILE.member,
   'ssl.quorum.trustStore.location': TLS_FILE.ca,
-  // The authority signs no user, so members need no check of names.
+  // The ensemble's CA signs no user certificates, so members do not need to verify host names.
   'ssl.quorum.hostnameVerification': 'false',
-  // Without them, a leader that is cut off stops writes for twice as long.
+  // Without these two settings, a partitioned leader blocks writes for twice as long.
   'leader.closeSocketAsync': 'true',
   'learner.closeSocketAsync': 'true',
   ...(step !== 'prepared' && { sslQuorum: 'true' }),
@@ -84,7 +83,7 @@ const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, 
     : { portUnification: 'true', 'client.portUnification': 'true' }),
 });
 
-/** The static settings that zkd manages, in the order they are written. */
+/** Returns the static settings that zkd manages, in the order in which they are written. */
 export function staticSettings(settings: ServerSettings, credential: string): ReadonlyMap<string, string> {
   return new Map([
     ['dataDir', '/data'],
@@ -99,7 +98,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['maxClientCnxns', '0'],
     // A single server that may grow later must not start in standalone mode, because it could not be reconfigured.
     ['standaloneEnabled', String(isStandalone({ settings }))],
-    // A server that has lost its data does not vote until it has got them from a leader (docs/adr/0005).
+    // A server that has lost its data does not vote until it has synced from a leader (docs/adr/0005).
     ...(isStandalone({ settings }) ? [] : [['db.autocreate', 'false'] as const]),
     ['reconfigEnabled', 'true'],
     ['admin.enableServer', 'false'],
@@ -122,7 +121,7 @@ export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
 // Escape backslashes: ZooKeeper drops a single one, and at the end of a line it would join the next line.
 const formatProperty = ([key, value]: readonly [string, string]): string => `${key}=${value.replaceAll('\\', '\\\\')}`;
 
-/** The static settings of zoo.cfg without the digest, for members that add it themselves. */
+/** Formats the static settings of zoo.cfg without the digest, for members that add the digest themselves. */
 export const formatSettings = (settings: ServerSettings): string =>
   [...staticSettings(settings, '')]
     .filter(([key]) => key !== DIGEST_KEY)
@@ -182,17 +181,17 @@ export function withClientPort(text: string, port: number): string {
   return `${[...others, `${PORT_KEY}=${port}`].join('\n')}\n`;
 }
 
-/** Problems of a member's configuration. */
+/** The problems of a member's configuration. */
 export interface ConfigurationCheck {
-  /** zoo.cfg or myid is missing: the member was never completely configured. */
+  /** Whether zoo.cfg or myid is missing, which means that the member was never completely configured. */
   readonly missing: boolean;
   /** The content of myid if it belongs to another member. */
   readonly wrongMyid: string | null;
-  /** Keys managed by zkd whose value was edited by hand. */
+  /** The keys that zkd manages and whose values were edited by hand. */
   readonly edited: readonly string[];
 }
 
-/** Compares a member's configuration with the wanted one. Keys that the user set with `set` count as managed by zkd. */
+/** Compares a member's configuration with the desired one. Keys from `--set` count as managed by zkd. */
 export function checkConfiguration(
   read: { readonly zooCfg: string | undefined; readonly myid: string | undefined },
   desired: { readonly id: number; readonly settings: ServerSettings; readonly credential: string },

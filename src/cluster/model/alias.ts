@@ -11,8 +11,8 @@ export const ALIAS_PORT = 2181;
 export const hasAlias = ({ alias }: Pick<Settings, 'alias'>): boolean => alias.length > 0;
 
 /**
- * Returns whether the server list leaves out the members' client addresses. With TLS, they would open a plain port.
- * With an alias, they would lead Curator on the host to a port that is valid only inside the network.
+ * Returns whether the server list omits the members' client addresses. With TLS, these would open a plain port. With an
+ * alias, they would direct a Curator client on the host to a port that is valid only inside the network.
  */
 export const omitsClientParts = (record: {
   readonly settings: Pick<Settings, 'alias'>;

@@ -1,4 +1,4 @@
-/** Checks what users give to ZooKeeper and Java directly: `--set` and `--java-options`. Pure. */
+/** Validates the values that users pass directly to ZooKeeper and Java with `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
 import { isJavaProperty, findValueProblem } from './server-settings.js';
 
@@ -17,7 +17,7 @@ const MANAGED_KEYS: readonly (readonly [RegExp, string])[] = [
 const findAlternative = (key: string): string | undefined =>
   MANAGED_KEYS.find(([pattern]) => pattern.test(key.replace(/^zookeeper\./, '')))?.[1];
 
-/** Returns those of the further settings that only Java takes, as its options. */
+/** Returns `-D` options for the settings from `--set` that take effect only as Java properties. */
 export const javaProperties = (set: Readonly<Record<string, string>>): string[] =>
   Object.entries(set).flatMap(([key, value]) =>
     isJavaProperty(key) && findAlternative(key) === undefined ? [`-D${key}=${value}`] : [],
@@ -28,7 +28,7 @@ export const javaProperties = (set: Readonly<Record<string, string>>): string[] 
  */
 export const SECRET_KEY = /(password|passwd|secret|credential|token)(?!s?path)/i;
 
-/** The digest counts as a secret because it allows offline guessing. */
+/** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
 /**
@@ -56,7 +56,9 @@ export function parseZooSetting(input: string): readonly [string, string] {
   return [name, value.trim()];
 }
 
-/** Rejects what would not reach Java as one option each, and secrets, because settings are stored in labels. */
+/**
+ * Parses `--java-options`. Rejects anything but plain options, and rejects secrets, as settings are stored in labels.
+ */
 export function parseJavaOptions(input: string): string | null {
   const text = input.trim();
   if (text === '' || text === 'none') return null;
@@ -71,11 +73,11 @@ export function parseJavaOptions(input: string): string | null {
   return text;
 }
 
-/** What `--secure` sets itself, and what would open a way around it. */
+/** Matches the keys that `--secure` sets, and those that could bypass it. */
 const TLS_KEY =
   /^(secureClientPort.*|serverCnxnFactory|authProvider\.x509|sslQuorum|ssl\.(quorum\.)?((key|trust)Store\..*|authProvider|context\..*)|ssl\.enabledProtocols|ssl\.quorum\.hostnameVerification|.*(clientAuth|portUnification|closeSocketAsync)|admin\.enableServer|observerMasterPort)$/i;
 
-/** Throws `usage`. A plain ensemble may have these settings, for TLS of the user's own. */
+/** Throws `usage` if a setting conflicts with `--secure`. A plain ensemble may use these settings for its own TLS. */
 export function assertNoTlsSettings(set: Readonly<Record<string, string>>, javaOptions: string | null): void {
   const properties = Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)/g), ([, key = '']) => key);
   const key = [...Object.keys(set), ...properties].find((name) => TLS_KEY.test(name));

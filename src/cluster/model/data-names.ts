@@ -1,11 +1,13 @@
-/** What the names of a member's snapshots and logs say about its data. Pure. */
+/** Derives facts about a member's data from the names of its snapshots and transaction logs. Pure. */
 
 export const SNAPSHOT_FOLDER = '/data/version-2';
 export const LOG_FOLDER = '/datalog/version-2';
 
 const NAME = /^(snapshot|log)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/;
 
-/** The last transaction before a snapshot, or the first one in a log; 0 without a file. */
+/**
+ * Returns the zxid in a file name: the last one before a snapshot, or the first one in a log. Returns 0 for no file.
+ */
 export const zxidOfFile = (name: string | null | undefined): bigint => BigInt(`0x${NAME.exec(name ?? '')?.[2] ?? 0}`);
 
 /** Returns the snapshots or the logs among these names, oldest first. */
@@ -16,10 +18,12 @@ export const filesOfKind = (kind: 'snapshot' | 'log', names: readonly string[]):
 
 const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
-/** A new leader reports the first zxid of its epoch, which belongs to no transaction. */
+/**
+ * Returns whether a zxid belongs to a transaction. The first zxid of an epoch, which a new leader reports, does not.
+ */
 export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
-/** Whether transactions are certainly missing between two. The first one of an epoch can follow any other. */
+/** Returns whether transactions are certainly missing between two zxids. A new epoch can start after any zxid. */
 export const isGap = (last: bigint, next: bigint): boolean => next > last + 1n && counterOf(next) !== 1n;
 
 /** Returns the logs that are certainly needed to get from a snapshot to a transaction. */

@@ -1,6 +1,6 @@
 /**
- * Compares the settings the user gave with those of an existing ensemble. Settings that were not given are not
- * compared, because defaults apply only when an ensemble is created. Pure.
+ * Compares the user's explicit settings with those of an existing ensemble. Other settings are not compared, because
+ * defaults apply only when an ensemble is created. Pure.
  */
 import { firstPort } from './members.js';
 import type { EnsembleRecord } from './record.js';
@@ -13,7 +13,7 @@ export interface SettingDifference {
   readonly wanted: string;
 }
 
-/** Returns the given settings that differ, in the order of the settings table. */
+/** Returns the explicit settings that differ from the record, in the order of the settings table. */
 export function findDifferences(explicit: ExplicitSettings, record: EnsembleRecord): SettingDifference[] {
   return SETTING_KEYS.flatMap((key): SettingDifference[] => {
     if (key === 'set') return findZooCfgDifferences(explicit.set ?? {}, record.settings.set);

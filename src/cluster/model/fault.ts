@@ -1,4 +1,4 @@
-/** Faults that are caused on purpose, and the labels of the side containers that keep a cut in force. Pure. */
+/** Defines injected faults, and the labels of the sidecar containers that maintain a network partition. Pure. */
 import type { Labels } from '../../engine/index.js';
 import { formatMemberIds } from './members.js';
 import { LABEL, SCHEMA } from './names.js';
@@ -8,14 +8,14 @@ export type MemberFault = (typeof MEMBER_FAULTS)[number];
 export const FAULT_ROLES = ['follower', 'leader', 'majority'] as const;
 export type FaultTarget = (typeof FAULT_ROLES)[number] | number;
 
-/** A fault of the network. */
+/** An injected network fault. */
 export interface Partition {
   readonly kind: 'isolate' | 'expire';
-  /** As the user has given it. */
+  /** The target as the user specified it. */
   readonly target: string;
-  /** The isolated members, or those that do not answer the clients. */
+  /** The members that are isolated, or cut off from their clients. */
   readonly members: readonly number[];
-  /** When its timer ends it; ISO-8601. */
+  /** The time at which the fault ends automatically, in ISO 8601 format. */
   readonly until: string;
 }
 
@@ -25,6 +25,7 @@ export const partitionLabels = (cluster: string, partition: Partition): Labels =
   [LABEL.partition]: JSON.stringify(partition),
 });
 
+/** Reads a partition from the labels of a sidecar container. Returns undefined if they contain no valid one. */
 export function readPartition(labels: Labels): Partition | undefined {
   try {
     const partition = JSON.parse(labels[LABEL.partition] ?? '') as Partition;

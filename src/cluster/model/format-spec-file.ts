@@ -6,7 +6,9 @@ import { parseSpecFile } from './spec-file.js';
 interface EnsembleDescription {
   readonly name: string;
   readonly settings: Settings;
-  /** The resulting zoo.cfg. Its other keys become comments, because passing them would replace the members. */
+  /**
+   * The resulting zoo.cfg. Keys that are not in `set` become comments, because passing them would replace the members.
+   */
   readonly zooCfg: Readonly<Record<string, string>>;
 }
 
@@ -16,7 +18,7 @@ export interface FormattedSpec {
   readonly rejected: readonly string[];
 }
 
-/** These have no word for "not set" that a file accepts. */
+/** The settings that are omitted if they are not set, because a file does not accept `none` for them. */
 const OMITTED_IF_NULL: readonly (keyof Settings)[] = ['network', 'subnet', 'spread'];
 
 export async function formatSpecFile({ name, settings, zooCfg }: EnsembleDescription): Promise<FormattedSpec> {

@@ -1,15 +1,20 @@
-/** Settings that are in the labels of a container of the first release, but have no effect in it. Pure. */
+/**
+ * Finds settings that are in the labels of a container created by zkd's first release, but have no effect there. Pure.
+ */
 import { javaProperties } from './custom-settings.js';
 import { digestAlgorithm } from './server-settings.js';
 import { type Settings } from './settings.js';
 
-/** It wrote Java properties into zoo.cfg, knew no Java options, and hashed the super user's password with SHA-1. */
+/**
+ * Returns the settings that the first release ignored. It wrote Java properties into zoo.cfg, did not support Java
+ * options, and always hashed the super user's password with SHA-1.
+ */
 export const ignoredByFirstRelease = ({ set, javaOptions }: Settings): string[] => [
   ...javaProperties(set),
   ...(javaOptions === null ? [] : [javaOptions]),
   ...(digestAlgorithm(set) === digestAlgorithm({}) ? [] : [`${digestAlgorithm(set)} for the super user`]),
 ];
 
-/** All later releases give every member this Java option. */
+/** Returns whether the first release created a container. All later releases set this Java option in every member. */
 export const isOfFirstRelease = (env: Readonly<Record<string, string>>): boolean =>
   !(env['SERVER_JVMFLAGS'] ?? '').includes('-Djava.security.properties=');

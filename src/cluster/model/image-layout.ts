@@ -1,11 +1,11 @@
-/** Tells whether an image has the layout that zkd needs: that of the official ZooKeeper image. Pure. */
+/** Checks whether an image has the layout of the official ZooKeeper image, which zkd needs. Pure. */
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 
 const LAYOUT_REQUIREMENT =
   'zkd needs an image with the layout of the official one: it starts zkServer.sh with /conf/zoo.cfg, and keeps data in /data and /datalog';
 
-/** Variables by which images with another layout are known. */
+/** The variables that identify images with a different layout. */
 const VENDOR_VARIABLES: readonly (readonly [variable: string, vendor: string])[] = [
   ['BITNAMI_APP_NAME', 'Bitnami'],
   ['CUB_CLASSPATH', 'Confluent'],

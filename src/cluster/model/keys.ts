@@ -1,10 +1,10 @@
-/** The keys that all members of a secure ensemble have, and the files in which they have them. Pure. */
+/** Defines the keys that all members of a secure ensemble share, and the files that store them. Pure. */
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { EnsembleRecord } from './record.js';
 import { FIRST_GENERATION, keyStateOf } from './rotation.js';
 import type { Security } from './security.js';
 
-/** Both as PEM. */
+/** A private key and its certificate, both in PEM format. */
 export interface Identity {
   readonly key: string;
   readonly certificate: string;
@@ -13,15 +13,15 @@ export interface Identity {
 /** A CA of an earlier generation. */
 export interface FormerCa extends Identity {
   readonly generation: number;
-  /** The certificate with which it vouches for the CA before it in the list, or for the current one. */
+  /** The certificate with which this CA cross-signs the next newer one. */
   readonly link: string;
 }
 
 export interface Keys {
   readonly generation: number;
-  /** Signs the certificates of the members and of zkd, and none of a user. Its subject never changes. */
+  /** The CA that signs the certificates of the members and of zkd, but not of users. Its subject never changes. */
   readonly authority: Identity;
-  /** With this zkd connects. */
+  /** The identity with which zkd connects. */
   readonly client: Identity;
   /** The previous CA, and then the older ones that users may still trust. */
   readonly former: readonly FormerCa[];
@@ -29,7 +29,9 @@ export interface Keys {
 
 export const TLS_FILE = {
   keys: '/conf/zkd-keys',
-  /** The keys of a rotation, from before the record names them until the member's own file has them. */
+  /**
+   * The new keys during a rotation. They are written before the record changes, and are needed until `keys` has them.
+   */
   nextKeys: '/conf/zkd-next-keys',
   member: '/conf/member.pem',
   ca: '/conf/ca.pem',
@@ -37,19 +39,19 @@ export const TLS_FILE = {
   zkCli: '/conf/zkcli.cfg',
 } as const;
 
-/** On a swarm: the secret that keeps the keys while there is no member. */
+/** Returns the name of the swarm secret that stores the keys even while the ensemble has no members. */
 export const keysSecretName = ({ cluster, ensemble }: EnsembleRecord, generation: number): string =>
   `zkd-${cluster}-keys-${ensemble}${generation === FIRST_GENERATION ? '' : `-${generation}`}`;
 
 export const formatIdentity = ({ key, certificate }: Identity): string => `${key}${certificate}`;
 
-/** The first generation keeps the format that earlier releases read. */
+/** Formats the keys file. The first generation uses the format that earlier releases can read. */
 export function formatKeys({ generation, authority, client, former }: Keys): string {
   if (generation === FIRST_GENERATION) return [authority, client].map(formatIdentity).join('');
   return `${JSON.stringify({ generation, authority, client, former })}\n`;
 }
 
-/** Undefined unless they are complete. */
+/** Parses the keys file. Returns undefined if it is incomplete. */
 export function parseKeys(text = ''): Keys | undefined {
   if (text.startsWith('{')) return text.endsWith('}\n') ? (JSON.parse(text) as Keys) : undefined;
   const certificates = findPemBlocks(text, 'CERTIFICATE');
@@ -66,6 +68,6 @@ export function trustedCaCertificate({ authority, former }: Keys, security: Secu
   return (former.find(({ generation }) => generation === trusted) ?? authority).certificate;
 }
 
-/** What members trust of clients. */
+/** Formats the trust store for client connections: the ensemble's CA and the issuer of each user. */
 export const formatTrustStore = (keys: Keys, security: Security): string =>
   [trustedCaCertificate(keys, security), ...security.users.map(({ issuer }) => issuer)].join('');

@@ -11,39 +11,39 @@ export interface MemberEntry {
   readonly role: Role;
 }
 
-/** The host of a Docker Swarm on which a member stays, because its data is there. */
+/** The swarm host that a member is pinned to, because its data is there. */
 export interface MemberHost {
   readonly id: string;
   readonly name: string;
   readonly address: string;
 }
 
-/** Member id -> host. */
+/** The hosts by member id. */
 export type Hosts = Readonly<Record<number, MemberHost>>;
 
-/** A member as it should be. */
+/** The desired state of a member. */
 export interface DesiredMember extends MemberEntry {
-  /** Name of the member's container, also its host name and its address on the ensemble's network. */
+  /** The name of the member's container, which is also its host name on the ensemble's network. */
   readonly container: string;
   /** The published client port. */
   readonly port: number;
   /** The client port inside its container: the published one (docs/adr/0003), unless the ensemble has an alias. */
   readonly internalPort: number;
-  /** Set on a swarm only. Then its name is that of the member on the ensemble's network. */
+  /** The member's host, set only on a swarm. The member then uses the host's name on the ensemble's network. */
   readonly host?: MemberHost;
 }
 
-/** Member id -> host port. */
+/** The host ports by member id. */
 export type Ports = Readonly<Record<number, number>>;
 
-/** The members of an ensemble that was resized. Ids are not used again, so they do not follow from its size. */
+/** The members of an ensemble that was resized. Ids are never reused, so they cannot be derived from its size. */
 export interface Membership {
-  /** Those that are members before and after a change that is under way. */
+  /** The members that stay, if a resize is in progress. */
   readonly members: readonly MemberEntry[];
   readonly nextId: number;
-  /** Members that a change adds. Empty unless it is under way or was interrupted. */
+  /** The members that a resize adds. Empty unless one is in progress or was interrupted. */
   readonly joining: readonly MemberEntry[];
-  /** Members that a change removes. */
+  /** The members that a resize removes. */
   readonly leaving: readonly MemberEntry[];
 }
 
@@ -94,7 +94,7 @@ export const networkNames = ({ container }: DesiredMember, { alias }: Pick<Setti
 export const desiredMembers = (record: MemberSource): DesiredMember[] =>
   membershipOf(record).members.map((entry) => desiredMember(record, entry));
 
-/** The lowest port of the members, which `--client-port` sets. */
+/** Returns the lowest port of the members, which `--client-port` sets. */
 export const firstPort = (record: MemberSource): number | undefined =>
   desiredMembers(record)
     .map(({ port }) => port)
@@ -105,8 +105,8 @@ export const ELECTION_PORT = 3888;
 
 /**
  * Formats the `server.N=` lines of an ensemble. They contain each member's name, never 0.0.0.0, because ZooKeeper sends
- * them to every server and client. On a swarm this is the name of its host, so that they are right on the ensemble's
- * network and outside; there a server listens on all its addresses.
+ * them to every server and client. On a swarm they contain the name of the member's host, which is valid both on the
+ * ensemble's network and outside it, and servers listen on all their addresses.
  */
 export function serverLines(members: readonly DesiredMember[], omitsClientPart = false): string[] {
   return members.map(({ id, role, container, port, host }) => {
@@ -116,10 +116,10 @@ export function serverLines(members: readonly DesiredMember[], omitsClientPart =
   });
 }
 
-/** Number of voting members that form a quorum. */
+/** Returns the number of voting members that form a quorum. */
 export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
-/** Whether it is a single server that takes part in no elections. */
+/** Returns whether the ensemble is a single server that holds no elections. */
 export const isStandalone = ({
   settings,
   membership,
@@ -128,24 +128,24 @@ export const isStandalone = ({
   readonly membership?: Membership;
 }): boolean => settings.size === 1 && settings.observers === 0 && !settings.growable && !membership;
 
-/** Ports, and on a swarm hosts, by member id. */
+/** The members' ports and, on a swarm, their hosts. */
 export interface MemberLocations {
   readonly ports: Ports;
   readonly hosts?: Hosts | undefined;
 }
 
-/** The name that the others know a member by. */
+/** Returns the name by which the other members know a member. */
 export const serverName = ({ host, container }: Pick<DesiredMember, 'host' | 'container'>): string =>
   host?.name ?? container;
 
 /**
- * The list of servers that a member starts with. One that joins is an observer there, so that several cannot elect a
- * leader.
+ * Returns the list of servers that a member starts with. A joining member lists itself as an observer, so that several
+ * new members cannot elect a leader among themselves.
  */
 export const initialServerList = (member: DesiredMember, members: readonly DesiredMember[]): readonly DesiredMember[] =>
   members.some(({ id }) => id === member.id) ? members : [...members, { ...member, role: 'observer' }];
 
-/** `member 1`, or `members 1, 2`. */
+/** Formats ids as `member 1` or `members 1, 2`. */
 export const formatMemberIds = (ids: readonly number[]): string =>
   `${pluralize(ids.length, 'member')} ${ids.join(', ')}`;
 

@@ -2,22 +2,21 @@
 import { InvalidValueError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 
-/** Version of the label format. zkd must not change an ensemble with a version that it does not know. */
+/** The version of the label format. zkd must not change an ensemble with a version that it does not know. */
 export const SCHEMA = '1';
-/**
- * Version of an ensemble that was resized. An older zkd would derive other members from its size, so it must not touch
- * it.
- */
+/** The format version of a resized ensemble. An older zkd would derive the wrong members from its size. */
 export const RESIZED_SCHEMA = '2';
 /**
- * Version of a secure ensemble. An older zkd would take its members for silent ones, and replace them by plain ones.
+ * The format version of a secure ensemble. An older zkd would consider its members unresponsive, and replace them with
+ * plain ones.
  */
 export const SECURE_SCHEMA = '4';
-/** Version of an ensemble with an alias, secure or not. An older zkd would configure the wrong client ports. */
+/** The format version of an ensemble with an alias, secure or not. An older zkd would set the wrong client ports. */
 export const ALIAS_SCHEMA = '5';
 /**
- * Version of a secure ensemble whose keys were rotated, or whose members may have users that their labels lack. An
- * older zkd would replace such keys by new ones, and report the removal of such a user without a restart.
+ * The format version of a secure ensemble whose keys were rotated, or whose members may trust users that are not in
+ * their labels. An older zkd would replace such keys with new ones, and would report such a user as removed without
+ * restarting the members.
  */
 export const SECURE_V2_SCHEMA = '6';
 
@@ -25,7 +24,7 @@ export const LABEL = {
   schema: 'zkd.schema',
   /** The ensemble's name. */
   cluster: 'zkd.cluster',
-  /** Random id created with the ensemble. It distinguishes two ensembles with the same name. */
+  /** A random id that distinguishes two ensembles with the same name. */
   ensemble: 'zkd.ensemble',
   member: 'zkd.member',
   role: 'zkd.role',
@@ -33,39 +32,44 @@ export const LABEL = {
   since: 'zkd.since',
   /** The settings of the whole ensemble as JSON, without secrets. */
   settings: 'zkd.settings',
-  /** JSON: requested reference, used reference, and image id. */
+  /** The requested image reference, the reference in use and the image id, as JSON. */
   image: 'zkd.image',
-  /** JSON: member id -> host port. */
+  /** The host ports by member id, as JSON. */
   ports: 'zkd.ports',
-  /** JSON: member id -> host; only on a Docker Swarm. */
+  /** The hosts by member id, as JSON. Set only on a swarm. */
   hosts: 'zkd.hosts',
-  /** JSON: the members of an ensemble that was resized; absent for others, whose members follow from the settings. */
+  /** The members of a resized ensemble, as JSON. Without this label, the members follow from the settings. */
   members: 'zkd.members',
-  /** JSON: how far a secure ensemble is converted. */
+  /** The state of the conversion to TLS, as JSON. */
   tls: 'zkd.tls',
-  /** JSON: the public certificates of its users. */
+  /** The public certificates of the users, as JSON. */
   users: 'zkd.users',
-  /** Revision of the ensemble's settings; absent for revision 1, the settings at creation. */
+  /** The revision of the ensemble's settings. It is absent for revision 1, the settings at creation. */
   revision: 'zkd.revision',
   /** On volumes: which of a member's volumes it is. */
   volume: 'zkd.volume',
-  /** On containers: the restore that gave them their data. On a volume: the restore that is under way. */
+  /** On a container, the restore that provided its data. On a volume, the restore that is in progress. */
   restore: 'zkd.restore',
-  /** JSON: the process of `cluster run -- COMMAND`, with which the ensemble is to end. */
+  /** The process of `cluster run -- COMMAND`, as JSON. The ensemble is removed when that process exits. */
   run: 'zkd.ends-with',
-  /** JSON, on the side containers of a fault. */
+  /** The network fault that a sidecar container maintains, as JSON. */
   partition: 'zkd.cut',
 } as const;
 
-/** On containers that serve one backup or restore of an ensemble: its name. They may have a copy of its data. */
+/**
+ * The label of temporary containers, as for a backup or restore, which may hold data. Its value is the ensemble's name.
+ */
 export const TEMPORARY_LABEL = 'zkd.backup-check';
-/** On a volume that was removed just before a temporary container mounted it: the name of that container. */
+/**
+ * The label of a volume that the engine recreated because it was removed just before a temporary container mounted it.
+ * Its value is the name of that container.
+ */
 export const RECREATED_LABEL = 'zkd.recreated-by';
 
 export const DEFAULT_CLUSTER = 'zk';
 const CLUSTER_NAME = /^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/;
 
-/** The rejected name may be meant as something else, such as an image. */
+/** An invalid ensemble name. Callers can check whether the user meant something else, such as an image. */
 export class InvalidClusterNameError extends InvalidValueError {}
 
 /** Returns the name if it is valid, and throws `usage` otherwise. Names are used as DNS labels. */
@@ -91,8 +95,8 @@ export function parseContainerName(name: string): NamedMember | undefined {
 }
 
 /**
- * Temporary name of a container that replaces one that was never started. `suffix` keeps the names of several zkd
- * processes apart.
+ * Returns the temporary name of a container that replaces one that was never started. `suffix` keeps the names of
+ * concurrent zkd processes apart.
  */
 export const replacementName = (container: string, suffix: string): string => `${container}-new-${suffix}`;
 export const networkName = (cluster: string): string => `zkd-${cluster}`;
@@ -102,38 +106,38 @@ export type VolumeKind = (typeof VOLUME_KINDS)[number];
 export const volumeName = (cluster: string, id: number, kind: VolumeKind): string => `zkd-${cluster}-${id}-${kind}`;
 const VOLUME_NAME = new RegExp(`^zkd-(.+)-(\\d+)-(${VOLUME_KINDS.join('|')})$`);
 
-/** Tells which volume of which member of this ensemble has this name; undefined if none can have it. */
+/** Returns the member and the kind of the volume with this name, or undefined if this ensemble cannot have it. */
 export function parseVolumeName(cluster: string, name: string): { id: number; kind: VolumeKind } | undefined {
   const [, owner, id, kind] = VOLUME_NAME.exec(name) ?? [];
   return owner === cluster ? { id: Number(id), kind: kind as VolumeKind } : undefined;
 }
 /**
- * Name of an empty volume whose labels store changed settings, because labels of existing volumes cannot be changed
- * (docs/adr/0013).
+ * Returns the name of the empty volume whose labels store changed settings. The labels of existing volumes cannot be
+ * changed (docs/adr/0013).
  */
 export const settingsVolumeName = (cluster: string, revision: number): string => `zkd-${cluster}-settings-${revision}`;
-/** Name of an empty volume that exists while the ensemble gets its data from a backup. */
+/** Returns the name of the empty volume that exists while the ensemble is being restored from a backup. */
 export const restoreVolumeName = (cluster: string, restore: string): string => `zkd-${cluster}-restore-${restore}`;
 /**
- * Temporary name of a container that replaces a running member's. It exists once per ensemble, so only one member can
- * be replaced at a time.
+ * Returns the temporary name of a container that replaces a running member's. There is one such name for each ensemble,
+ * so only one member can be replaced at a time.
  */
 export const rollContainerName = (cluster: string): string => `zkd-${cluster}-roll`;
-/** Mount point of a member's volume, the same as in the official image. */
+/** Returns the mount point of a member's volume, which is the same as in the official image. */
 export const volumeTarget = (kind: VolumeKind): string => `/${kind}`;
 export const MYID_FILE = '/data/myid';
-/** Tells a server at its first start that having no data is right. The server removes it. */
+/** The marker file that allows a server to start without data for the first time. The server removes it. */
 export const INITIALIZE_FILE = '/datalog/initialize';
 export const DATA_KINDS = ['data', 'datalog'] as const satisfies readonly VolumeKind[];
-/** Name of a temporary container through which zkd reads or copies the files of members. */
+/** Returns the name of the temporary container through which zkd reads or copies the files of members. */
 export const filesContainerName = (cluster: string): string => `zkd-${cluster}-files`;
-/** Name of a temporary container through which zkd reads the files of an image. */
+/** Returns the name of the temporary container through which zkd reads the files of an image. */
 export const imageReaderName = (cluster: string, imageId: string): string =>
   `zkd-${cluster}.image-${imageId.replaceAll(/^sha256:|\W/g, '').slice(0, 12)}`;
-/** On a volume with the former files of a member: the name of its ensemble. */
+/** The label of a volume with the former files of a member. Its value is the ensemble's name. */
 export const OLD_FILES_LABEL = 'zkd.old-files';
-/** The side container that cuts a member off. No ensemble has a dot in its name. */
+/** Returns the name of the sidecar that partitions a member. The dot prevents a collision with any ensemble's names. */
 export const partitionContainerName = (container: string): string => `${container}.cut`;
-/** An empty volume that exists during a drill. Its label names the process. */
+/** Returns the name of the empty volume that exists during a drill. Its label identifies the drill's process. */
 export const drillVolumeName = (cluster: string): string => `zkd-${cluster}.drill`;
 export const DRILL_LABEL = 'zkd.drill';

@@ -1,6 +1,6 @@
 /**
- * The record of how far an ensemble is known to have got (docs/adr/0005). Each member has a copy that describes all
- * members, so it outlives the loss of single volumes. Pure.
+ * Defines the progress record, which stores the last transactions that an ensemble is known to have committed
+ * (docs/adr/0005). Each member has a copy that describes all members, so it survives the loss of single volumes. Pure.
  */
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { epochOf } from '../../zookeeper/index.js';
@@ -9,26 +9,28 @@ import type { EnsembleRecord } from './record.js';
 
 export const PROGRESS_FILE = '/conf/zkd-progress';
 const VERSION = 1;
-/** A restore or rescue skips at least twice as many epochs. An election skips none. */
+/**
+ * The increase of the epoch that indicates a restore or rescue, which skip at least twice as many. Elections skip none.
+ */
 const EPOCH_JUMP = 500;
 const ZXID = /^0x[0-9a-f]{1,16}$/;
 
 export interface MemberProgress {
   /** A committed transaction that the member had applied, in hex. */
   readonly zxid: string;
-  /** The files that it needed to get there: the newest snapshot, and the logs in their order. */
+  /** The files that the member needed to reach `zxid`: the newest snapshot, and the logs in order. */
   readonly snapshot: string | null;
   readonly logs: readonly string[];
-  /** Identifies the server's process. As long as it runs, the data is in its memory. */
+  /** The identity of the server's process. As long as that process runs, the data is in its memory. */
   readonly process: string;
-  /** That process has started from files with a gap, so its memory is incomplete, too. */
+  /** Set if that process started from files with a gap, so that its in-memory data is incomplete too. */
   readonly hasGap?: true;
 }
 
-/** A member has started with less than the ensemble had committed, and has served that. */
+/** A data loss: a member started without some committed transactions, and then served its data. */
 export interface Loss {
   readonly member: number;
-  /** What it started with, in hex; null if unknown. */
+  /** The zxid that the member started with, in hex, or null if it is unknown. */
   readonly zxid: string | null;
 }
 
@@ -37,12 +39,12 @@ export interface Progress {
   readonly ensemble: string;
   /** Of several copies, the one with the highest revision is valid. */
   readonly revision: number;
-  /** By the engine's clock. */
+  /** The time of the record, by the engine's clock. */
   readonly recordedAt: string;
   readonly members: Readonly<Record<number, MemberProgress>>;
-  /** Stays until the user accepts it. */
+  /** A data loss, which stays in the record until the user accepts it. */
   readonly loss?: Loss | undefined;
-  /** When all voters last had the same data, in hex. A snapshot that a member received before that is no fresh copy. */
+  /** The last zxid at which all voters had the same data, in hex. Only later snapshots count as fresh copies. */
   readonly agreedZxid?: string | undefined;
   /** The members whose data differed from that of a majority, until all agree again. */
   readonly suspects?: readonly number[] | undefined;
@@ -91,11 +93,11 @@ function isMemberProgress(stored: unknown): boolean {
   return hasLogs && ZXID.test(String(zxid)) && (snapshot === null || typeof snapshot === 'string');
 }
 
-/** The last transaction that is known to be committed; 0 if there is none. */
+/** Returns the last zxid that is known to be committed, or 0 if there is none. */
 export const committedZxid = ({ members }: Progress): bigint =>
   Object.values(members).reduce((last, { zxid }) => (BigInt(zxid) > last ? BigInt(zxid) : last), 0n);
 
-/** How long a record stays as it is if only its zxids have grown. */
+/** How often a record is rewritten if only its zxids have changed. */
 const REFRESH_INTERVAL_MS = 60_000;
 
 /** Whether `next` differs only in its zxids from a record that was written shortly before. */

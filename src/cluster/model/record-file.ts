@@ -1,6 +1,6 @@
 /**
- * The copy of a changed record in each member's data volume (docs/adr/0001). It has the labels of the settings volume,
- * including their format version. Pure.
+ * Defines the copy of a changed record that each member has in its data volume (docs/adr/0001). The file contains the
+ * labels of the settings volume, including their format version. Pure.
  */
 import type { Labels } from '../../engine/index.js';
 import { LABEL } from './names.js';
@@ -20,7 +20,9 @@ export function parseRecordFile(text: string, { ensemble }: EnsembleRecord): Lab
   }
 }
 
-/** A settings volume of this revision exists while the files are written. Every real record is newer. */
+/**
+ * The revision of the settings volume that exists while the record files are written. Every real revision is higher.
+ */
 export const PENDING_REVISION = 0;
 
 export const pendingMarkLabels = (record: EnsembleRecord): Labels => ({

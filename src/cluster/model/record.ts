@@ -27,13 +27,13 @@ export interface EnsembleRecord {
   readonly settings: Settings;
   readonly ports: Ports;
   readonly image: ImageChoice;
-  /** Revision of the settings, starting at 1. Of several records of one ensemble, the highest revision is valid. */
+  /** The revision of the settings, starting at 1. Of several records of one ensemble, the highest revision is valid. */
   readonly revision: number;
-  /** Set on a Docker Swarm. */
+  /** The members' hosts. Set only on a swarm. */
   readonly hosts?: Hosts;
-  /** Set once the ensemble was resized. */
+  /** The members. Set only after the ensemble has been resized. */
   readonly membership?: Membership;
-  /** Set for a secure ensemble. */
+  /** The TLS state and the users. Set only for a secure ensemble. */
   readonly security?: Security;
   /** See {@link LABEL.run}. */
   readonly owner?: string | undefined;
@@ -84,7 +84,7 @@ function ensembleLabels(record: EnsembleRecord): Labels {
   };
 }
 
-/** Labels of the ensemble's own network. */
+/** Returns the labels of the ensemble's own network. */
 export function networkLabels(record: EnsembleRecord): Labels {
   return {
     [LABEL.schema]: schemaOf(record),
@@ -94,25 +94,25 @@ export function networkLabels(record: EnsembleRecord): Labels {
   };
 }
 
-/** Labels of a member's container. */
+/** Returns the labels of a member's container. */
 export function memberLabels(record: EnsembleRecord, member: DesiredMember): Labels {
   return { ...ensembleLabels(record), [LABEL.member]: String(member.id), [LABEL.role]: member.role };
 }
 
-/** Labels of a member's container that only a newer zkd knows. They are copied to the container that replaces it. */
+/** Returns the labels of a member's container that only a newer zkd knows. They are copied to its replacement. */
 export const unknownMemberLabels = (labels: Labels): Labels => unknownLabels(labels, Object.values(LABEL));
 
-/** Labels of a member's volume. They contain the whole record, because volumes outlive containers. */
+/** Returns the labels of a member's volume. They contain the whole record, because volumes outlive containers. */
 export function volumeLabels(record: EnsembleRecord, member: DesiredMember, kind: VolumeKind): Labels {
   return { ...memberLabels(record, member), [LABEL.volume]: kind };
 }
 
-/** Labels of the volume that stores changed settings. It contains no data. */
+/** Returns the labels of the empty volume that stores changed settings. */
 export function settingsVolumeLabels(record: EnsembleRecord): Labels {
   return { ...ensembleLabels(record), [LABEL.volume]: SETTINGS_VOLUME };
 }
 
-/** Value of {@link LABEL.volume} on a volume that stores changed settings. */
+/** The value of {@link LABEL.volume} on a volume that stores changed settings. */
 export const SETTINGS_VOLUME = 'settings';
 
 /** Returns the record with the highest revision among the labels of one ensemble; undefined if none is readable. */
@@ -143,36 +143,36 @@ export function checkSchema(labels: Labels): void {
 }
 
 /**
- * A restore of an ensemble that is under way. Until all members have their data, none of them may start, because those
- * without data could elect a leader among themselves.
+ * The marker of a restore that is in progress. No member may start until all have their data, because those without
+ * data could elect a leader among themselves.
  */
 export interface RestoreMark {
-  /** Random. The members' containers have it in {@link LABEL.restore}. */
+  /** A random id. The members' containers have it in {@link LABEL.restore}. */
   readonly id: string;
-  /** Says which data it is, so that the same command can finish the work. */
+  /** The identity of the restored data, so that the same command can finish an interrupted restore. */
   readonly backup: string;
-  /** An epoch later than all that the ensemble had before. */
+  /** An epoch that is higher than any the ensemble had before. */
   readonly epoch: number;
-  /** The backup of the data that is replaced. The command that finishes the work cannot make it again. */
+  /** The backup of the data that is replaced. A command that resumes the restore could not create it again. */
   readonly saved?: string | null;
   /** A backup of the data that is restored, if that came from the ensemble itself. */
   readonly source?: string | undefined;
-  /** The zxid or time before which the data is cut. */
+  /** The zxid or time that the data is restored up to, exclusive. */
   readonly before?: string | undefined;
   /** See `RestoreTarget.kept`. */
   readonly kept?: ExplicitSettings | undefined;
-  /** Set while the old members still have their data, and `saved` may lack their last writes. */
+  /** Set while the old members still have their data, and their last writes may be missing from `saved`. */
   readonly stopped?: StoppedMembers;
 }
 
 /** The members that a restore stops for the final copy of their data. */
 export interface StoppedMembers {
   readonly members: readonly number[];
-  /** Those of them that stop last. */
+  /** The members that are stopped last. */
   readonly quorum: readonly number[];
 }
 
-/** Versions of zkd that do not know such a mark must not change the ensemble. */
+/** The format version of a restore marker. It keeps versions of zkd that do not know it from changing the ensemble. */
 const RESTORE_MARK_SCHEMA = '3';
 
 export const restoreMarkLabels = (cluster: string, mark: RestoreMark): Labels => ({

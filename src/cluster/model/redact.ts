@@ -42,7 +42,7 @@ export class Redactor {
     return assigned.replace(URL_PASSWORD, REDACTED);
   }
 
-  /** Redacts the value of a key. */
+  /** Redacts a value completely if its key looks secret, and otherwise like any text. */
   value(key: string, value: string): string {
     return isSecretKey(key) ? REDACTED : this.text(value);
   }

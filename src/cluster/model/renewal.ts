@@ -1,4 +1,4 @@
-/** Renewals whose new key is not in the user's `user.pem` yet. Pure. */
+/** Handles unfinished renewals, where the user's `user.pem` does not contain the new key yet. Pure. */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { isExpired, type UserCertificate } from './security.js';
@@ -7,7 +7,9 @@ import { isExpired, type UserCertificate } from './security.js';
 export const newestCertificateOf = (users: readonly UserCertificate[], name: string): UserCertificate | undefined =>
   users.findLast((user) => user.name === name);
 
-/** The command delivers the new key. If the folder no longer has that key, it issues another one. */
+/**
+ * Returns the command that writes the new key. If the folder no longer has that key, the command issues another one.
+ */
 export const suggestRenewal = (cluster: string, user: string, out: string): Advice =>
   cmd`zkd cluster user add ${user} --renew --out ${out} --cluster ${cluster}`;
 

@@ -1,6 +1,6 @@
 /**
- * The state of a secure ensemble's keys (docs/adr/0032). Each rotation makes a new generation in two steps: members
- * present certificates of the new CA, and then they stop trusting the old one. Pure.
+ * Tracks the state of a secure ensemble's keys (docs/adr/0032). A rotation creates a new generation in two steps: first
+ * the members present certificates of the new CA, and then they stop trusting the old one. Pure.
  */
 import type { EnsembleRecord } from './record.js';
 import type { KeyState, Security, UserCertificate } from './security.js';
@@ -12,14 +12,14 @@ export const MAX_LINKS = 7;
 export const keyStateOf = (security: Security | undefined): KeyState =>
   security?.keys ?? { generation: FIRST_GENERATION, trusted: FIRST_GENERATION };
 
-/** Returns the record after a server has left that has the current keys. */
+/** Returns the record with its keys marked as exposed, for when a server that has them leaves the ensemble. */
 export function withExposedKeys(record: EnsembleRecord): EnsembleRecord {
   const { security } = record;
   if (!security) return record;
   return { ...record, security: { ...security, keys: { ...keyStateOf(security), isExposed: true } } };
 }
 
-/** Corrects a record that is older than the members' keys, because the newer ones were lost together with the data. */
+/** Corrects a record that is older than the members' keys, which happens if newer records were lost with the data. */
 export function withKeyGeneration(record: EnsembleRecord, generation: number): EnsembleRecord {
   const { security } = record;
   if (!security || keyStateOf(security).generation >= generation) return record;
@@ -56,7 +56,9 @@ export function withCaGeneration(user: UserCertificate, generation: number): Use
 /** Returns the generations of `ca.pem` that users may have. */
 export const caGenerationsInUse = ({ users }: Security): Set<number> => new Set(users.flatMap(caGenerationsOf));
 
-/** Returns the names of the users whose newest `ca.pem` the chain no longer reaches after the next rotation. */
+/**
+ * Returns the users whose newest `ca.pem` will be too old for the members' certificate chain after the next rotation.
+ */
 export function usersBeyondChain(security: Security): string[] {
   const needed = new Set([keyStateOf(security).generation, ...caGenerationsInUse(security)]);
   const reached = [...needed].sort((a, b) => b - a).slice(0, MAX_LINKS);

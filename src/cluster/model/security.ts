@@ -1,36 +1,38 @@
-/** What the record of a secure ensemble says of TLS and users (docs/adr/0026). It has no private key. Pure. */
+/**
+ * Defines the TLS state and users in the record of a secure ensemble (docs/adr/0026). It holds no private keys. Pure.
+ */
 import { ZkdError } from '../../errors.js';
 
 /**
- * The steps from a plain ensemble to a secure one. Members of two neighbouring steps work together.
- * - `prepared`: members accept TLS as well, from clients and from each other.
- * - `both`: they talk TLS to each other. Their ports still accept plain connections.
- * - `only`: nothing but TLS.
+ * The steps from a plain ensemble to a secure one. Members at two adjacent steps can work together.
+ * - `prepared`: members also accept TLS, from clients and from each other.
+ * - `both`: members use TLS with each other, but their ports still accept plain connections.
+ * - `only`: members accept only TLS.
  */
 export const TLS_STEPS = ['prepared', 'both', 'only'] as const;
 export type TlsStep = (typeof TLS_STEPS)[number];
 
-/** One certificate of a user, who has two while it is renewed. */
+/** One certificate of a user. A user has two during a renewal. */
 export interface UserCertificate {
   readonly name: string;
   readonly id: string;
-  /** ISO-8601, UTC. */
+  /** The expiry time, in ISO 8601 format and UTC. */
   readonly expiresAt: string;
-  /** The certificate that has signed this one and no other, as PEM. Members trust it. */
+  /** The certificate of the CA that signed only this one, in PEM format. Members trust it. */
   readonly issuer: string;
-  /** The last two generations of the keys for which the user's `ca.pem` was written; only the first one if absent. */
+  /** The last two key generations for which the user's `ca.pem` was written. The default is the first generation. */
   readonly caGenerations?: readonly number[];
-  /** The `--out` folder of a renewal, until its key has replaced the old one there. Members need not know it. */
+  /** The `--out` folder of a renewal, until the new key has replaced the old one there. Members do not need it. */
   readonly pendingIn?: string;
 }
 
-/** How far the ensemble's own keys are rotated. */
+/** The rotation state of the ensemble's own keys. */
 export interface KeyState {
   /** The generation of the CA that signs the members' certificates. */
   readonly generation: number;
-  /** The generation that members trust: during a rotation, first the previous one. */
+  /** The generation that members trust. In the first step of a rotation, this is still the previous one. */
   readonly trusted: number;
-  /** A server that is no longer a member has the keys of `generation`. */
+  /** Set if a server that is no longer a member has the keys of `generation`. */
   readonly isExposed?: true;
 }
 
@@ -38,13 +40,13 @@ export type User = Pick<UserCertificate, 'name' | 'id' | 'expiresAt'>;
 
 export interface Security {
   readonly step: TlsStep;
-  /** The step that the user has asked for. */
+  /** The step that the user requested. */
   readonly goal: TlsStep;
-  /** The names under which zkd has reached the engine from other machines. Clients dial them too. */
+  /** The names by which zkd has reached the engine from other machines. Clients connect to these names too. */
   readonly engineNames: readonly string[];
-  /** Oldest first. */
+  /** The users' certificates, oldest first. */
   readonly users: readonly UserCertificate[];
-  /** Absent until the first rotation is due. */
+  /** The rotation state, which is absent until the first rotation is due. */
   readonly keys?: KeyState;
   /** Removed certificates that a member may still trust. */
   readonly removed?: readonly User[];
@@ -54,14 +56,14 @@ type RecordWithSecurity = { readonly security?: Security | undefined } | undefin
 
 export const isTlsOnly = (record: RecordWithSecurity): boolean => record?.security?.step === 'only';
 
-/** Whether every member accepts TLS, also one that is a step behind. Until then every member accepts plain clients. */
+/** Returns whether every member accepts TLS, even one that is a step behind. Until then, all accept plain clients. */
 export const usesTls = (record: RecordWithSecurity): boolean => (record?.security?.step ?? 'prepared') !== 'prepared';
 
 export const DAY_MS = 86_400_000;
 
 export const isExpired = ({ expiresAt }: User): boolean => Date.parse(expiresAt) < Date.now();
 
-/** Whether `up` renews a member's certificate that ends then. */
+/** Returns whether `up` renews a member's certificate with this expiry time. */
 export const isRenewalDue = (expiresAt: string): boolean => Date.parse(expiresAt) - Date.now() < 365 * DAY_MS;
 
 /** Describes a change of the users, for a plan. */
@@ -74,7 +76,7 @@ export function describeUserChanges(from: readonly UserCertificate[], to: readon
 /** The name in the certificates of zkd and of the members. */
 export const ZKD_USER = 'zkd';
 
-/** A name is part of a certificate, of ACLs and of a path. Throws `usage`. */
+/** Returns the name if it can be used in a certificate, an ACL and a path. Throws `usage` otherwise. */
 export function parseUserName(input: string): string {
   if (input.toLowerCase() === ZKD_USER) throw new ZkdError('usage', `User name "${input}" is that of zkd itself`);
   if (/^[A-Za-z0-9][\w.@-]{0,63}$/.test(input)) return input;

@@ -6,7 +6,7 @@ import { getHashes } from 'node:crypto';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
 import { compareVersions } from './image-version.js';
 
-/** Keys of zoo.cfg by the release that introduced them. Without those that zkd sets itself. */
+/** The keys of zoo.cfg, by the release that introduced them. Keys that zkd sets itself are left out. */
 const KEYS_BY_RELEASE: Readonly<Record<string, string>> = {
   '3.5': `
     4lw.commands.whitelist admin.commandURL admin.enableServer admin.idleTimeout admin.serverAddress
@@ -88,7 +88,7 @@ const GUIDE_NAMES: ReadonlyMap<string, string> = new Map([
   ['throttledOpWaitTime', 'throttled_op_wait_time'],
 ]);
 
-/** Keys whose last part is free, or depends on a provider. */
+/** The prefixes of keys whose last part is arbitrary, or depends on a provider. */
 const KEY_PREFIXES = ['authProvider.', 'metricsProvider.', 'ssl.'];
 
 /**
@@ -106,7 +106,7 @@ const JAVA_PROPERTIES = [
 ];
 const JAVA_NAMES = /^(zookeeper|java|javax|jdk|sun|com\.sun)\./;
 
-/** Whether a setting takes effect only as a Java property of the server, given with `-D`. */
+/** Returns whether a setting takes effect only as a Java property of the server, passed with `-D`. */
 export const isJavaProperty = (key: string): boolean => JAVA_PROPERTIES.includes(key) || JAVA_NAMES.test(key);
 
 const DIGEST_KEY = 'DigestAuthenticationProvider.digestAlg';
@@ -163,7 +163,7 @@ export function findSettingWarning(key: string, version: string | null): string 
 
 const minorOf = (version: string): number => Number(/^\d+\.(\d+)/.exec(version)?.[1] ?? 0);
 
-/** Whether a version is certainly older. One without a patch release, from a tag such as `3.8`, may be the latest. */
+/** Returns whether a version is certainly older. One without a patch number, such as `3.8`, may be the latest patch. */
 function isOlder(version: string, required: string): boolean {
   const hasPatchRelease = version.split('.').length > 2;
   return hasPatchRelease ? compareVersions(version, required) < 0 : minorOf(version) < minorOf(required);

@@ -1,4 +1,4 @@
-/** The kinds of values that settings have: what is allowed, and how it is read. Pure. */
+/** Defines the kinds of values that settings have: which values are allowed, and how they are parsed. Pure. */
 import { isIP, isIPv4 } from 'node:net';
 import { invalidValue } from '../../errors.js';
 import { splitLines } from '../../runtime/text/decode-text.js';
@@ -7,15 +7,15 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { parseZooSetting } from './custom-settings.js';
 
 export interface ValueKind<T> {
-  /** Completes "give ...". */
+  /** The description of the allowed values, which completes "use ...". */
   readonly allowed: string;
-  /** Throws `usage`. */
+  /** Parses a value, and throws `usage` if it is not valid. */
   readonly parse: (input: string) => T;
-  /** Writes a value the way a user would. Default: as it is, and `none` for null. */
+  /** Formats a value the way a user would write it. By default it is converted to a string, and null becomes `none`. */
   format?(value: T): string;
 }
 
-/** `read` returns undefined for input that is not valid. */
+/** Defines a kind of value. `read` returns undefined for input that is not valid. */
 export const defineValueKind = <T>(
   label: string,
   allowed: string,
@@ -73,7 +73,7 @@ export const NETWORK: ValueKind<string> = defineValueKind(
   },
 );
 
-/** One on each line. */
+/** The settings for zoo.cfg, one on each line. */
 export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
   allowed: 'key=value pairs as in zoo.cfg',
   parse: (input) => Object.fromEntries(splitLines(input).filter(Boolean).map(parseZooSetting)),
@@ -84,7 +84,7 @@ export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
       .join(' ') || 'none',
 };
 
-/** Describes a sorted list of names, given with commas or one on each line. `none` is the empty list. */
+/** Defines a sorted list of names, which are separated by commas or line breaks. `none` is the empty list. */
 function nameList(label: string, allowed: string, isValid: (name: string) => boolean): ValueKind<readonly string[]> {
   const read = (input: string): string[] | undefined => {
     const names = input

@@ -1,6 +1,6 @@
 /**
- * The settings of an ensemble, one row each. Their type, flags, variables, keys in `zkd.yaml`, labels, the comparison
- * and the restore all follow from this table. Pure.
+ * Defines the settings of an ensemble, one row each. Their types, flags, variables, `zkd.yaml` keys and labels are
+ * derived from this table, and so is how they are compared and restored. Pure.
  */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
@@ -23,26 +23,28 @@ import {
 import { GIB, MIB } from '../../runtime/bytes.js';
 
 export interface Setting<T> extends ValueKind<T> {
-  /** `tick-time` also gives the variable `ZKD_TICK_TIME` and the key `tickTime`. */
+  /** The name of the flag. The variable and the file key follow from it: `tick-time`, `ZKD_TICK_TIME`, `tickTime`. */
   readonly flag: string;
-  /** The flag can be given several times: `parse` gets one value on each line. */
+  /** Set if the flag can be repeated. `parse` then receives one value on each line. */
   readonly isRepeated?: true;
-  /** The flag reads no variable. Only flags that were released with one do. */
+  /** Set if the flag has no environment variable. Only flags that were released with a variable have one. */
   readonly hasNoVariable?: true;
-  /** For a new ensemble, and for one that was stored without this setting. */
+  /** The value for a new ensemble, and for one that was stored without this setting. */
   readonly default: NoInfer<T>;
-  /** A flag without `value` is a switch. */
+  /** The help text of the flag. A flag without `value` is a boolean flag. */
   readonly help: { readonly value?: string; readonly summary: string; readonly default?: string };
   /**
-   * What `up` does with another value: `replace` the members one by one, `refuse` it, or only `store` it. For `planned`
-   * ones `plan/` has rules of their own.
+   * What `up` does if the value changes: `replace` the members one by one, `refuse` the change, or only `store` it.
+   * `planned` means that `plan/` has special rules for the setting.
    */
   readonly onChange: 'replace' | 'refuse' | 'store' | 'planned';
-  /** Whether a new ensemble takes it from a backup. What concerns the other ensemble's place is not taken. */
+  /**
+   * Whether a new ensemble inherits the setting from a backup. Settings that depend on the location are not inherited.
+   */
   readonly isRestored: boolean;
 }
 
-/** Memory the JVM needs in addition to its heap. */
+/** The memory that the JVM needs in addition to its heap. */
 export const NON_HEAP_MEMORY_BYTES = 256 * MIB;
 const RESTART_POLICIES = ['unless-stopped', 'no'] as const;
 
@@ -73,7 +75,7 @@ const ROWS = {
     onChange: 'planned',
     isRestored: true,
   }),
-  /** First host port; `auto` lets zkd choose at creation. */
+  /** The first host port. With `auto`, zkd chooses it when the ensemble is created. */
   clientPort: row<number | 'auto'>({
     flag: 'client-port',
     allowed: 'a port from 1024 to 65535, or auto',
@@ -135,7 +137,7 @@ const ROWS = {
     onChange: 'replace',
     isRestored: true,
   }),
-  /** Memory limit; null for heap + 256 MB. */
+  /** The memory limit. Null means the heap size plus 256 MB. */
   memoryBytes: row<number | null>({
     flag: 'memory',
     allowed: 'a size from 64m to 256g, or none for heap + 256m',
@@ -163,7 +165,7 @@ const ROWS = {
     onChange: 'replace',
     isRestored: true,
   }),
-  /** Further zoo.cfg settings. */
+  /** Additional zoo.cfg settings. */
   set: row({
     flag: 'set',
     ...ZOO_SETTINGS,
@@ -173,7 +175,7 @@ const ROWS = {
     onChange: 'planned',
     isRestored: true,
   }),
-  /** Options of the servers' Java, as on its command line. */
+  /** The servers' Java options, as on the command line. */
   javaOptions: row({
     flag: 'java-options',
     allowed: 'options such as -XX:+UseG1GC, separated by spaces, or none',
@@ -209,7 +211,7 @@ const ROWS = {
     onChange: 'refuse',
     isRestored: false,
   }),
-  /** Each member runs on a host of its own of the Docker Swarm that the engine manages. */
+  /** Whether each member runs on a separate host of the swarm that the engine manages. */
   swarm: row({
     flag: 'swarm',
     ...booleanValue('Swarm'),
@@ -218,7 +220,7 @@ const ROWS = {
     onChange: 'refuse',
     isRestored: false,
   }),
-  /** Label of the hosts of a swarm. New members go where few others have the same value. */
+  /** A node label of the swarm. New members are placed on hosts whose value the fewest members share. */
   spread: row<string | null>({
     flag: 'spread',
     ...patternValue('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),
@@ -227,7 +229,7 @@ const ROWS = {
     onChange: 'store',
     isRestored: false,
   }),
-  /** Mutual TLS between the members and for clients. */
+  /** Whether members and clients use mutual TLS. */
   secure: row({
     flag: 'secure',
     ...booleanValue('Secure'),
@@ -236,7 +238,7 @@ const ROWS = {
     onChange: 'planned',
     isRestored: true,
   }),
-  /** Further names in the members' certificates. */
+  /** Additional names for the members' certificates. */
   tlsName: row({
     flag: 'tls-name',
     ...HOST_NAMES,
@@ -254,7 +256,7 @@ const ROWS = {
 /** All settings of an ensemble. `null` means the default of the engine or image. */
 export type Settings = { readonly [K in keyof typeof ROWS]: ReturnType<(typeof ROWS)[K]['parse']> };
 
-/** Settings the user gave, by flag, variable or file. */
+/** The settings that the user specified with a flag, a variable or a file. */
 export type ExplicitSettings = Partial<Settings>;
 
 export const SETTINGS: { readonly [K in keyof Settings]: Setting<Settings[K]> } = ROWS;
@@ -264,7 +266,7 @@ export const DEFAULT_SETTINGS = Object.fromEntries(SETTING_KEYS.map((key) => [ke
 export const settingsByChangePolicy = (onChange: Setting<unknown>['onChange']): (keyof Settings)[] =>
   SETTING_KEYS.filter((key) => SETTINGS[key].onChange === onChange);
 
-/** The key in `zkd.yaml`. */
+/** Returns the key of a setting in `zkd.yaml`. */
 export const fileKeyOf = (key: keyof Settings): string =>
   SETTINGS[key].flag.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 
@@ -274,8 +276,8 @@ export function formatSetting<K extends keyof Settings>(key: K, value: Settings[
 }
 
 /**
- * Returns `base` updated with the given settings. zoo.cfg settings are merged key by key, and an empty value removes a
- * key.
+ * Returns `base` updated with the explicit settings. zoo.cfg settings are merged key by key, and an empty value removes
+ * a key.
  */
 export function mergeSettings(base: Settings, explicit: ExplicitSettings): Settings {
   const set = Object.entries({ ...base.set, ...explicit.set }).filter(([, value]) => value !== '');

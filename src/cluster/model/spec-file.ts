@@ -1,6 +1,6 @@
 /**
- * Reads `zkd.yaml`, which describes one ensemble. Only settings in the file count as given. Errors list every invalid
- * field with its line and the allowed values. The YAML library is loaded only if there is a file.
+ * Reads `zkd.yaml`, which describes one ensemble. Only the settings in the file count as explicit. Errors list every
+ * invalid field with its line and the allowed values. The YAML library is loaded only if there is a file.
  */
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
@@ -18,7 +18,7 @@ import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
 import { fileKeyOf, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 
-/** The content of a file: the ensemble's name, if given, and its settings. */
+/** The content of a file: the ensemble's name, if it has one, and its settings. */
 export interface SpecFile {
   readonly name?: string;
   readonly settings: ExplicitSettings;
@@ -144,7 +144,7 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
     else if (key && SETTINGS[key].isRepeated && Array.isArray(value))
       settings[key] = readValue<unknown>([field], value.join('\n'), SETTINGS[key], report);
     else if (key) settings[key] = readValue<unknown>([field], value, SETTINGS[key], report);
-    // Fields whose names begin with `x-` are for other tools, or hold anchors, as in compose files.
+    // Fields whose names start with `x-` are for other tools, or hold anchors, as in compose files.
     else if (!field.startsWith('x-'))
       report([field], `"${field}" is not known: give name, ${[...keys.keys()].join(', ')}`);
   }
@@ -178,13 +178,13 @@ function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, report
   }
 }
 
-/** Leaves out what the name of the field already says: what the value is, and the key of an entry in `set`. */
+/** Describes an invalid value without repeating what the field's name already says. */
 function describeInvalidValue(field: string, error: unknown, isEntry: boolean): string {
   if (!(error instanceof InvalidValueError)) return `${field}: ${messageOf(error)}`;
   return isEntry ? `${field} ${error.problem}` : `${field}: ${JSON.stringify(error.value)} ${error.problem}`;
 }
 
-/** Whether the value belongs to a field for other tools. `path` begins with the document. */
+/** Returns whether a value belongs to an `x-` field. `path` starts with the document. */
 function isExtension(path: readonly unknown[]): boolean {
   const [, , pair] = path as readonly { readonly key?: { readonly value?: unknown } }[];
   return String(pair?.key?.value).startsWith('x-');

@@ -1,31 +1,31 @@
 /**
- * Reads and edits a member's `users.pem` (docs/adr/0026). While a server runs, zkd only adds users to that file. So it
- * always lists everybody who may have a connection to that server. Pure.
+ * Reads and edits a member's `users.pem` (docs/adr/0026). While a server is running, zkd only adds users to that file,
+ * so it always lists everybody who may be connected to that server. Pure.
  */
 import { X509Certificate } from 'node:crypto';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { UserCertificate } from './security.js';
 
-/** zkd has not seen yet that the server has loaded the certificates after this line. */
+/** Precedes the certificates that the server is not yet known to have loaded. */
 const UNVERIFIED_MARKER = '# zkd: not verified\n';
-/** The certificate after this line belongs to no user. zkd connects with it to verify the reload. */
+/** Precedes a temporary certificate that belongs to no user. zkd connects with it to verify the reload. */
 const PROBE_MARKER = '# zkd: probe\n';
-/** The server has ignored the unverified certificates, so it has to restart. */
+/** Records that the server did not load the unverified certificates, so it has to be restarted. */
 const IGNORED_MARKER = '# zkd: not reloaded\n';
 
 const USER_SUBJECT = /^CN=zkd user ([\da-f]+)$/;
 
 /** The users in a trust store, by the ids of their certificates. */
 export interface TrustedUsers {
-  /** The server may let them in, or may have connections of them. */
+  /** The users that the server may accept, or that may still be connected to it. */
   readonly listed: readonly string[];
-  /** Those of them that the server is known to let in. */
+  /** The listed users that the server is known to accept. */
   readonly loaded: readonly string[];
 }
 
 const textBefore = (line: string, text: string): string => text.split(line)[0] ?? '';
 
-/** Returns the lasting certificates of a trust store, each with a final newline. */
+/** Returns the certificates of a trust store except the temporary one, each with a final newline. */
 const certificatesIn = (text: string): string[] =>
   findPemBlocks(textBefore(PROBE_MARKER, text), 'CERTIFICATE').map((block) => `${block.trim()}\n`);
 
@@ -39,7 +39,9 @@ function subjectOf(certificate: string): string | undefined {
 
 interface Entry {
   readonly certificate: string;
-  /** Undefined for the ensemble's CA, and for certificates that were added by hand. */
+  /**
+   * The id of the user's certificate. Undefined for the ensemble's CA, and for certificates that were added by hand.
+   */
   readonly userId: string | undefined;
 }
 
@@ -63,14 +65,14 @@ export const parseTrustStore = (text: string): TrustedUsers => ({
 
 export const hasIgnoredReload = (text: string): boolean => text.includes(IGNORED_MARKER);
 
-/** The contents that a running member's trust store goes through when it gains users. */
+/** The possible contents of a running member's trust store while users are added to it. */
 export interface TrustStoreAddition {
   readonly unverified: string;
   readonly verified: string;
   readonly ignored: string;
 }
 
-/** Adds the users that the trust store lacks, and removes nobody. `probe` is the issuer of a temporary certificate. */
+/** Adds the missing users to a trust store, and removes none. `probe` is the issuer of a temporary certificate. */
 export function addToTrustStore(text: string, users: readonly UserCertificate[], probe: string): TrustStoreAddition {
   const { listed } = parseTrustStore(text);
   const loaded = textBefore(UNVERIFIED_MARKER, text);

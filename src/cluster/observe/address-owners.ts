@@ -12,7 +12,10 @@ export interface AddressOwner {
   readonly isEphemeral: boolean;
 }
 
-/** Only running members count: the port of a stopped one may lead to any other server, for example through a tunnel. */
+/**
+ * Returns the ensembles that have a running member at one of these addresses. The port of a stopped member may lead to
+ * any other server, for example through a tunnel.
+ */
 export async function findAddressOwners(engine: Engine, servers: readonly ServerAddress[]): Promise<AddressOwner[]> {
   const [containers, ownContainer] = await Promise.all([
     engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true }),
@@ -33,7 +36,7 @@ export async function findAddressOwners(engine: Engine, servers: readonly Server
 
 function addressesOf(location: ClientLocation, record: EnsembleRecord, id: number): string[] {
   const internal = internalAddress(record, id);
-  // For example, the loopback address of a remote engine's host is not the one of this machine.
+  // The published address may be unreachable, like the loopback address of a remote engine's host.
   const isReachable = reachabilityOf(location, publishedEndpointOf(record.cluster, record.settings)).kind !== 'none';
   return isReachable ? [internal, externalAddress(location, record, id)] : [internal];
 }

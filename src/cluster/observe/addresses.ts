@@ -34,17 +34,17 @@ export async function addressOf(
   const reachability = ensembleReachability(engine, { ...observed, record });
   if (reachability.kind === 'none') return undefined;
   const address = { host: hostOf(reachability, member), port: record ? portOf(reachability, record, id) : member.port };
-  // Without keys the handshake fails, which is then the member's cause.
+  // Without keys the handshake fails, which is then reported as the member's problem.
   return usesTls(observed.record) ? { ...address, tls: (await loadKeys(engine, observed))?.tls ?? {} } : address;
 }
 
-/** Exit 6 if zkd cannot reach the members, for commands that must query them before changing anything. */
+/** Throws `zookeeper-unavailable` if zkd cannot reach the members, which some commands must query before a change. */
 export function assertReachable(engine: Pick<Engine, 'endpoint'>, observed: ObservedEnsemble): void {
   const reachability = ensembleReachability(engine, observed);
   if (reachability.kind === 'none') throw unreachableError(observed.name, reachability);
 }
 
-/** The record with the ports at which the members can be reached now: a settings change may not have reached all. */
+/** Returns the record with the ports that the members use now. A change of ports may not have reached all of them. */
 export const recordInUse = ({ record, members }: ObservedEnsemble): EnsembleRecord | undefined =>
   record && {
     ...record,
@@ -55,8 +55,8 @@ export const recordInUse = ({ record, members }: ObservedEnsemble): EnsembleReco
   };
 
 /**
- * Returns the record that determines a member's addresses now. A member listens on the port of the aliases only after
- * its container has been replaced.
+ * Returns the record that determines a member's current addresses. A member listens on the alias port only after its
+ * container has been replaced.
  */
 export function recordOfMember(inUse: EnsembleRecord, member: ObservedMember | undefined): EnsembleRecord {
   const memberRecord = member && readRecord(member.container.labels);
@@ -68,7 +68,7 @@ export function membersOf(observed: ObservedEnsemble): DesiredMember[] {
   return observed.record ? desiredMembers(observed.record) : [];
 }
 
-/** The address at which zkd reaches a member, or the published one if it cannot. */
+/** Returns the address at which zkd reaches a member, or the published address if zkd cannot reach it. */
 export function externalAddress(location: ClientLocation, record: EnsembleRecord, id: number): string {
   const container = containerName(record.cluster, id);
   const reachability = reachabilityOf(location, publishedEndpointOf(record.cluster, record.settings));
@@ -89,7 +89,7 @@ export interface ClusterAddresses {
   readonly internalConnect: string;
 }
 
-/** Describes the parts that do not depend on the servers' state. */
+/** Returns the fields of the `Cluster` document that do not depend on the servers' state. */
 export function describeAddresses(observed: ObservedEnsemble, endpoint: EngineEndpoint): ClusterAddresses {
   const record = recordInUse(observed);
   if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);

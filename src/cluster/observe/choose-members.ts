@@ -1,12 +1,12 @@
-/** Selects the members a command applies to: the given ones, or all. Pure. */
+/** Selects the members that a command applies to: those that the user specified, or all. Pure. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { membersOf } from './addresses.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 
 /**
- * Returns the containers of these members without duplicates, or all containers if no member is given. Exit 3 for a
- * member without a container.
+ * Returns the containers of these members without duplicates, or all containers if `ids` is empty. Throws `not-found`
+ * for a member without a container.
  */
 export function chooseMembers(observed: ObservedEnsemble, ids: readonly number[]): ObservedMember[] {
   if (ids.length === 0) return [...observed.members.values()];
@@ -17,7 +17,7 @@ export function chooseMembers(observed: ObservedEnsemble, ids: readonly number[]
   });
 }
 
-/** Exit 3: the ensemble has no such member, or its container is missing and `up` can recreate it. */
+/** Returns the `not-found` error for an unknown member, or for one whose container `up` has to recreate. */
 export function noSuchMember(observed: ObservedEnsemble, id: number): ZkdError {
   const { name } = observed;
   const isMember = membersOf(observed).some((member) => member.id === id);

@@ -20,7 +20,7 @@ export interface Environment {
   readonly ZOOKEEPER_INTERNAL_CONNECT: string;
   /** A line for /etc/hosts that makes the members' names resolvable on this machine. Empty if no client needs it. */
   readonly HOSTS_ENTRY: string;
-  /** Only for a secure ensemble: its name. It spares zkd an attempt without TLS. */
+  /** The name of the ensemble, if it is secure. It saves zkd a connection attempt without TLS. */
   readonly ZKD_TLS_CLUSTER?: string;
 }
 
@@ -49,7 +49,9 @@ async function readAddresses(engine: Engine, observed: ObservedEnsemble): Promis
   };
 }
 
-/** The same for zkd's own sessions. It gets into a secure ensemble with its own keys, unless the user gives others. */
+/**
+ * Returns how zkd's own sessions connect. For a secure ensemble, zkd uses its own keys unless the user passes others.
+ */
 export async function readAccess(
   engine: Engine,
   name: string,
@@ -111,7 +113,7 @@ export function formatEnvironment(environment: Environment, format: EnvironmentF
   switch (format) {
     case 'shell':
       return entries.map(([key, value]) => `export ${key}=${inShellQuotes(value)}`).join('\n');
-    // Without quotes: docker's --env-file would keep them as part of the value.
+    // Values are not quoted, because docker's --env-file would keep the quotes as part of the value.
     case 'dotenv':
     case 'github':
       return entries.map(([key, value]) => `${key}=${value}`).join('\n');

@@ -1,4 +1,4 @@
-/** Which ensembles can have faults, and which cut is in force. */
+/** Checks whether an ensemble supports fault injection, and finds its active network partition. */
 import type { Engine } from '../../engine/index.js';
 import { readPartition, type Partition } from '../model/fault.js';
 import type { EnsembleRecord } from '../model/record.js';

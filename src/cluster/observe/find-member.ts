@@ -1,4 +1,4 @@
-/** Checks and finds the members that the user named. */
+/** Checks and finds the members that the user specified. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchEnsemble, type ObservedEnsemble, type ObservedMember } from './observe.js';

@@ -15,7 +15,7 @@ import { findNewestRecord, type LabelledEnsemble } from './files/stored-record.j
 export interface ClusterSummary {
   readonly name: string;
   readonly size: number;
-  /** Number of members whose container is running. */
+  /** The number of members whose container is running. */
   readonly running: number;
   readonly image: string;
   readonly connect: string;

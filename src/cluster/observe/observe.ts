@@ -44,18 +44,21 @@ export interface ObservedMember {
   readonly id: number;
   readonly role: Role;
   readonly container: ContainerSummary;
-  /** Set if requested, and always for a container that is not running or may have a fault of an earlier release. */
+  /**
+   * The result of an inspection. Set on request, and if the container is not running or may have an old release's
+   * defect.
+   */
   readonly details?: ContainerDetails;
 }
 
 export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly name: string;
-  /** Undefined if no container and no volume of this name exists. */
+  /** The ensemble's record, or undefined if it has no containers and no volumes. */
   readonly record: EnsembleRecord | undefined;
   readonly members: ReadonlyMap<number, ObservedMember>;
-  /** Additional containers of members, created to replace another one by a zkd that is still running or was killed. */
+  /** Replacement containers that a running or killed zkd process has created in addition to the members' own. */
   readonly orphans: readonly ObservedMember[];
-  /** The side containers of a fault. */
+  /** The sidecar containers of an injected network fault. */
   readonly partitionContainers?: readonly ContainerSummary[];
   /** Networks created for this ensemble, oldest first. There may be several if two zkd created one at the same time. */
   readonly networks: readonly NetworkSummary[];
@@ -67,7 +70,7 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly settingsVolumes: readonly VolumeSummary[];
   /** Volumes with the former files of members that were rebuilt. */
   readonly oldFiles: readonly VolumeSummary[];
-  /** A restore from a backup that has not come to its end. */
+  /** The restore from a backup, if one is unfinished. */
   readonly restore: ObservedRestore | undefined;
   /** Volumes that are no longer used: anonymous ones of removed ephemeral containers, marks of restores and drills. */
   readonly leftovers: readonly VolumeSummary[];
@@ -80,9 +83,9 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
 }
 
 export interface ObservedRestore extends RestoreMark {
-  /** The volumes that mark it. There may be two if another restore took over. */
+  /** The marker volumes of the restore. There may be two if another restore took over. */
   readonly volumes: readonly VolumeSummary[];
-  /** All members have their data, and one of them at least was started with it. */
+  /** Whether all members have their data, and at least one has been started with it. */
   readonly isFilled: boolean;
 }
 
@@ -92,12 +95,12 @@ export const byAge = (a: { createdAt: string; id: string }, b: { createdAt: stri
   compare(a.createdAt, b.createdAt) || compare(a.id, b.id);
 
 export interface ObserveOptions {
-  /** Inspects every container. */
+  /** Whether to inspect every container. */
   readonly details?: boolean;
   readonly networkName?: string | undefined;
   /**
-   * If no container is left, reads the record from the volumes through a temporary one. Not for polling: that container
-   * would keep another zkd from removing the volumes.
+   * Whether to read the record from the volumes through a temporary container if no other is left. Do not use this for
+   * polling, because that container would keep another zkd process from removing the volumes.
    */
   readonly readsVolumes?: boolean;
 }
@@ -299,7 +302,7 @@ function recordOf(
   return latestRecord(known.filter((labels) => labels[LABEL.ensemble] === ensemble));
 }
 
-/** Exit 3: nothing of this name is on the engine. */
+/** Returns the `not-found` error for an ensemble that does not exist on the engine. */
 export function noSuchEnsemble(name: string): ZkdError {
   return new ZkdError('not-found', `Ensemble "${name}" does not exist`, {
     suggestions: [cmd`zkd cluster ls`, cmd`zkd cluster up ${name}`],
@@ -307,7 +310,7 @@ export function noSuchEnsemble(name: string): ZkdError {
   });
 }
 
-/** Creation time of a member's container, or of the first never-started container that it replaced. */
+/** Returns the creation time of a member's container, or of the first never-started container that it replaced. */
 export const createdAtOf = ({ container }: Pick<ObservedMember, 'container'>): string =>
   container.labels[LABEL.since] ?? container.createdAt;
 

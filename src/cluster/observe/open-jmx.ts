@@ -1,4 +1,4 @@
-/** Finds members whose containers an earlier release has created with a JMX port that nobody asked for. Pure. */
+/** Finds members whose containers were created by an earlier release with an unintended JMX port. Pure. */
 import type { ContainerDetails } from '../../engine/index.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { formatMemberIds } from '../model/members.js';
@@ -17,7 +17,7 @@ interface InspectedMember {
 /** Returns whether a container with these settings has to be inspected to know if it has the port. */
 export const mayHaveOpenJmx = ({ heapBytes }: Settings): boolean => heapBytes > MAX_HEAP_WITHOUT_JMX;
 
-/** Without JMXDISABLE, zkServer.sh starts JMX on a random port and lets it accept connections from other hosts. */
+/** Returns whether a member has the port. Without JMXDISABLE, zkServer.sh opens a random JMX port to other hosts. */
 function hasOpenJmx({ details }: InspectedMember): boolean {
   const record = details && readRecord(details.labels);
   if (!record || !mayHaveOpenJmx(record.settings)) return false;

@@ -1,4 +1,4 @@
-/** Names this process in a label, so that a later zkd can prove that it has ended. */
+/** Identifies this process in a label, so that a later zkd process can verify that it has exited. */
 import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
@@ -9,13 +9,13 @@ export interface ProcessOwner {
   readonly version: number;
   readonly host: string;
   readonly isEngineHost: boolean;
-  /** Linux's ids of this start of the machine, and of the namespace in which `pid` counts. Empty elsewhere. */
+  /** The Linux boot id and PID namespace. Both are empty on other systems. */
   readonly boot: string;
   readonly namespace: string;
   readonly pid: number;
-  /** In the format of the machine's process table; null if it could not be read. */
+  /** The start time in the format of the machine's process table, or null if it could not be read. */
   readonly startedAt: string | null;
-  /** The container of this engine in which it runs. */
+  /** The container in which the process runs, if it is on this engine. */
   readonly container: string | null;
 }
 
@@ -41,7 +41,9 @@ export async function describeCurrentProcess(engine: Engine): Promise<ProcessOwn
   };
 }
 
-/** False in any doubt: for a process on another machine, and for a label that cannot be read. */
+/**
+ * Returns whether the process in a label has certainly exited. That is unknown for another machine or an invalid label.
+ */
 export async function isCertainlyDead(label: string, self: ProcessOwner, engine: Engine): Promise<boolean> {
   const owner = parseOwner(label);
   if (owner?.version !== self.version) return false;

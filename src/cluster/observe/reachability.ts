@@ -35,7 +35,7 @@ export function reachabilityOf(location: ClientLocation, published: PublishedEnd
   return topologyOf(published).reachPublishedPorts(location, published);
 }
 
-/** The host part of a member's address: the one zkd uses, or the one for others if zkd cannot reach it. */
+/** Returns the host part of a member's address: the one that zkd uses, or the published one if zkd cannot reach it. */
 export const hostOf = (
   reachability: Reachability,
   { container, host }: Pick<DesiredMember, 'container' | 'host'>,
@@ -54,7 +54,7 @@ export function describeUnreachable(reachability: Reachability): string | null {
   return `cannot be reached from here: ${reachability.reason}${reachability.remedy === null ? '' : ` (${String(reachability.remedy)})`}`;
 }
 
-/** Exit 6: zkd has to query the members of an existing ensemble and cannot reach them. */
+/** Returns the error for an existing ensemble whose members zkd has to query but cannot reach. */
 export function unreachableError(name: string, { reason, remedy, host }: Reachability & { kind: 'none' }): ZkdError {
   const alternative = `Run zkd where ${host} is an address of the engine's host, for example in a container with --network host`;
   return new ZkdError(
@@ -68,7 +68,8 @@ export function unreachableError(name: string, { reason, remedy, host }: Reachab
 }
 
 /**
- * Exit 2: zkd could not reach the new ensemble to see it become ready. The user first has to say how it can be reached.
+ * Returns the `usage` error for a new ensemble that zkd could not reach to check its readiness, with the flags or
+ * commands that would make it reachable.
  */
 export function unreachableNewEnsembleError(
   name: string,

@@ -1,4 +1,4 @@
-/** Selects the ensemble a command applies to: the one the user named, or the only one that exists. */
+/** Selects the ensemble that a command applies to: the one that the user specified, or the only one that exists. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
@@ -11,17 +11,15 @@ export interface Selection {
   readonly argument: string | undefined;
   /** `--cluster` or `ZKD_CLUSTER`. */
   readonly flag: string | undefined;
-  /** Whether `--cluster` was given on the command line. The variable has lower priority than the argument. */
+  /** Whether `--cluster` was on the command line. The variable has lower priority than the argument. */
   readonly isFlagExplicit: boolean;
-  /** Asks the user to choose; undefined if that is not possible. */
+  /** Prompts the user to choose an ensemble. Undefined if prompting is not possible. */
   readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
-  /**
-   * For commands that remove something: without a TTY, the user has to give the name, unless it is the default name.
-   */
+  /** Whether the user must pass any name but the default one if there is no TTY. Destructive commands set this. */
   readonly requiresExplicitName: boolean;
 }
 
-/** Returns the name the user gave, if any. Throws `usage` if the argument and the flag differ. */
+/** Returns the name that the user specified, if any. Throws `usage` if the argument and the flag differ. */
 export function explicitName({
   argument,
   flag,
@@ -35,8 +33,8 @@ export function explicitName({
 }
 
 /**
- * Returns the selected ensemble. If there is none or there are several, and the user cannot be asked, rejects with
- * `usage` and lists them.
+ * Returns the name of the selected ensemble. Rejects with `usage` if there is none, or if there are several and the
+ * user cannot be prompted.
  */
 export async function selectCluster(engine: () => Promise<Engine>, selection: Selection): Promise<string> {
   const explicit = explicitName(selection);

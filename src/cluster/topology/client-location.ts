@@ -9,7 +9,7 @@ export interface ClientLocation {
   readonly ownContainer: ContainerDetails | undefined;
 }
 
-/** Where an ensemble is available. */
+/** The network and the host address on which an ensemble is available. */
 export interface PublishedEndpoint {
   /** The network its members are on. */
   readonly network: string;
@@ -19,13 +19,13 @@ export interface PublishedEndpoint {
 }
 
 export type Reachability =
-  /** By the members' own names. */
+  /** The members are reachable by their own names. */
   | { readonly kind: 'internal' }
-  /** On their published ports, at this host. */
+  /** The members are reachable on their published ports, at this host. */
   | { readonly kind: 'published'; readonly host: string }
   /**
-   * Not reachable. `host` is the address for others; `remedy` is a command that makes the members reachable, if there
-   * is one.
+   * The members are not reachable. `host` is their address for other clients, and `remedy` is a command that makes them
+   * reachable, if there is one.
    */
   | { readonly kind: 'none'; readonly host: string; readonly reason: string; readonly remedy: Advice | null };
 

@@ -1,4 +1,4 @@
-/** Ensembles on a swarm that this engine cannot see. They must not count as absent. */
+/** Detects ensembles on a swarm that this engine cannot see, so that they are not reported as missing. */
 import type { Engine, NetworkSummary, VolumeSummary } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -21,8 +21,8 @@ export async function assertNotHidden(
 }
 
 /**
- * A worker of a swarm has the network of an ensemble there, but does not know its members. New ones of the same name
- * would join that network, and disturb the others.
+ * Rejects if the engine is a swarm worker, which sees an ensemble's network but not its members. New members with the
+ * same names would join that network and disrupt the existing ones.
  */
 async function assertIsManager(engine: Engine, name: string): Promise<void> {
   try {
@@ -36,7 +36,7 @@ async function assertIsManager(engine: Engine, name: string): Promise<void> {
   }
 }
 
-/** On its host, such a volume has a random end. */
+/** Returns whether a volume belongs to a member on a swarm. On its host, such a volume has a random suffix. */
 const isSwarmMemberVolume = (cluster: string, volume: string): boolean =>
   /\.[0-9a-f]{8}$/.test(volume) && parseVolumeName(cluster, volume.slice(0, -9)) !== undefined;
 

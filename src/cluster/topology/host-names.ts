@@ -3,14 +3,14 @@ import { isIP } from 'node:net';
 import { resolveHost } from '../../runtime/resolve-host.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
-/** A name server that does not answer must not hold up a command. */
+/** The timeout for a lookup, so that an unresponsive name server does not block a command. */
 const LOOKUP_TIMEOUT_MS = 2000;
 
-/** Empty if no name server answers in time. */
+/** Returns the IP addresses of a host, or none if the lookup times out. */
 const resolveAddresses = async (host: string): Promise<string[]> =>
   (await waitAtMost(LOOKUP_TIMEOUT_MS, resolveHost(host))) ?? [];
 
-/** Whether this machine knows a host by its name. */
+/** Returns whether a name resolves to this address on this machine. */
 export const resolvesTo = async (name: string, address: string): Promise<boolean> =>
   (await resolveAddresses(name)).includes(address);
 

@@ -1,4 +1,4 @@
-/** Members on a swarm whose hosts are lost, and what to do about them. Pure. */
+/** Finds the members on a swarm whose hosts are lost, and suggests what to do about them. Pure. */
 import { isHostUnavailable, type SwarmHost } from '../../engine/index.js';
 import { desiredMembers, type MemberHost, type DesiredMember } from '../model/members.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -7,7 +7,7 @@ import type { EnsembleRecord } from '../model/record.js';
 export interface LostHost {
   readonly member: DesiredMember;
   readonly host: MemberHost;
-  /** It was removed from the swarm. One that is only down may come back, or still run behind a broken network. */
+  /** Whether the host was removed from the swarm. One that is only down may come back, or may just be partitioned. */
   readonly isGone: boolean;
 }
 
@@ -28,7 +28,7 @@ export function findLostHosts({ record, hosts }: ObservedHosts): LostHost[] {
 export const isHostGone = (observed: ObservedHosts, id: number): boolean =>
   findLostHosts(observed).some(({ member, isGone }) => isGone && member.id === id);
 
-/** A free host for each lost one, as far as there are any: of the same name, or else where `--spread` wants it. */
+/** Chooses a free host for each lost one, if possible: one with the same name, or else the best one for `--spread`. */
 export function chooseReplacementHosts(
   lost: readonly MemberHost[],
   { record, hosts = [] }: ObservedHosts,
@@ -50,7 +50,9 @@ export function chooseReplacementHosts(
   return chosen;
 }
 
-/** The commands that declare hosts which are down as lost for good. Their names may belong to new hosts too. */
+/**
+ * Returns the commands that remove the hosts that are down. They use ids, because a new host may have the same name.
+ */
 export function suggestRemovingLostHosts(observed: ObservedHosts): Suggestion[] {
   const down = findLostHosts(observed)
     .filter(({ isGone }) => !isGone)

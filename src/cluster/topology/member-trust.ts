@@ -26,7 +26,7 @@ export function readTrustFromLabels({ id, container }: MemberContainer): MemberT
   return { id, listed: ids, loaded: ids };
 }
 
-/** Undefined if the container has just been removed. */
+/** Reads the trusted users from a member's trust store. Returns undefined if its container has just been removed. */
 export async function readTrustFromFiles(
   engine: Engine,
   { id, container }: MemberContainer,

@@ -1,4 +1,4 @@
-/** Finds out which container has a port of the engine's host, and what to do if an ensemble needs it. Pure. */
+/** Finds the container that uses a port of the engine's host, and suggests what to do if an ensemble needs it. Pure. */
 import type { ContainerSummary } from '../../engine/index.js';
 import { desiredMembers } from '../model/members.js';
 import { LABEL } from '../model/names.js';
@@ -19,8 +19,8 @@ export function findPortHolder(
 }
 
 /**
- * Suggests how an ensemble that exists can run again. Several members can get other ports only while all of them run,
- * and an ephemeral one would lose its data.
+ * Suggests how an existing ensemble can run again. A new port is suggested only for a single persistent member: several
+ * members can change ports only while all are running, and an ephemeral one would lose its data.
  */
 export function suggestPortConflictFixes(record: EnsembleRecord, holder: ContainerSummary | undefined): Advice[] {
   const { cluster, settings } = record;

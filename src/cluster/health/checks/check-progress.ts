@@ -1,4 +1,4 @@
-/** Compares the running members with the record of the ensemble's progress, and keeps that record up to date. */
+/** Compares the running members with the ensemble's progress record, and keeps that record up to date. */
 import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex } from '../../../zookeeper/index.js';
@@ -24,7 +24,7 @@ import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
-/** A member whose data is complete in the memory of its server only. */
+/** A member whose data is complete only in its server's memory, because some of its files are missing. */
 export interface UnsavedMember {
   readonly id: number;
   readonly isLeader: boolean;
@@ -33,11 +33,11 @@ export interface UnsavedMember {
 
 export interface ProgressCheck {
   readonly unsaved: readonly UnsavedMember[];
-  /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
+  /** The updated progress record, including any `loss`. Undefined if zkd cannot store one for this ensemble. */
   readonly progress: Progress | undefined;
-  /** The record that all these containers have already, if they have the same. */
+  /** The record that is already stored in the containers, if they all have the same one. */
   readonly stored?: Progress | undefined;
-  /** The containers whose files were listed. They get the record. */
+  /** The containers whose files were listed, and to which the record is written. */
   readonly containers: readonly string[];
 }
 
@@ -50,7 +50,7 @@ interface RunningMember {
 interface CheckedMember extends RunningMember {
   readonly recorded: MemberProgress | undefined;
   readonly loss: Loss | undefined;
-  /** See `MemberProgress.hasGap`. Its data differs from that of the others, which the health check shows. */
+  /** See `MemberProgress.hasGap`. The health check reports such a member, because its data differs. */
   readonly hasGap: boolean;
 }
 
@@ -58,7 +58,7 @@ const EMPTY_CHECK: ProgressCheck = { unsaved: [], progress: undefined, container
 const ENGINE_TIMEOUT_MS = 10_000;
 const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
 
-/** No command fails or hangs because of the record. */
+/** Returns undefined if `work` fails or times out, so that no command fails or hangs because of the progress record. */
 function attempt<T>(work: Promise<T>): Promise<T | undefined> {
   const timeout = AbortSignal.timeout(ENGINE_TIMEOUT_MS);
   return unlessAborted(work, timeout).catch(ignoreError('Commands work without the progress record'));
@@ -67,7 +67,10 @@ function attempt<T>(work: Promise<T>): Promise<T | undefined> {
 const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
   SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
 
-/** Changes nothing. `acceptsLoss`: the user has accepted a loss, so the record starts again from the present data. */
+/**
+ * Compares the running members with the progress record, without changing anything. With `acceptsLoss`, the user has
+ * accepted a data loss, so the record starts over from the current data.
+ */
 export async function checkProgress(
   engine: Engine,
   { observed, members }: EnsembleView,
@@ -103,7 +106,10 @@ export async function saveProgress(
   await Promise.all(containers.map((container) => attempt(engine.writeFiles(container, [file]))));
 }
 
-/** Like {@link saveProgress}, for commands that change nothing else: a write takes as long as all their queries. */
+/**
+ * Saves the record unless the update is minor. This is for read-only commands, where writing the record takes as long
+ * as all their queries together.
+ */
 export async function refreshProgress(engine: Engine, check: ProgressCheck = EMPTY_CHECK): Promise<void> {
   const { stored, progress } = check;
   if (!stored || !progress || !isMinorUpdate(stored, progress)) await saveProgress(engine, check);
@@ -116,7 +122,7 @@ async function listMemberFiles(engine: Engine, view: MemberView): Promise<Runnin
   return files ? [{ view, container: container.id, files }] : [];
 }
 
-/** Finds out whether a server has started with less data since the record was written, and what became of that. */
+/** Checks whether a server has started with missing data since the record was written, and whether writes were lost. */
 async function checkStarts(
   engine: Engine,
   member: RunningMember,
@@ -136,7 +142,7 @@ async function checkStarts(
   const isLeader = isStandaloneServer || view.health.status?.mode === 'leader';
   const isBehind = isLeader && (zxidOf(view) ?? committed) < committed;
   const loss = startAsLeader || isBehind ? { member: view.id, zxid: formatStartZxid(startAsLeader) } : undefined;
-  // What it has got from a leader may be in other files than before.
+  // The data that a follower received from a leader may be in different files than the recorded ones.
   const hasCaughtUp = incompleteStarts.some(({ role }) => role === 'following');
   return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss, hasGap };
 }
@@ -146,7 +152,10 @@ function formatStartZxid(start: ServerStart | undefined): string | null {
   return formatHex(start.zxid < 0n ? 0n : start.zxid);
 }
 
-/** A minority with a gap can be rebuilt from the others. A quorum with one would pass for the right data. */
+/**
+ * Returns the data loss, if there is one. A minority of members with a gap can be rebuilt from the others, but a quorum
+ * with a gap counts as a loss, because its data would be taken for correct.
+ */
 function findLoss(checked: readonly CheckedMember[], members: readonly MemberView[]): Loss | undefined {
   const withGap = checked.filter(({ view, hasGap }) => hasGap && isVoter(view));
   const loss = checked.find((member) => member.loss)?.loss;
@@ -175,7 +184,7 @@ function advanceProgress(known: Progress, checked: readonly CheckedMember[], fou
     const zxid = zxidOf(member.view);
     return zxid !== undefined && isTransaction(zxid) ? [{ ...member, zxid }] : [];
   });
-  // The slowest voter's, so that all have the same and have had time to log it.
+  // Record the zxid of the slowest voter, which all voters have reached and have had time to log.
   const [slowest] = serving.filter(({ view }) => isVoter(view)).sort((a, b) => Number(a.zxid - b.zxid));
   if (!slowest) return { ...known, revision };
   const entries = serving.map(({ view, files, recorded, zxid, hasGap }): [number, MemberProgress] => {

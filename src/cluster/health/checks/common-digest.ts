@@ -1,6 +1,6 @@
 /**
- * Reads the digests that members had at the same zxid. Unlike the counts of mismatches, these compare followers with
- * each other, and unlike the numbers of znodes, they also do so while clients write.
+ * Reads the digests that members had at the same zxid. Unlike mismatch counts, digests can compare followers with each
+ * other. Unlike znode counts, they also work while clients are writing.
  */
 import { hasCode } from '../../../errors.js';
 import type { Address } from '../../../zookeeper/index.js';
@@ -14,15 +14,15 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 /** A server remembers its digest at each zxid that is a multiple of this. */
 const DIGEST_INTERVAL = 128n;
 
-/** Parses the answer to the four-letter word `hash`, the oldest digest first. */
+/** Parses the response to the four-letter word `hash`, and returns the oldest digest first. */
 export function parseDigests(text: string): Digest[] {
   const lines = text.matchAll(/^([\da-f]+): (-?\d+)$/gm);
   return Array.from(lines, ([, zxid, value = '']) => ({ zxid: BigInt(`0x${zxid}`), value }));
 }
 
 /**
- * Adds their digests to the members that differ from the leader, if there are several and all allow the word `hash`.
- * Takes them from `earlier` views if nothing was written since.
+ * Adds a digest to each member that differs from the leader, if there are several such members and they all allow the
+ * four-letter word `hash`. Reuses the digests of the `earlier` views if nothing has been written since.
  */
 export async function withDigests(
   members: readonly MemberView[],
@@ -48,7 +48,7 @@ export async function withDigests(
   });
 }
 
-/** Returns a digest for each follower. An old digest does not count, because a member may have lost data since. */
+/** Returns a new digest for each follower. Older digests do not count, because a member may have lost data since. */
 async function readAtNextZxid(
   leader: MemberView,
   [leaderAddress, ...followers]: readonly Address[],
@@ -77,7 +77,7 @@ async function writeUntil(zxid: bigint, { health }: MemberView, address: Address
   }
 }
 
-/** Returns undefined if a server does not answer, or does not allow the word. */
+/** Returns the recent digests of each server, or undefined if a server does not respond or does not allow `hash`. */
 async function readHistories(addresses: readonly Address[], options: ViewOptions): Promise<Digest[][] | undefined> {
   const read = async (address: Address): Promise<Digest[]> =>
     parseDigests(await options.probe(address, 'hash', options));

@@ -1,4 +1,4 @@
-/** Everything that can be found out about the members, for a report or a decision about their data. */
+/** Collects all available facts about the members, for a report or for a decision about their data. */
 import type { Engine } from '../../../engine/index.js';
 import { findProblemInEvidence } from '../problems/container-problems.js';
 import { gatherEvidence } from './evidence.js';
@@ -7,7 +7,7 @@ import { findEmptiedMembers, hasVolumes } from './member-files.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
 
-/** Adds what logs and files say of members in trouble. `mayCreate`: see {@link findEmptiedMembers}. */
+/** Adds evidence from the logs and files of unhealthy members. For `mayCreate`, see {@link findEmptiedMembers}. */
 export async function diagnoseMembers(engine: Engine, view: EnsembleView, mayCreate = false): Promise<EnsembleView> {
   const [{ members }, emptied] = await Promise.all([
     gatherEvidence(engine, view),
@@ -21,7 +21,7 @@ export async function diagnoseMembers(engine: Engine, view: EnsembleView, mayCre
   return { ...view, members: marked };
 }
 
-/** Whether a member has files with which its server does not start. Pure. */
+/** Returns whether a member's files prevent its server from starting. Pure. */
 export const isUnloadable = (member: MemberView): boolean => findProblemInEvidence(member)?.remedy.action === 'rebuild';
 
 /** Returns the voting members among {@link findLostMembers}. Pure. */

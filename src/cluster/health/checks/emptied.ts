@@ -15,21 +15,21 @@ import type { StoredFiles } from '../../observe/files/stored-files.js';
 export interface VoterFiles {
   readonly id: number;
   readonly files: StoredFiles;
-  /** A server that begins without data has neither its mark nor a snapshot for a moment. */
+  /** Whether the server may be starting. A new server briefly has neither the `initialize` file nor a snapshot. */
   readonly isStarting?: boolean;
 }
 
 export interface EmptiedMember {
   readonly id: number;
-  /** How far its files reach; undefined without a snapshot. */
+  /** The last zxid in the member's files, or undefined if it has no snapshot. */
   readonly zxid: bigint | undefined;
-  /** Its logs continue after a gap, so a server cannot use them. */
+  /** Whether its transaction logs have a gap, so that a server cannot use the later ones. */
   readonly hasGap: boolean;
 }
 
 export interface EmptiedMembers {
   readonly members: readonly EmptiedMember[];
-  /** The record that they were compared with. */
+  /** The progress record that the members' files were compared with. */
   readonly progress: Progress | undefined;
 }
 
@@ -70,13 +70,13 @@ async function examineVoter(voter: VoterFiles, epoch: number, progress: Progress
   const recorded = progress?.members[id];
   const withState = (state: ExaminedVoter['state']): ExaminedVoter => ({ ...voter, recorded, state });
   if (progress && recorded && !(await files.reaches(recorded))) {
-    // A restored member has its epoch in its log before it has it in its epoch file.
+    // After a restore, the new epoch appears in a member's transaction log before it appears in its epoch file.
     const isRestored = isSuperseded(progress, epochOf((await files.data()).zxid));
     return withState(isRestored ? 'complete' : 'incomplete');
   }
   if (!recorded && !(await files.hasSnapshot())) return withState('no-snapshot');
   if (!recorded?.logs.length && !(await files.hasLog())) return withState('no-log');
-  // A snapshot that is newer than the record covers it, but not what was written afterwards.
+  // A snapshot that is newer than the record contains the recorded data, but not what was written afterwards.
   if (recorded && (await files.isLastLogMissing(recorded.logs.at(-1)))) return withState('incomplete');
   const hasUnrecordedEpoch = epoch > epochOf(BigInt(recorded?.zxid ?? 0));
   return withState(hasUnrecordedEpoch && (await files.isEpochLogMissing(epoch)) ? 'incomplete' : 'complete');
@@ -95,13 +95,16 @@ async function isEmptied(voter: ExaminedVoter, all: readonly ExaminedVoter[], qu
       const isFirstStart = isStarting || (await files.has(INITIALIZE_FILE));
       return !isFirstStart || files.hasLog();
     }
-    // No member has a log before the first write, nor has one that has just received a snapshot.
+    // A member has no transaction log before the first write, or just after it has received a snapshot.
     case 'no-log':
       return files.hasRemovedLog();
   }
 }
 
-/** A follower can apply a transaction before it has logged it. That is harmless if a quorum has logged it. */
+/**
+ * Returns whether a member's transaction log was only lagging. A follower can apply a transaction before it has logged
+ * it, which is harmless if a quorum has logged it.
+ */
 async function wasOnlyBehind(
   { files, recorded }: ExaminedVoter,
   all: readonly ExaminedVoter[],

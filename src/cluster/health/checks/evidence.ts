@@ -1,4 +1,4 @@
-/** Reads from the engine why a member is in trouble. Failures to read are ignored: there is then less to say. */
+/** Collects evidence from the engine of why a member is unhealthy. Read errors only make the result less detailed. */
 import type { Engine, LogLine } from '../../../engine/index.js';
 import { MYID_FILE } from '../../model/names.js';
 import { hasCrashedRecently } from '../problems/container-problems.js';
@@ -12,22 +12,23 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 
 const LOG_TAIL_LINES = 60;
 const MAX_LOG_LINES = 20_000;
-/** Stack frames, and lines caused by zkd's own queries. They would hide everything else. */
+/** Matches stack frames and the lines caused by zkd's own queries, which would crowd out everything else. */
 const NOISE =
   /^\s+at \S+\(|(?:ServerCnxn|FourLetterCommands)\b.*(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
-/** A refused connection that is older was not zkd's. */
+/** The age up to which a rejected connection in the log may have been zkd's own. */
 const RECENT_REJECTION_MS = 10_000;
-/** A server reserves so much for each transaction log. */
+/** The space that a server preallocates for each transaction log. */
 const MIN_FREE_KIB = 64 * 1024;
 
 const needsEvidence = (member: MemberView): boolean =>
   member.health.probeFailure !== null || !hasRoundTrip(member) || hasCrashedRecently(member);
 
-/** zkd sets no limit of connections unless the user asks for one. */
+/** Returns whether a member may have closed zkd's connection because of a limit. Only the user sets such a limit. */
 export const mayBeAtConnectionLimit = ({ record }: ObservedEnsemble, { health, roundTrip }: MemberView): boolean =>
   (health.probeFailure === 'closed' || roundTrip?.outcome === 'closed') &&
   Object.keys(record?.settings.set ?? {}).some((key) => /max(Client)?Cnxns$/.test(key));
 
+/** Adds evidence from the logs and files to the selected members. By default, these are the unhealthy ones. */
 export async function gatherEvidence(
   engine: Engine,
   view: EnsembleView,

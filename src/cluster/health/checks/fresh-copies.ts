@@ -1,6 +1,6 @@
 /**
- * Finds the members that have received the whole tree from a leader since all members last had the same data. Such a
- * member agrees with that leader whether it is right or not, so it is no independent vote.
+ * Finds the members that have received a full snapshot from a leader since all members last had the same data. Such a
+ * "fresh copy" agrees with that leader whether or not its data is correct, so it is not an independent vote.
  */
 import type { Engine } from '../../../engine/index.js';
 import { readProgress } from './late-starters.js';

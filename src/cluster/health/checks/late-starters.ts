@@ -1,6 +1,6 @@
 /**
- * Finds the members that have to wait when an ensemble without a quorum starts. zkd can compare only running members,
- * so a quorum of the others starts first, and shows whether its leader can be trusted.
+ * Finds the members that have to start late when an ensemble has no quorum. zkd can compare only running members, so a
+ * quorum of the other members starts first, and shows whether its leader can be trusted.
  */
 import type { Engine } from '../../../engine/index.js';
 import { containerName } from '../../model/names.js';
@@ -11,7 +11,7 @@ import type { ObservedEnsemble } from '../../observe/observe.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
-/** Reads the record of the progress from the members' containers. Undefined if none has it, as on a swarm. */
+/** Reads the progress record from the members' containers. Returns undefined if none has it, as on a swarm. */
 export async function readProgress(engine: Engine, record: EnsembleRecord): Promise<Progress | undefined> {
   if (!topologyOf(record.settings).hasFileAccess) return undefined;
   const read = (id: number): Promise<Buffer | undefined> =>
@@ -25,7 +25,10 @@ export async function readProgress(engine: Engine, record: EnsembleRecord): Prom
   );
 }
 
-/** `starting`: the members that a command starts. Empty if a quorum runs, because that can be compared at once. */
+/**
+ * Returns the members among `starting` that have to wait for the others. There are none if a quorum is running, because
+ * its data can be compared immediately.
+ */
 export async function findLateStarters(
   engine: Engine,
   { record, members, restore }: ObservedEnsemble,
@@ -42,8 +45,9 @@ export async function findLateStarters(
 }
 
 /**
- * Members that had fallen behind are likely to get a snapshot, and suspects must not be elected. But `needed` voters
- * have to start for a quorum: the trusted ones with the most recent data. Pure.
+ * Chooses the members that start late: those that had fallen behind and are likely to receive a snapshot, and suspects,
+ * which must not be elected. But `needed` voters have to start first to form a quorum, preferably trusted ones with the
+ * most recent data. Pure.
  */
 export function chooseLateStarters(
   progress: Progress,

@@ -1,4 +1,4 @@
-/** Finds voting members whose volumes exist, but have lost all or some of the files of their data. */
+/** Finds voting members whose volumes exist, but have lost some or all of their data files. */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { quorumOf } from '../../model/members.js';
@@ -22,8 +22,9 @@ export function hasQuorum(view: EnsembleView): boolean {
 }
 
 /**
- * Looks only if no quorum serves: one that does passes its data on. Volumes without a container are read through a
- * temporary one, if `mayCreate` allows that. On a swarm the files are on other hosts.
+ * Returns the voting members that have lost data files. The check is skipped if a quorum is serving, because it
+ * restores the data of the others, and on a swarm, where the files are on other hosts. Volumes without a container are
+ * read through a temporary container, if `mayCreate` is set.
  */
 export async function findEmptiedMembers(
   engine: Engine,
@@ -35,7 +36,7 @@ export async function findEmptiedMembers(
   const voters = votersOf(view);
   if (!record || !topologyOf(record.settings).hasFileAccess) return NONE_EMPTIED;
   if (hasQuorum(view) || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
-  // A server that has the data in its memory can still pass it on.
+  // A server that still has the data in memory can send it to the others.
   const { unsaved } = await checkProgress(engine, view);
   const withContainer = voters.flatMap(({ id, observed: observedMember, health }): VoterFiles[] => {
     if (!observedMember || unsaved.some((member) => member.id === id)) return [];

@@ -1,6 +1,6 @@
 /**
  * Finds servers that follow the leader without being members, such as a removed member whose host has come back.
- * ZooKeeper sends them all data, and accepts the writes of their clients.
+ * ZooKeeper sends them all data, and accepts writes from their clients.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../engine/index.js';
@@ -18,20 +18,26 @@ import { topologyOf } from '../../topology/topology-of.js';
 
 export interface NonMembers {
   readonly count: number;
-  /** Those that could be identified. */
+  /** The non-members that zkd could identify. */
   readonly learners?: readonly Learner[] | undefined;
 }
 
-/** The counts are not read atomically, and include a member twice while its old connection is being closed. */
+/**
+ * The delay before the counts are read a second time. They are not read atomically, and include a member twice while
+ * its old connection is being closed.
+ */
 const CONFIRM_DELAY_MS = 1000;
 
 type ServerList = ReadonlyMap<number, string>;
 
-/** Returns whether the counts cannot be added up: a deposed leader still counts its former followers. */
+/**
+ * Returns whether several members claim to be the leader. Their counts cannot be added up then, because a deposed
+ * leader still counts its former followers.
+ */
 export const hasSeveralLeaders = (members: readonly MemberView[]): boolean =>
   members.filter(({ health }) => health.status?.mode === 'leader').length > 1;
 
-/** Returns the number of learners beyond the list that `readCounts` still shows after a pause. */
+/** Returns the number of learners that are not in the server list, confirmed by a second reading after a delay. */
 export async function confirmUnlisted(
   counts: readonly (LearnerCounts | undefined)[],
   servers: ServerList,
@@ -44,8 +50,8 @@ export async function confirmUnlisted(
 }
 
 /**
- * Finds the non-members of an ensemble of zkd. Sends no query unless the counts in `view` show one. A watch passes its
- * `earlier` result, which stays valid as long as the count does.
+ * Finds the non-members of an ensemble that zkd manages. Sends no query unless the counts in `view` indicate one. A
+ * watch passes its `earlier` result, which is reused as long as the count stays the same.
  */
 export async function findNonMembers(
   engine: Engine,
@@ -63,7 +69,7 @@ export async function findNonMembers(
 
   const unlisted = await confirmUnlisted(counts, servers, () => readCountsAgain(engine, view, probe));
   if (unlisted === 0) return undefined;
-  // Another zkd may have begun to add or remove a member since the containers were listed.
+  // Another zkd process may have started to add or remove a member since the containers were listed.
   const laterView = await viewMembers(engine, await observe(engine, view.observed.name), probe);
   const laterLeader = findLeader(laterView.members);
   if (laterLeader?.id !== leader.id || laterLeader.health.serversVersion !== leader.health.serversVersion)
@@ -75,8 +81,8 @@ export async function findNonMembers(
 }
 
 /**
- * Counts the running members that may follow without a vote: those that are not in the list yet or any more, and new
- * observers, which start as followers.
+ * Counts the running members that may legitimately follow without a vote: those that are not yet or no longer in the
+ * server list, and new observers, which start as followers.
  */
 function countChanging(members: readonly MemberView[], servers: ServerList): number {
   const isChanging = ({ id, change }: MemberView): boolean => {
@@ -116,7 +122,7 @@ async function identifyNonMembers(
   });
 }
 
-/** Describes the finding with its evidence. */
+/** Describes the non-members, with their ids, addresses and containers where these are known. */
 export function describeNonMembers({ count, learners = [] }: NonMembers): string {
   const finding =
     count === 1
@@ -130,11 +136,11 @@ function describeLearner({ id, address, container }: Learner): string {
   return known.map(([label, value]) => `${label} ${value}`).join(', ');
 }
 
-/** The advice for servers that zkd did not make. It cannot know whether somebody is adding a server to them. */
+/** The advice for external ensembles, where zkd cannot know whether somebody is adding the server. */
 export const STOP_NON_MEMBER_ADVICE =
   'Unless it is being added, stop it. The leader\'s log has its id, in a line with "not in the current config"';
 
-/** Suggests how to end it. A plain ensemble cannot reject a server, so that server has to be stopped. */
+/** Suggests how to disconnect the non-members. A plain ensemble cannot reject them, so they have to be stopped. */
 export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
   const pronoun = count === 1 ? 'it' : 'them';
   if (record?.security) return advice`To lock ${pronoun} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;

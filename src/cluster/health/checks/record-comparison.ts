@@ -1,4 +1,4 @@
-/** Keeps the result of comparing the members in the record of the ensemble's progress, for later commands. */
+/** Stores the result of comparing the members' data in the progress record, for later commands. */
 import type { Engine } from '../../../engine/index.js';
 import type { ProgressCheck } from './check-progress.js';
 import { describeCluster, type Member } from '../status/describe.js';
@@ -19,7 +19,9 @@ export function withComparison<Check extends ProgressCheck>(check: Check, member
   return agreedZxid ? { ...check, progress: { ...progress, agreedZxid, suspects: undefined } } : check;
 }
 
-/** Compares the members, but only if one has ever counted a mismatch: that costs a write through each. */
+/**
+ * Compares the members' data if one of them has counted a digest mismatch. The comparison writes through each member.
+ */
 export async function compareIfMismatched(engine: Engine, view: EnsembleView, probe: ViewOptions): Promise<Member[]> {
   const { observed } = view;
   const hasMismatch = async ({ id, health }: MemberView): Promise<boolean> => {

@@ -1,4 +1,4 @@
-/** Checks what the servers say of themselves: with a write through each, and by comparing their data afterwards. */
+/** Verifies what the servers report about themselves, by writing through each one and then comparing their data. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../engine/index.js';
 import { formatServer, type Address, type RoundTrip } from '../../../zookeeper/index.js';
@@ -15,13 +15,16 @@ import { addressOf } from '../../observe/addresses.js';
 import { writeInTurns } from '../../observe/servers/write-in-turns.js';
 
 export interface VerifyOptions extends ViewOptions {
-  /** An earlier proof. Members that it covers only show that they still reach their leader, and nothing is written. */
+  /**
+   * The result of an earlier verification. For the members that it covers, zkd checks only that they still reach their
+   * leader, and writes nothing.
+   */
   readonly after?: Pick<EnsembleView, 'members'> | undefined;
 }
 
 /** A write waits for the disks of a majority, so it gets more time than a four-letter word. */
 export const WRITE_TIMEOUT_FACTOR = 2.5;
-/** Time for a server to finish a transaction that it is applying. */
+/** The time that a server gets to finish applying a transaction. */
 const SETTLE_MS = 100;
 
 type ResolveAddress = (member: MemberView) => Promise<Address | undefined>;
@@ -41,6 +44,7 @@ interface Target {
   readonly after: RoundTrip['session'];
 }
 
+/** Verifies the members of an ensemble that zkd manages, and returns their views with the results. */
 export async function verifyMembers(
   engine: Engine,
   { observed, members }: EnsembleView,
@@ -59,6 +63,7 @@ export async function verifyMembers(
   return evaluateReadiness(verified).dispute ? markFreshCopies(engine, view) : view;
 }
 
+/** Writes through each server, compares their digests and znode counts, and returns their views with the results. */
 export async function verifyServers(
   members: readonly MemberView[],
   resolveAddress: ResolveAddress,
@@ -153,7 +158,10 @@ async function refreshHealth(member: MemberView, address: Address, { options }: 
   return { ...member, health: { ...member.health, ...current, servers, serversVersion, serverId } };
 }
 
-/** Returns the results by member id. A member with a session from `sessionOf` needs no write. */
+/**
+ * Sends a round trip through each member, and returns the results by member id. A member for which `sessionOf` returns
+ * an earlier session needs no write.
+ */
 async function sendRoundTrips(
   members: readonly MemberView[],
   sessionOf: (member: MemberView) => RoundTrip['session'],

@@ -10,14 +10,14 @@ import { evaluateReadiness, type MemberEvaluation } from '../readiness.js';
 import type { StatusCheck, StatusResult } from '../status/status.js';
 import type { CauseKind } from '../problems/problem.js';
 
-/** The result for a member that was not compared with the others. */
+/** Evaluates a member that could not be compared with the others. */
 function evaluateAlone({ server, view }: ExternalMember): MemberEvaluation {
   const commits = hasRoundTrip(view);
   const inSync = server.isBalanced && commits;
   return { id: view.id, serves: commits || null, inSync, sameData: null, problem: undefined };
 }
 
-/** `ensemble`: those of all members whose answers can be compared. */
+/** Returns the status of `all` members. `ensemble` is the subset whose responses can be compared with each other. */
 export function describeExternal(
   connection: Connection,
   all: readonly ExternalMember[],

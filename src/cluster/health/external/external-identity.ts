@@ -9,24 +9,24 @@ export interface ExternalMember {
   readonly view: MemberView;
 }
 
-/** All servers are given by their names. */
+/** Which servers belong to which ensemble. Servers are identified by their names. */
 export interface EnsembleIdentity {
-  /** The servers that commit writes, by ensemble, the largest first. Undefined if they could not be compared. */
+  /** The servers that commit writes, grouped by ensemble, largest first. Undefined if they could not be compared. */
   readonly ensembles: readonly (readonly string[])[] | undefined;
-  /** Balancers whose servers are not one ensemble. */
+  /** The balancers whose servers do not belong to one ensemble. */
   readonly mixed: readonly string[];
-  /** Balancers through which only some writes succeed. */
+  /** The balancers through which only some writes succeed. */
   readonly unreliable: readonly string[];
 }
 
-/** Enough to reach each of a few servers that a balancer picks at random. */
+/** The number of writes through a balancer. It is enough to reach each of a few servers that are picked at random. */
 const BALANCER_WRITES = 8;
-/** A comparison takes four writes for each server. With writes this slow, it is not worth the wait. */
+/** If writes take longer than this, the comparison is skipped, because it needs four writes for each server. */
 const SLOW_WRITE_MS = 1000;
 
 /**
- * Tries again if a server behind the balancer closes the connection, as one without a quorum does. A server that is
- * down may cause a timeout, so one timeout is tolerated too.
+ * Writes through a balancer. Retries if the server behind it closes the connection, as a server without a quorum does.
+ * Also tolerates one timeout, which a server that is down may cause.
  */
 export async function writeThroughBalancer(balancer: DistinctServer, write: WriteProbe): Promise<RoundTrip> {
   let timeouts = 0;
@@ -55,7 +55,7 @@ export async function verifyIdentity(members: readonly ExternalMember[], write: 
     if (order === 'unknown') isComparable = false;
   }
   const compared = committing.filter(({ server }) => ![...mixed, ...unreliable].includes(server.name));
-  // ClickHouse Keeper, which reports no version of ZooKeeper, need not give an empty transaction a zxid.
+  // ClickHouse Keeper, which reports no ZooKeeper version, may not assign a zxid to an empty transaction.
   const hasOtherProduct = compared.some(({ view }) => view.health.status?.version === null);
   if (!isComparable || (hasOtherProduct && compared.length > 1)) return { ensembles: undefined, mixed, unreliable };
   const servers = compared.map(({ server }) => server);
@@ -65,7 +65,7 @@ export async function verifyIdentity(members: readonly ExternalMember[], write: 
 export const isConclusive = ({ ensembles, unreliable }: EnsembleIdentity): boolean =>
   ensembles !== undefined && unreliable.length === 0;
 
-/** Whether a server belongs to another ensemble than most. */
+/** Returns whether a server is outside the largest ensemble that was found. */
 export const isOutsider = ({ name }: DistinctServer, { ensembles = [] }: EnsembleIdentity): boolean =>
   ensembles.slice(1).some((names) => names.includes(name));
 

@@ -1,4 +1,4 @@
-/** The status of servers that are known by their addresses only. `srvr` and a session are enough. */
+/** Reads the status of servers that are known only by their addresses. It needs only `srvr` and a session. */
 import { describeBalancer, type Connection, type DistinctServer } from '../../../connection/index.js';
 import { formatMemberIds, type Role } from '../../model/members.js';
 import { describeExternal } from './describe-external.js';
@@ -34,7 +34,7 @@ import type { StatusCheck } from '../status/status.js';
 import type { WriteProbe } from '../../observe/servers/verify-ensemble.js';
 import { PROBE_TIMEOUT_MS } from '../view.js';
 
-/** What a check has found out about the addresses. A later check reuses it. */
+/** What a check found out about the addresses, for reuse by later checks. */
 interface Survey {
   readonly servers: readonly DistinctServer[];
   /** When the servers were found, by `performance.now()`. */
@@ -54,7 +54,7 @@ interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
 /** How often a watch resolves the names again. */
 const RESOLVE_INTERVAL_MS = 30_000;
 
-/** See `checkStatus`. The members are the distinct servers, in the order of the connection string. */
+/** Checks external servers like `checkStatus`. The members are the distinct servers, in connection string order. */
 export async function checkExternalServers(connection: Connection, options: ExternalOptions): Promise<ExternalCheck> {
   const probe = { ...options, timeoutMs: PROBE_TIMEOUT_MS };
   const earlier = options.after?.survey;
@@ -66,7 +66,7 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const listedIds = [...listedServers(identified).keys()];
   const uncheckedIds = listedIds.filter((id) => direct.every((server) => server.id !== id));
   const members = await verifyAll(identified, uncheckedIds.length, probe);
-  // A watch writes again only to repeat a verification that has failed.
+  // A watch repeats the writes only if the earlier verification was inconclusive.
   const isSettled = earlier && (foundAt === earlier.foundAt || isConclusive(earlier.identity));
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));
   const ensemble = selectEnsemble(members, identity);
@@ -115,13 +115,16 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
   return warnings;
 }
 
-/** Two transactions do not fit between the zxids of two writes of an idle ensemble. */
+/**
+ * Returns a probe that commits two transactions. In another, idle ensemble, a pair of zxids cannot happen to fall
+ * between those of two consecutive writes.
+ */
 const createWriter =
   ({ probe, timeoutMs, signal }: VerifyOptions): WriteProbe =>
   ({ address }) =>
     probe.roundTrip(address, { timeoutMs: timeoutMs * WRITE_TIMEOUT_FACTOR, signal, writes: 2 });
 
-/** Writes through each server. Only those that have an address of their own are compared. */
+/** Writes through each server, and compares the data of those that are not behind a balancer. */
 async function verifyAll(
   identified: readonly IdentifiedServer[],
   uncheckedCount: number,
@@ -130,7 +133,7 @@ async function verifyAll(
   const listed = listedServers(identified);
   const members = identified.map(({ server, health, id }): ExternalMember => {
     const role = health.status?.mode === 'observer' ? 'observer' : roleOfLine(listed.get(id) ?? '');
-    // Each server may have other addresses for the same members, such as 0.0.0.0 for itself.
+    // Servers may list different addresses for the same member, such as 0.0.0.0 for themselves, so keep only the roles.
     const servers = health.servers && new Map([...health.servers].map(([other, line]) => [other, roleOfLine(line)]));
     const view: MemberView = {
       id,
@@ -164,9 +167,9 @@ async function verifyBalancer({ server, view }: ExternalMember, probe: VerifyOpt
   };
 }
 
-/** Returns the members whose answers can be compared: no balancers, and no members of another ensemble. */
+/** Returns the members whose responses can be compared, which excludes balancers and members of other ensembles. */
 function selectEnsemble(members: readonly ExternalMember[], identity: EnsembleIdentity): ExternalMember[] {
-  // A standalone server stays: among others, that is reported for each of them.
+  // A standalone server is kept, because the evaluation reports each standalone server that is listed with others.
   const isExcluded = ({ server, view }: ExternalMember): boolean =>
     server.isBalanced || (isOutsider(server, identity) && view.health.status?.mode !== 'standalone');
   const excludedCount = members.filter(isExcluded).length;
@@ -178,7 +181,7 @@ function selectEnsemble(members: readonly ExternalMember[], identity: EnsembleId
     }));
 }
 
-/** Needs the leader's answer to `mntr`. */
+/** Counts the servers that follow the leader without being members. This needs the leader's response to `mntr`. */
 async function findNonMembers(
   members: readonly ExternalMember[],
   probe: VerifyOptions,

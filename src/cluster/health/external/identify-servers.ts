@@ -1,4 +1,4 @@
-/** Finds out which members external servers are: their ids, and the members that they list. */
+/** Identifies external servers: their member ids, and the members that they list. */
 import type { Connection, DistinctServer } from '../../../connection/index.js';
 import { pause } from '../../../runtime/async/pause.js';
 import { WorkPool } from '../../../runtime/async/work-pool.js';
@@ -19,15 +19,15 @@ export interface ProbedServer {
 
 export interface IdentifiedServer extends ProbedServer {
   readonly id: number;
-  /** It is a member, or may be one, but has not reported this id. */
+  /** Whether zkd guessed the id, because the server may be a member but did not report one. */
   readonly isGuess: boolean;
 }
 
-/** Time for all members to apply a reconfiguration. */
+/** The time that all members get to apply a reconfiguration. */
 const RECONFIGURATION_MS = 300;
 const TIMEOUT_AFTER_FAILURE_MS = 1000;
 
-/** `earlier`: servers of a previous check, for which no session is opened again. */
+/** Probes each server. No new session is opened for the servers in `earlier`, which a previous check returned. */
 export async function probeServers(
   connection: Connection,
   servers: readonly DistinctServer[],
@@ -43,7 +43,7 @@ export async function probeServers(
     const needsSession = !health.servers && mayBeMember;
     const known = needsSession ? (before ?? (await readMembership(server.address))) : health;
     const membership = { servers: known?.servers ?? null, serverId: known?.serverId ?? null };
-    // Behind a balancer, only the list of members is the same for whoever answers.
+    // Any server behind a balancer may respond, and only the list of members is the same for all of them.
     if (server.isBalanced)
       return {
         server,
@@ -60,7 +60,10 @@ export async function probeServers(
 
 type Membership = Pick<MemberHealth, 'servers' | 'serverId'>;
 
-/** The sessions take turns. Without a leader each would use up its time limit, so that is short after a failure. */
+/**
+ * Returns a function that reads a server's membership through a session, one session at a time. Without a leader every
+ * session would time out, so the timeout is shortened after the first failure.
+ */
 function createSessionReader(
   connection: Connection,
   options: ProbeOptions,
@@ -75,7 +78,7 @@ function createSessionReader(
     });
 }
 
-/** The first byte of a session's id is the id of the server that has opened it. */
+/** Reads the list of members, and the server's id, which is the first byte of the ids of its sessions. */
 async function readBySession(
   connection: Connection,
   address: Address,
@@ -98,7 +101,7 @@ async function readBySession(
 export const listedServers = (servers: readonly ProbedServer[]): Map<number, string> =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
-/** Returns the addresses of a name that do not answer, although no member is missing. */
+/** Returns the addresses of a DNS name that do not respond, even though no member is missing. */
 export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServer[] {
   const unused = probed.filter(
     ({ server, health }) => server.mayBeUnused && !health.status && health.probeFailure !== 'not-serving',
@@ -109,7 +112,9 @@ export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServ
   return size === 0 ? [] : unused.slice(Math.max(size - others.length, 0));
 }
 
-/** A server that does not report its id gets one that is left: that of its host's line, or else the lowest. */
+/**
+ * Assigns an id to each server. One that reports none gets an unused id: that of its host's line, or else the lowest.
+ */
 export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
   const listed = listedServers(probed);
   const reported = probed.map(({ health }) => health.serverId);
@@ -124,7 +129,7 @@ export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
     const [best] = [...listed]
       .filter(([id]) => !taken.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
-    // Among the addresses of members, a balancer must not take the id of one that is missing.
+    // If members are also listed directly, a balancer must not take the id of a missing member.
     const isExtra = server.isBalanced && probed.some((other) => !other.server.isBalanced);
     let id = isExtra ? Math.max(probed.length - 1, ...listed.keys()) + 1 : (best?.[0] ?? 1);
     while (taken.has(id)) id += 1;

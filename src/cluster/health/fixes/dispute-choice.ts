@@ -1,4 +1,4 @@
-/** Suggests what to do if members differ and no majority shows who is right. Pure. */
+/** Suggests what to do if the members' data differs and no majority shows which version is correct. Pure. */
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 import { formatMemberIds } from '../../model/members.js';
 import { usesTls } from '../../model/security.js';
@@ -6,7 +6,7 @@ import type { Dispute } from '../problems/data-agreement.js';
 import { isVoter } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
 
-/** The user compares the versions of the data, and chooses one. zkd never chooses for them. */
+/** Suggests commands to compare the versions of the data, and to keep one. zkd never makes this choice for the user. */
 export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
   const { name } = view.observed;
   const all = dispute.groups.flat().sort((a, b) => a - b);
@@ -22,7 +22,7 @@ export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
 
 function suggestComparison({ observed, members }: EnsembleView, { groups }: Dispute): Advice[] {
   const representatives = groups.flatMap(([id]) => members.filter((member) => member.id === id));
-  // A connection string does not lead to the keys of a secure ensemble.
+  // With only a connection string, `znode diff` would not find the keys of a secure ensemble.
   if (usesTls(observed.record))
     return representatives.map(({ id }) => {
       const command = cmd`zkd cluster shell ${observed.name} --member ${id}`;

@@ -7,7 +7,7 @@ import { suggestLossRecovery } from '../problems/progress-problems.js';
 import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
-/** Leaves room for the suffix within the longest name of an ensemble. */
+/** The longest ensemble name that is still valid with the suffix `-copy`. */
 const MAX_BASE_NAME_LENGTH = 27;
 
 /** Suggests a rescue if an observer may still have the data, and a restore otherwise. */
@@ -25,7 +25,7 @@ export function suggestRestore({ observed: { name, record }, members }: Ensemble
   if (!damaged || !topologyOf(record?.settings).hasFileAccess) return [fromBackup];
   const container = containerName(name, damaged.id);
   const sourceFlags = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
-  // The damaged files are removed only after a second ensemble runs with what is left of them.
+  // The damaged files are removed only after a second ensemble is running with their intact part.
   const copy = `${name.slice(0, MAX_BASE_NAME_LENGTH)}-copy`;
   const recover = cmd`zkd cluster restore ${copy} ${sourceFlags} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
   const copyBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;

@@ -1,4 +1,4 @@
-/** What can be done about a member's problem. `cures.ts` turns it into commands. */
+/** What can be done about a member's problem. `suggest-fixes.ts` turns a remedy into commands. */
 export type Remedy =
   | {
       readonly action:

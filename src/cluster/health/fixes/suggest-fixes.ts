@@ -1,4 +1,4 @@
-/** Turns the members' problems into the commands that cure them. Pure. */
+/** Turns the members' problems into the commands that fix them. Pure. */
 import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { quorumOf } from '../../model/members.js';
@@ -16,7 +16,7 @@ import { isNeverStarted } from '../../observe/observe.js';
 import type { ReadinessResult } from '../readiness.js';
 import type { EnsembleView } from '../view.js';
 
-/** In the order in which to run them. */
+/** Returns the fixes for an ensemble, in the order in which to run them. */
 export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
   const { observed, members } = view;
   const { name } = observed;
@@ -33,19 +33,19 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   const down = lost.filter(({ member, isGone }) => !isGone && member.role === 'participant');
   if (votersLeft - down.length < quorumOf(voters))
     return [...suggestRemovingLostHosts(observed), cmd`zkd cluster rescue ${name}`];
-  // Other fixes start members, which has to wait until the members agree.
+  // The fixes for undisputed members would start them, which has to wait until the dispute is resolved.
   const disputed = readiness.dispute?.groups.flat();
   const memberFixes = readiness.evaluations
     .filter(({ id }) => lost.every(({ member }) => member.id !== id))
     .flatMap(({ id, problem }) => (problem ? [{ id, remedy: problem.remedy }] : []))
     .filter(({ id }) => disputed?.includes(id) ?? true)
-    // These need the other members.
     .sort((a, b) => LAST_ACTIONS.indexOf(a.remedy.action) - LAST_ACTIONS.indexOf(b.remedy.action))
     .flatMap(({ id, remedy }) => suggestCommands(remedy, id, view, readiness));
   const fixes = [...memberFixes, ...suggestReplacingLostHosts(lost, observed)];
   return fixes.length > 0 ? uniqueSuggestions(fixes) : [cmd`zkd cluster logs ${name} --tail 50`];
 }
 
+/** The actions that are suggested last, in this order, because they need the other members to be running. */
 const LAST_ACTIONS: readonly Remedy['action'][] = ['restart', 'other-leader', 'rebuild', 'logs'];
 
 function suggestCommands(
@@ -57,10 +57,10 @@ function suggestCommands(
   const { name, record } = view.observed;
   const { size, heapBytes, memoryBytes } = record?.settings ?? DEFAULT_SETTINGS;
   const up = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
-  // With one or two voters, a change is a short outage.
+  // With one or two voters, a change causes a short outage, which the user has to confirm.
   const change = (...flags: string[]): Advice[] => [up(...flags, ...(size > 2 ? [] : ['--yes']))];
   const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + NON_HEAP_MEMORY_BYTES))];
-  // Together, because each waits until all other members are well.
+  // All rebuilds go into one command, because a rebuild waits until all other members are healthy.
   const rebuilds = evaluations.flatMap((evaluation) =>
     evaluation.problem?.remedy.action === 'rebuild' ? ['--rebuild', String(evaluation.id)] : [],
   );

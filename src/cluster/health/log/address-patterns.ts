@@ -7,7 +7,7 @@ const CHECK_SERVER_LINE: LogFix = {
   image:
     'Check that ZOO_MY_ID and /data/myid match its own entry in ZOO_SERVERS. Behind NAT or a Service, add quorumListenOnAllIPs=true to ZOO_CFG_EXTRA',
 };
-/** Before 3.6, the message has no address. */
+/** Matches a failure to listen on a port for peers. Before 3.6, the message does not contain the address. */
 const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]+)?.*\n`;
 
 export const ADDRESS_ROWS: readonly PatternRow[] = [
@@ -57,9 +57,9 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
 
 const LOOPBACK = String.raw`(?:127\.[\d.]+|\[?0:0:0:0:0:0:0:1\]?)`;
 const REMOTE_PEER = new RegExp(String.raw`Cannot open .*channel to \d+ at election address \S*/(?!${LOOPBACK}:|<)`);
-/** Apache's layout has the client ports in the name of a thread. Other layouts have only the lines of the start. */
+/** Apache's log layout shows the client ports in a thread name. Other layouts show them only at startup. */
 const THREAD_WITHOUT_PORTS = /QuorumPeer\[myid=\d+\]\(plain=disabled\)\(secure=disabled\)/;
-/** Some set-ups silence the logger that reports the binding. */
+/** Matches any sign of a client port, because some configurations turn off the logger that reports the binding. */
 const CLIENT_PORT_IN_USE = /(?:binding|bound) to port|\((?:plain|secure)=(?!disabled)|Processing \w{4} command/;
 
 function hasNoClientPort(lines: readonly string[]): boolean {
@@ -69,7 +69,7 @@ function hasNoClientPort(lines: readonly string[]): boolean {
   return has(/\bclientPort is not set/) && has(/election bind port/) && !has(CLIENT_PORT_IN_USE);
 }
 
-/** The server goes on running with these, so any other fatal fault takes precedence. */
+/** Faults with which a server keeps running. Any other fatal fault takes precedence over them. */
 export const UNREACHABLE_ROWS: readonly PatternRow[] = [
   {
     kind: 'election-on-loopback',

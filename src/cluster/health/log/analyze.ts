@@ -1,4 +1,4 @@
-/** Applies the table of log patterns to the log of one server, and keeps what is still true. Pure. */
+/** Applies the log patterns to the log of one server, and returns the findings that are still current. Pure. */
 import { Redactor } from '../../model/redact.js';
 import type { Remedy } from '../fixes/remedy.js';
 import {
@@ -24,41 +24,41 @@ export const LOG_PATTERNS: readonly LogPattern[] = [...FATAL_PATTERNS, ...PEER_P
 export interface LogFinding {
   readonly kind: LogKind;
   readonly scope: LogScope;
-  /** Completes "member 1: ...". It quotes the log, without secrets. */
+  /** The text that completes "member 1: ...". It may quote the log, with secrets redacted. */
   readonly cause: string;
   readonly fix: LogFix;
   readonly remedy: Remedy | undefined;
   /** Whether this is why the server does not serve. */
   readonly explainsOutage: boolean;
-  /** The id of the other member that it concerns. */
+  /** The id of the other member that the finding concerns, if any. */
   readonly peer: number | undefined;
-  /** How often it was logged in the period that counts. */
+  /** How often the fault was logged in the relevant period. */
   readonly count: number;
-  /** The age of its last line; undefined if the log has no times. */
+  /** The age of the last matching line, or undefined if the log has no timestamps. */
   readonly ageMs: number | undefined;
-  /** Whether the server was started again after its last line. */
+  /** Whether the server was restarted after the last matching line. */
   readonly precedesLastStart: boolean;
 }
 
 export interface LogAnalysis {
-  /** Undefined if it was not given, and the log does not show it. */
+  /** The state of the server. Undefined if the caller did not pass it and the log does not show it. */
   readonly state: ServerState | undefined;
-  /** The reasons for an outage come first. */
+  /** The findings. Those that explain an outage come first. */
   readonly findings: readonly LogFinding[];
 }
 
 export interface AnalysisOptions {
-  /** The present, by the clock of the log. By default it is the time of the last line. */
+  /** The current time by the clock of the log. The default is the time of the last line. */
   readonly nowMs?: number | undefined;
-  /** By default it is read from the log. */
+  /** The state of the server. By default it is read from the log. */
   readonly state?: ServerState | undefined;
 }
 
-/** How long an incident is reported. */
+/** How long an incident is reported after it was logged. */
 export const RECENT_LOG_MS = 600_000;
-/** A server without a quorum tries to reach its peers at least once a minute. */
+/** How long a fault with a peer is reported. A server without a quorum retries its peers at least once a minute. */
 const RECENT_PEER_MS = 150_000;
-/** A server that serves fails to reach a peer for a moment whenever that peer restarts. */
+/** How long a serving member must fail to reach a peer to report it. Short failures occur when a peer restarts. */
 const MIN_PEER_FAULT_MS = 60_000;
 const MAX_FINDINGS_PER_KIND = 3;
 const MAX_QUOTE_LENGTH = 200;
@@ -82,7 +82,7 @@ export function analyzeLog(lines: readonly LogInput[], options: AnalysisOptions 
   return { state, findings: withoutRepetitions(findings) };
 }
 
-/** Returns the entries that are not older than `ms`. Without times, these are all. */
+/** Returns the entries that are not older than `ms`, or all entries if the log has no timestamps. */
 const selectRecent = (entries: readonly LogEntry[], nowMs: number, ms = RECENT_LOG_MS): LogEntry[] =>
   entries.filter(({ timeMs }) => !(nowMs - timeMs > ms));
 
@@ -139,7 +139,7 @@ function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], pattern
   return findSeries(patterns, run, ({ requires }) => requires?.(texts) ?? true);
 }
 
-/** Leaves out peers whose vote has arrived since. */
+/** Returns the recent faults with peers, except for peers from which a vote has arrived since. */
 function findPeerFaults(run: readonly LogEntry[], nowMs: number): MatchSeries[] {
   const entries = selectRecent(run, nowMs, RECENT_PEER_MS);
   const isResolved = ({ last: { captures, entry } }: MatchSeries): boolean => {
@@ -152,7 +152,7 @@ function findPeerFaults(run: readonly LogEntry[], nowMs: number): MatchSeries[] 
   return findSeries(PEER_PATTERNS, entries).filter((series) => !isResolved(series));
 }
 
-/** Healthy servers log these when a client, a probe or a peer goes away, or is not there yet. */
+/** Matches exceptions that healthy servers log when a client, a probe or a peer disconnects or has not started yet. */
 const ROUTINE_EXCEPTION =
   /EndOfStream|EOFException|Interrupted|CancelledKey|ClosedChannel|SocketException|ConnectException|SocketTimeout|UnknownHost|DecoderException|InitialMessage|ZooKeeperServer not running|ZK down|Len error|Connection reset|Broken pipe|Channel eof|shutdown (?:Follower|Leader|Observer)|Failed connect to|AdminServerException|: \S+ \(Permission denied/;
 
@@ -164,7 +164,7 @@ const UNKNOWN_EXCEPTION: LogPattern = {
   fix: () => ({ general: 'Read its log around that exception' }),
 };
 
-/** Returns the root cause of the last exception. One that ended the server takes precedence. */
+/** Returns the root cause of the last exception. An exception that made the server exit takes precedence. */
 function findException(run: readonly LogEntry[]): MatchSeries[] {
   const rootCause = ({ text }: LogEntry): string | undefined =>
     text

@@ -12,7 +12,7 @@ import {
 const hasAbortedStart = (lines: readonly string[]): boolean =>
   lines.some((line) => /Unable to load database on disk|exiting abnormally/.test(line));
 
-/** A crash or a full disk leaves such a file when the server has only just created it. */
+/** Returns whether the server failed on a truncated log header, which a crash or a full disk leaves in a new file. */
 const hasFailedOnLogHeader = (lines: readonly string[]): boolean =>
   hasAbortedStart(lines) && /FileHeader\.deserialize\(.*\n.*FileTxnLog/.test(lines.join('\n'));
 
@@ -21,7 +21,10 @@ const REPLACE_DATA: LogFix = {
     'If a quorum of other members serves, move the folders version-2 of this server aside and start it: it gets the data from the leader. Otherwise restore a backup',
 };
 
-/** A server also reports files that it can do without, such as a damaged snapshot with an intact one before it. */
+/**
+ * Returns the pattern for a kind of damage. By default it counts only if the start was aborted, because a server also
+ * reports files that it can do without, such as a damaged snapshot with an intact one before it.
+ */
 const damageRow = (kind: LogKind, regex: RegExp, damage: string, requires = hasAbortedStart): PatternRow => ({
   kind,
   regex,
@@ -65,7 +68,7 @@ export const DATA_ROWS: readonly PatternRow[] = [
       general: `Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA.general}`,
     }),
   },
-  // Since 3.9.4. Older servers start with the gap, and then their data differs.
+  // Servers log this since 3.9.4. Older ones start despite the gap, and then have different data.
   damageRow('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
   damageRow(
     'log-damaged',

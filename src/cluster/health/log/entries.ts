@@ -1,8 +1,8 @@
-/** Splits a server's log into messages, and reads from them when it started, served and stopped. Pure. */
+/** Splits a server's log into entries, and determines from them when the server started, served and stopped. Pure. */
 
 export interface LogInput {
   readonly line: string;
-  /** ISO-8601. */
+  /** The time of the line, in ISO 8601 format. */
   readonly time?: string | undefined;
 }
 
@@ -11,11 +11,11 @@ export interface LogEntry {
   readonly text: string;
   /** The index of its first line in the log. */
   readonly lineIndex: number;
-  /** NaN if the log has no times. */
+  /** The time of the entry, or NaN if the log has no timestamps. */
   readonly timeMs: number;
 }
 
-/** These limit the work of the patterns on a log that is not what it should be. */
+/** These limits keep the patterns fast on a malformed log. */
 const MAX_LINE_LENGTH = 1000;
 const MAX_ENTRY_LENGTH = 8000;
 
@@ -23,7 +23,7 @@ const STACK_FRAME = /^\s+(?:at \S|\.\.\. \d+ )/;
 export const EXCEPTION_LINE =
   /^(?:Caused by: |Exception in thread "[^"]*" )?((?:[a-z]\w*\.)+[\w$]*(?:Exception|Error)\b.*)/;
 const isContinuation = (line: string): boolean => EXCEPTION_LINE.test(line) && !line.startsWith('Exception in thread');
-/** These quote settings, or paths that clients have chosen, so they can contain any text. */
+/** Matches lines that quote settings or clients' paths, and so can contain any text. */
 const QUOTES_USER_TEXT = /Got user-level KeeperException|environment:[\w.]+=/;
 
 export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
@@ -34,7 +34,7 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
     if (QUOTES_USER_TEXT.test(text)) continue;
     const last = entries.at(-1);
     const timeMs = time === undefined ? (last?.timeMs ?? NaN) : Date.parse(time);
-    // Java prints an OutOfMemoryError without a message before it.
+    // Java prints an OutOfMemoryError without a preceding message, so an exception after a pause starts a new entry.
     const isLater = last !== undefined && timeMs - last.timeMs > 1000;
     if (!last || isLater || !isContinuation(text)) entries.push({ text, lineIndex, timeMs });
     else if (last.text.length < MAX_ENTRY_LENGTH) last.text += `\n${text}`;
@@ -42,7 +42,7 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
   return entries;
 }
 
-/** The start script writes the first line, and the server the second, at level INFO. */
+/** The start script writes the first of these two lines. The server writes the second, at level INFO. */
 const SCRIPT_START_LINE = /^Using config: /;
 const SERVER_START_LINE = /Reading configuration from: /;
 /** A standalone server logs "Using checkIntervalMs" when it is ready, and so does a leader. */
@@ -69,10 +69,10 @@ export function splitRuns(entries: readonly LogEntry[]): LogEntry[][] {
   return runs;
 }
 
-/** `stopped`: its process has ended. */
+/** The state of a server. `stopped` means that its process has exited. */
 export type ServerState = 'serving' | 'not-serving' | 'stopped';
 
-/** A server that still logs so long after an exit was started again, at a log level that does not show it. */
+/** A server that still logs this long after an exit was restarted, at a log level that does not show the start. */
 const MAX_EXIT_MS = 60_000;
 
 /** Returns the state of the server at the end of its log, or undefined if the log does not show it. */
@@ -82,7 +82,7 @@ export function stateAtEnd(entries: readonly LogEntry[]): ServerState | undefine
     (entry) => showsServing(entry) || showsElection(entry) || showsExit(entry) || isStart(entry),
   );
   if (!last || SCRIPT_START_LINE.test(last.text)) {
-    // The end of a long log may show nothing but the work for clients.
+    // The end of a long log may show nothing but client activity.
     const laterEntries = entries.slice(last ? entries.lastIndexOf(last) : 0);
     return laterEntries.some(({ text }) => SESSION_LINE.test(text)) ? 'serving' : undefined;
   }

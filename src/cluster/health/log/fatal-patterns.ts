@@ -52,7 +52,10 @@ const SCRIPT_DENIED =
 
 const CHECK_HEAP_USAGE = 'Then run the doctor again, to see whether watches or znodes fill the heap';
 
-/** They come before damage, because they also keep a server from loading data that is intact. */
+/**
+ * Missing resources and permissions. These come before damage, because they also keep a server from loading intact
+ * data.
+ */
 const RESOURCE_ROWS: readonly PatternRow[] = [
   {
     kind: 'memory-full',
@@ -94,7 +97,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'permissions',
-    // A server goes on if it may not write other files, such as its own log.
+    // Match only data files, because a server keeps running if it cannot write others, such as its own log.
     regex:
       /(?<path>\/\S*version-2[^\s:]*):? \(?(?:Permission denied|Operation not permitted)|IOException: Permission denied|AccessDeniedException/,
     cause: ({ path }) => `it may not write its data: permission denied${formatDetail(path)}`,
@@ -103,7 +106,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   {
     kind: 'permissions',
     regex: SCRIPT_DENIED,
-    // A script that goes on after such a line can do without the file.
+    // If the script continues after such a line, it does not need the file.
     requires: (lines) => SCRIPT_DENIED.test(lines.findLast((line) => line.trim() !== '')?.trimEnd() ?? ''),
     cause: ({ message }) => `its start script may not write a file${formatDetail(message)}`,
     fix: () => GRANT_WRITE_ACCESS,

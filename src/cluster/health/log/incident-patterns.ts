@@ -9,9 +9,9 @@ import {
   type PatternRow,
 } from './pattern.js';
 
-/** Health checks, including those of zkd, cause single lines of some kinds. A rejected client keeps trying. */
+/** Returns a minimum count that health checks, including zkd's, do not reach. A rejected client keeps retrying. */
 const minCountAboveProbes = (): number => 20;
-/** A follower may be behind the client's previous server by so many transactions for a moment. */
+/** The number of transactions by which a follower may briefly lag behind a client's previous server. */
 const NORMAL_LAG = 1000n;
 
 const describeClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
@@ -65,7 +65,7 @@ const CHECK_CERTIFICATES: LogFix = {
   general:
     "Check that the certificates of client and server have not expired, name their hosts, and are in each other's trust store",
 };
-/** ZooKeeper does not log the address of such a client. */
+/** Matches a TLS error of a client. ZooKeeper does not log the client's address with it. */
 const CLIENT_TLS_ERROR = String.raw`Exception caught.*\n.*DecoderException: `;
 
 const CLIENT_ROWS: readonly PatternRow[] = [
@@ -133,7 +133,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'client-tls',
-    // The rest of the line has the bytes that the client sent, which may be credentials.
+    // The rest of the line is not quoted, because it has the bytes that the client sent, which may be credentials.
     regex: new RegExp(`${CLIENT_TLS_ERROR}.*NotSslRecordException`),
     minCount: minCountAboveProbes,
     cause: () => 'clients or health checks connect to its TLS port without TLS',

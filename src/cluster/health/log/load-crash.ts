@@ -1,29 +1,31 @@
 /**
- * Finds out from a server's log whether it crashed while it loaded its data. The decision rests on where the server was
- * when it ended, not on the text of its error. Pure.
+ * Determines from a server's log whether it crashed while loading its data. The decision depends on what the server was
+ * doing when it exited, not on the text of its error. Pure.
  */
 
-/** Every server reads its snapshots, logs and epoch files below a method of this name, at any log level. */
+/**
+ * Matches the stack frame under which a server reads its snapshots, logs and epoch files. It appears at any log level.
+ */
 export const LOADING_FRAME = /^\s+at org\.apache\.zookeeper\.\S+\.loadDataBase\(/;
 
-/** The server ends by itself. A kill or a reboot leaves no such line. */
+/** Matches a line with which the server exits by itself. A kill or a reboot leaves no such line. */
 export const CRASH_LINE =
   /exiting abnormally|^Exception in thread "main"|A fatal error has been detected by the Java Runtime/;
 const SERVER_START_LINE = /^Using config: /;
 const LOAD_START_LINE = /Reading snapshot /;
 const LOAD_END_LINE = /Snapshot loaded in /;
-/** The image or a Java property keeps the code from running, whatever the data is. */
+/** Matches errors that are caused by the image or by a Java property, regardless of the data. */
 const LINKAGE_ERROR = /ExceptionInInitializerError|NoClassDefFoundError|UnsatisfiedLinkError|NoSuchMethodError/;
 
 const lastIndexOf = (lines: readonly string[], pattern: RegExp): number =>
   lines.findLastIndex((line) => pattern.test(line));
 
-/** Whether the log ends after the server began to load its data, and before it finished. */
+/** Returns whether the log ends while the server is loading its data. */
 export const isLoading = (lines: readonly string[]): boolean =>
   lastIndexOf(lines, LOAD_START_LINE) >
   Math.max(lastIndexOf(lines, LOAD_END_LINE), lastIndexOf(lines, SERVER_START_LINE));
 
-/** Whether the server's last crash happened while it loaded its data, and no later start has loaded them. */
+/** Returns whether the server's last crash happened while it was loading its data, and no later start has loaded it. */
 export function hasCrashedWhileLoading(lines: readonly string[]): boolean {
   const crashedAt = lastIndexOf(lines, CRASH_LINE);
   if (crashedAt === -1) return false;

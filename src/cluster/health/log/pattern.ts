@@ -1,4 +1,4 @@
-/** The form of a row in the table of log patterns. */
+/** Defines the structure of a log pattern, and the helpers that the pattern tables share. */
 import type { Remedy } from '../fixes/remedy.js';
 import { MIB } from '../../../runtime/bytes.js';
 
@@ -48,20 +48,20 @@ export type LogKind =
   | 'exception';
 
 /**
- * Decides how long a line counts.
- * - `fatal`: the server cannot serve. It counts until the server serves again.
- * - `peer`: the server cannot work with another member. It counts while it is recent and the server has not joined a
- *   quorum since.
- * - `incident`: it counts while it is recent, unless the server has been restarted since.
+ * The scope of a pattern, which determines how long a matching line counts.
+ * - `fatal`: the server cannot serve. The line counts until the server serves again.
+ * - `peer`: the server cannot work with another member. The line counts while it is recent and the server has not
+ *   joined a quorum since.
+ * - `incident`: the line counts while it is recent, unless the server has been restarted since.
  */
 export type LogScope = 'fatal' | 'peer' | 'incident';
 
 export interface LogFix {
-  /** For any server, in the terms of zoo.cfg. */
+  /** The fix for any server, in terms of zoo.cfg. */
   readonly general: string;
-  /** For a container of the official image. */
+  /** The fix for a container of the official image. */
   readonly image?: string;
-  /** For an ensemble of zkd: the flags of `cluster up`. */
+  /** The fix for an ensemble that zkd manages, as flags of `cluster up`. */
   readonly flags?: readonly string[];
 }
 
@@ -71,28 +71,28 @@ export type Captures = Readonly<Partial<Record<string, string>>>;
 export interface LogPattern {
   readonly kind: LogKind;
   readonly scope: LogScope;
-  /** Is matched against a message together with its exceptions, one on each line. */
+  /** The pattern for a message together with its exceptions, one on each line. */
   readonly regex: RegExp;
-  /** Captures further evidence from the last earlier message that it matches. */
+  /** A pattern that captures additional values from the last matching message before this one. */
   readonly context?: RegExp;
-  /** A sentence that completes "member 1: ..." and "its log shows that ...". */
+  /** Returns the text that completes "member 1: ..." and "its log shows that ...". */
   readonly cause: (captures: Captures) => string;
   readonly fix: (captures: Captures) => LogFix;
-  /** What `status` and `up` suggest for an ensemble of zkd. By default they suggest reading the log. */
+  /** Returns what `status` and `up` suggest for an ensemble that zkd manages. The default is to read the log. */
   readonly remedy?: (captures: Captures) => Remedy;
-  /** Rejects a match by its values. */
+  /** Returns whether a match counts, based on its captured values. */
   readonly accepts?: (captures: Captures) => boolean;
-  /** Rejects a match by the other lines since the server's start. */
+  /** Returns whether a match counts, based on all lines since the server's start. */
   readonly requires?: (lines: readonly string[]) => boolean;
-  /** How many matches it takes, if healthy servers also log a few. */
+  /** Returns the number of matches that are required, for lines that healthy servers also log occasionally. */
   readonly minCount?: (captures: Captures) => number;
-  /** A recent match is also reported for a server that serves: since its last start, or also from before. */
+  /** If set, recent matches are also reported for a serving server: those since its last start, or those of any run. */
   readonly whileServing?: 'this-run' | 'any-run';
-  /** A server with this fatal fault serves no client, although its log shows that it has joined a quorum. */
+  /** Whether a server with this fatal fault serves no clients even after it has joined a quorum. */
   readonly persistsInQuorum?: true;
 }
 
-/** A pattern in a list that has one scope. */
+/** A pattern in a table whose rows all have the same scope. */
 export type PatternRow = Omit<LogPattern, 'scope'>;
 
 /** Matches an address as Java prints it, `name/1.2.3.4:5`, and captures it without the name and the port. */
@@ -101,11 +101,11 @@ export const CLIENT_ADDRESS = String.raw`[^\s/]*/(?<client>\S+?):\d+(?![\w:.\]])
 /** Removes what Java adds to an address that has no name, or does not resolve. */
 export const simplifyAddress = (address = ''): string => address.replace(/^\/|\/<unresolved>/, '');
 
-/** Beyond this, a length is no real request or transaction, but damage or another protocol. */
+/** A larger length comes from damaged data or from another protocol, not from a real request or transaction. */
 const MAX_PLAUSIBLE_BYTES = 256 * MIB;
 export const isPlausibleLength = ({ bytes }: Captures): boolean => Number(bytes) <= MAX_PLAUSIBLE_BYTES;
 
-/** Returns a value of jute.maxbuffer that admits so many bytes. */
+/** Returns a value for jute.maxbuffer that is large enough for this many bytes. */
 export const bufferSizeFor = (bytes: number): number => 2 ** Math.ceil(Math.log2(bytes));
 
 export function suggestLargerBuffer({ bytes }: Captures): LogFix {
@@ -117,5 +117,5 @@ export function suggestLargerBuffer({ bytes }: Captures): LogFix {
   };
 }
 
-/** Returns the evidence in parentheses, or nothing if the line has none. */
+/** Returns the detail in parentheses, or an empty string if there is none. */
 export const formatDetail = (evidence: string | undefined): string => (evidence ? ` (${evidence})` : '');

@@ -1,19 +1,19 @@
-/** What is wrong with a member as far as the engine can tell. Pure. */
+/** Finds the problems of a member that its container's state, log and files show. Pure. */
 import { isLoading } from '../log/load-crash.js';
 import { describeLoggedReason, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';
 import type { ObservedMember } from '../../observe/observe.js';
 
-/** With this code a member on a swarm ends if its host does not have its data. */
+/** The exit code of a member on a swarm whose host does not have its data. */
 export const DATA_ELSEWHERE_EXIT_CODE = 79;
 const KILLED_EXIT_CODE = 137;
 const MIN_CRASH_LOOP_RESTARTS = 2;
 const CRASH_LOOP_UPTIME_MS = 30_000;
 
 /**
- * Whether the engine restarts the container again and again, so that waiting longer will not help. Engines count
- * restarts since the last explicit start, so the count alone is not enough: the server may run well by now.
+ * Returns whether the engine keeps restarting the container, so that waiting longer will not help. Engines count
+ * restarts since the last explicit start, so the count alone is not enough: the server may be healthy by now.
  */
 export function isCrashLoop({ observed, health }: Pick<MemberView, 'observed' | 'health'>, now = Date.now()): boolean {
   const { restarts = 0, startedAt = null } = observed?.details ?? {};
@@ -22,22 +22,22 @@ export function isCrashLoop({ observed, health }: Pick<MemberView, 'observed' | 
   return observed?.container.state === 'restarting' || hasJustStarted;
 }
 
-/** In a crash loop the log may end in the middle of the next start, which says nothing yet. */
+/** Returns the log lines that explain an exit. In a crash loop, the latest lines may already be from the next start. */
 export function selectRelevantLog(member: MemberView): readonly string[] {
   const { logTail = [], lastCrash = [] } = member.evidence ?? {};
   return isCrashLoop(member) && lastCrash.length > 0 ? lastCrash : logTail;
 }
 
-/** A member that has crashed repeatedly for a known cause counts as well again when it has run for so long. */
+/** How long a member that has crashed for a known cause must run before it counts as healthy again. */
 const RECOVERY_MS = 300_000;
 
 const uptimeMs = ({ observed }: MemberView): number => Date.now() - Date.parse(observed?.details?.startedAt ?? '');
 
-/** Engines count no restart for a reboot, or for a start by hand. */
+/** Returns whether the engine has recently restarted a member after a crash. Reboots and manual starts do not count. */
 export const hasCrashedRecently = (member: MemberView): boolean =>
   (member.observed?.details?.restarts ?? 0) > 0 && uptimeMs(member) < RECOVERY_MS;
 
-/** For a member that serves at the moment, but is likely to crash again. */
+/** Returns the problem of a member that is serving now, but is likely to crash again. */
 export function findCrashProblem(member: MemberView): Problem | undefined {
   if (!hasCrashedRecently(member)) return undefined;
   const restarts = member.observed?.details?.restarts ?? 0;
@@ -51,20 +51,20 @@ export function findCrashProblem(member: MemberView): Problem | undefined {
   const hasJustStarted = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
   if (!known) return isRepeated && hasJustStarted ? found : undefined;
   if (known.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : found;
-  // Other causes keep a server from starting, so they are gone.
+  // Any other cause would have kept the server from starting, so it must have been fixed.
   return known.remedy.action === 'heap' && (isRepeated || hasJustStarted) ? found : undefined;
 }
 
 const READ_LOGS = { action: 'logs' } as const;
 
-/** What its files and its log say. */
+/** Returns the problem that the member's files or log show, if any. */
 export function findProblemInEvidence(member: MemberView): Problem | undefined {
   const { id, evidence, health } = member;
   if (!evidence) return undefined;
   const { myid, logTail, lastCrash = [], isEmptied } = evidence;
   if (myid !== null && myid !== String(id))
     return createProblem(`wrong myid: its data says it is member ${myid}`, 'rebuild');
-  // A server that has answered since has got past what ended it.
+  // The cause of the last crash counts only while the server is starting. If it responds, it has got past that point.
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
   const known = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);

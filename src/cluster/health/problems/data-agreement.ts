@@ -1,18 +1,18 @@
 /**
- * Decides which members have the data of the majority. Servers compare their digests with the leader's only, so under a
- * leader with other data it is the good members that count mismatches. Pure.
+ * Determines which members have the same data as the majority. Servers compare their digests only with the leader's, so
+ * if the leader's data is wrong, the healthy members are the ones that count mismatches. Pure.
  */
 import { quorumOf } from '../../model/members.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';
 
 export interface Agreement {
-  /** Null if it could not be compared, or if it is unknown who is right. */
+  /** Whether the member has the majority's data. Null if it could not be compared, or if no version has a majority. */
   readonly sameData: boolean | null;
   readonly problem?: Problem;
 }
 
-/** Members that are in sync do not all have the same data. */
+/** A disagreement about the data between members that are in sync. */
 export interface Dispute {
   /** The ids of members with the same data, for each version of the data. The leader's group is the first. */
   readonly groups: readonly (readonly number[])[];
@@ -27,18 +27,19 @@ export interface Comparison {
 
 type Group = readonly [MemberView, ...MemberView[]];
 
-/** Undefined unless both were counted at the same zxid. */
+/** Returns whether two members have the same number of znodes, or undefined unless both were counted at one zxid. */
 function hasSameCount(a: MemberView, b: MemberView): boolean | undefined {
   if (a.znodes === undefined || b.znodes === undefined) return undefined;
   if (a.health.status?.zxid !== b.health.status?.zxid) return undefined;
   return a.znodes === b.znodes;
 }
 
-/** Undefined unless both have reported their digests at the same zxid. */
+/** Returns whether two members have the same digest, or undefined unless both reported one for the same zxid. */
 function hasSameDigest({ digest: a }: MemberView, { digest: b }: MemberView): boolean | undefined {
   return a && b && a.zxid === b.zxid ? a.value === b.value : undefined;
 }
 
+/** Returns whether a member has the same data as the leader, or undefined if they cannot be compared. */
 function agreesWithLeader(member: MemberView, leader: MemberView): boolean | undefined {
   if (member === leader) return true;
   if (member.isMismatching) return false;
@@ -47,7 +48,10 @@ function agreesWithLeader(member: MemberView, leader: MemberView): boolean | und
   return member.isMismatching === false ? true : undefined;
 }
 
-/** Without digests, two followers agree only if the same number of znodes sets them apart from the leader. */
+/**
+ * Returns whether two followers that differ from the leader have the same data. Without digests, that is assumed only
+ * if their znode counts are equal, and differ from the leader's.
+ */
 function agreeWithEachOther(leader: MemberView, a: MemberView, b: MemberView): boolean {
   return hasSameDigest(a, b) ?? (hasSameCount(a, b) === true && hasSameCount(a, leader) === false);
 }
@@ -73,7 +77,9 @@ const describeDifference = (member: MemberView, other: MemberView): string =>
 
 const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id }) => id).sort((a, b) => a - b);
 
-/** `inSync`: the members that follow the leader, and the leader. `voters`: how many the ensemble has. */
+/**
+ * Compares the data of the members in `inSync`, which includes the leader. `voters` is the ensemble's number of voters.
+ */
 export function compareData(leader: MemberView, inSync: readonly MemberView[], voters: number): Comparison {
   const groups = groupByData(leader, inSync);
   const [withLeader, ...others] = groups;
@@ -81,7 +87,7 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
   const isMajority = (group: readonly MemberView[]): boolean =>
     group.filter((candidate) => isVoter(candidate) && !candidate.isFreshCopy).length >= quorumOf(voters);
   const trusted = groups.find(isMajority);
-  // Under another leader, those who differ now are compared with each other.
+  // If another member becomes the leader, the members that differ now can be compared with each other.
   const needsOtherLeader = isMajority(differing) && differing.some(({ digest }) => !digest);
 
   const agreementOf = (member: MemberView): Agreement => {

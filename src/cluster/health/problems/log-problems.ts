@@ -1,4 +1,4 @@
-/** Turns what the table of log patterns finds into the problem of a member of zkd's own ensemble. Pure. */
+/** Turns the findings of the log patterns into the problem of a member that zkd manages. Pure. */
 import { analyzeLog, type LogFinding } from '../log/analyze.js';
 import type { Problem } from './problem.js';
 
@@ -10,7 +10,7 @@ function findFatal(lines: readonly string[]): LogFinding | undefined {
   return findings.find(({ explainsOutage }) => explainsOutage);
 }
 
-/** Returns the known cause, if these lines have one, for which a server does not serve. */
+/** Returns the known problem that keeps a server from serving, if these lines show one. */
 export function findLogProblem(lines: readonly string[]): Problem | undefined {
   const finding = findFatal(lines);
   if (!finding || finding.kind === 'exception') return undefined;

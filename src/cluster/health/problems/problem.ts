@@ -5,7 +5,7 @@ import type { Remedy } from '../fixes/remedy.js';
 export type CauseKind = 'certificate-expired' | 'data-differs' | 'incomplete-files';
 
 export interface Problem {
-  /** Completes "member 1: ...". */
+  /** The text that completes "member 1: ...". */
   readonly cause: string;
   readonly kind?: CauseKind;
   readonly remedy: Remedy;

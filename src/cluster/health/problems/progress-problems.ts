@@ -1,4 +1,4 @@
-/** Describes what a check of the ensemble's progress has found, and the ways out. Pure. */
+/** Describes the problems that a check of the progress record has found, and how to fix them. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { committedZxid, type Loss, type Progress } from '../../model/progress.js';
@@ -32,7 +32,10 @@ export const suggestLossRecovery = (name: string): Suggestion[] => [
   cmd`zkd cluster up ${name} --accept-data-loss`,
 ];
 
-/** They come before all other fixes, which may end a server. Undefined if nothing was found. */
+/**
+ * Returns the fixes for lost or unsaved data, or undefined if there is none. They take precedence over all other fixes,
+ * because those may stop a server.
+ */
 export function suggestProgressFixes(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
   if (progress?.loss) return suggestLossRecovery(name);
   return unsaved.length > 0 ? [cmd`zkd cluster up ${name}`] : undefined;

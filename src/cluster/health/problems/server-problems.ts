@@ -1,4 +1,4 @@
-/** What keeps a member from being in sync, by its server's answers or their absence. Pure. */
+/** Finds out why a member is not in sync, from its server's responses or from their absence. Pure. */
 import { formatMemberIds, quorumOf, withoutClientPart } from '../../model/members.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
@@ -36,7 +36,7 @@ function findProblem(member: MemberView, context: Context): Problem | undefined 
   return findContainerProblem(member) ?? (isAtConnectionLimit(member) ? undefined : findServerProblem(member, context));
 }
 
-/** Without its container, less can be said of a server. */
+/** The causes for external servers. They are less specific, because zkd cannot inspect a container. */
 const EXTERNAL_PROBE_CAUSES: Partial<Record<NonNullable<MemberHealth['probeFailure']>, string>> = {
   'port-closed': 'its client port cannot be reached',
   closed: 'it closes the connection: it does not run, has too many connections, or TLS does not match',
@@ -91,7 +91,7 @@ function withLoggedCause(
     members.some((member) => member.id === peer && findContainerProblem(member) !== undefined);
   const logged = evidence?.findings?.find(({ explainsOutage, peer }) => explainsOutage && !isDown(peer));
   if (!logged) return found;
-  // A rebuild needs a leader to get the data from.
+  // A rebuild needs a leader to copy the data from.
   const remedy = leader && logged.remedy ? logged.remedy : found.remedy;
   return { ...found, cause: `${found.cause}; ${logged.cause}`, remedy };
 }

@@ -23,13 +23,13 @@ import {
 
 export interface Member {
   readonly id: number;
-  /** Empty for servers that are known by their addresses only, like `image` and `network`. `restarts` is -1 then. */
+  /** The container's name. For external servers it is empty, like `image` and `network`, and `restarts` is -1. */
   readonly container: string;
   readonly containerId: string | null;
   readonly role: Role;
   /**
-   * State as the engine reports it; `gone` if there is no container, and `unavailable` if the container should run on a
-   * host of a swarm, but does not seem to.
+   * The state that the engine reports. It is `gone` if there is no container, and `unavailable` if the container should
+   * be running on a swarm host, but does not appear to be.
    */
   readonly state: string;
   readonly restarts: number;
@@ -37,19 +37,19 @@ export interface Member {
   readonly version: string | null;
   readonly zxid: string | null;
   readonly epoch: number | null;
-  /** Number of transactions behind the leader; null if the epochs differ or there is no leader. */
+  /** The number of transactions behind the leader. Null if the epochs differ or there is no leader. */
   readonly lag: number | null;
   readonly address: string;
   readonly internalAddress: string;
   readonly connections: number | null;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
   readonly outstanding: number | null;
-  /** These three are null if zkd has not checked, or cannot know. */
+  /** `serves`, `inSync` and `sameData` are null if zkd has not checked them, or cannot know. */
   readonly serves: boolean | null;
   readonly inSync: boolean | null;
   readonly sameData: boolean | null;
   readonly error: string | null;
-  /** The address is a load balancer, and no member. Its `id` only connects it with its cause. */
+  /** Set if the address is a load balancer rather than a member. Its `id` then only links it to its cause. */
   readonly isBalancer?: true;
 }
 
@@ -64,7 +64,7 @@ interface DescribeContext extends ClientLocation {
   readonly record: EnsembleRecord;
 }
 
-/** The managers of a swarm may have lost a host whose server still answers. */
+/** Returns the state to show for a member. A server may still respond after the swarm managers have lost its host. */
 function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
   if (!observed) return 'gone';
   const { state, swarmError } = observed.container;
@@ -97,7 +97,7 @@ function describeMember(
   };
 }
 
-/** What a server has said, and what was proven of it. */
+/** Returns the fields that come from a server's responses and from its evaluation. */
 export function describeServer(
   health: MemberHealth | undefined,
   leader: MemberHealth | undefined,
@@ -111,7 +111,7 @@ export function describeServer(
     zxid: zxid === null ? null : formatHex(zxid),
     epoch: health ? effectiveEpoch(leader, health) : null,
     lag: health ? lagBehind(leader, health) : null,
-    // Without the one that has asked.
+    // Do not count the connection of zkd's own query.
     connections: status?.connections ? status.connections - 1 : (status?.connections ?? null),
     latencyMs: status?.latencyMs ?? null,
     outstanding: status?.outstanding ?? null,

@@ -1,4 +1,4 @@
-/** What the members of a secure ensemble show of its security. */
+/** Evaluates the TLS state, certificates and users of a secure ensemble. */
 import type { Engine } from '../../../engine/index.js';
 import { formatMemberIds } from '../../model/members.js';
 import { readRecord } from '../../model/record.js';
@@ -11,10 +11,10 @@ import { isRemoval, userStates, type UserState } from '../../observe/security/us
 import type { EnsembleView } from '../view.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 
-/** `converting`: it accepts TLS or is about to, but a member still accepts plain connections. */
+/** `converting` means that the ensemble accepts TLS or is about to, but a member still accepts plain connections. */
 export type SecurityState = 'plain' | 'converting' | 'secure';
 
-/** How long before its end `status` warns of a user's certificate. */
+/** How long before a user's certificate expires `status` starts to warn about it. */
 const USER_EXPIRY_WARNING_MS = 30 * DAY_MS;
 
 const memberRecords = ({ members }: ObservedEnsemble) =>
@@ -35,7 +35,7 @@ function removalWarning(cluster: string, { name, id, pendingMembers, unknownMemb
   return advice`the removed ${certificate} may still get in through ${members}: ${list}`;
 }
 
-/** What is no fault yet, each with its cure. */
+/** Returns warnings about the security of the ensemble, each with a suggested fix. */
 export async function securityWarnings(engine: Engine, view: EnsembleView): Promise<Advice[]> {
   const { name, record } = view.observed;
   if (!record?.security) return [];

@@ -22,16 +22,16 @@ import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CauseKind } from '../problems/problem.js';
 
-/** `Text` is `string` once the suggestions are rendered. */
+/** The status of an ensemble. `Text` is `string` once the suggestions are rendered. */
 export interface StatusResult<Text = Suggestion> {
   readonly cluster: Cluster;
   readonly healthy: boolean;
   readonly causes: readonly MemberCause[];
-  /** Commands that cure the causes. */
+  /** The commands that fix the causes. */
   readonly suggestions: readonly Text[];
-  /** What needs attention although it is no fault of a member, and what was not checked. */
+  /** Problems that are not the fault of a member, and notes on what was not checked. */
   readonly warnings?: readonly Text[];
-  /** A fault of the network that is in force. */
+  /** The injected network fault, if one is active. */
   readonly fault?: Partition;
 }
 
@@ -43,7 +43,7 @@ export function withRenderedSuggestions(
   return { ...status, suggestions: render(status.suggestions), ...(warnings && { warnings: render(warnings) }) };
 }
 
-/** No other command can start the members then. */
+/** The note for an unfinished restore, during which no other command can start the members. */
 const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was killed, run the same command again';
 
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
@@ -58,9 +58,9 @@ export interface StatusCheck {
     readonly files?: FilesCheck;
     readonly nonMembers?: NonMembers | undefined;
   };
-  /** For an ensemble of zkd: the warnings about its ports, keys and users. */
+  /** The warnings about ports, keys and users. Set only for an ensemble that zkd manages. */
   readonly security?: readonly Advice[];
-  /** For an ensemble of zkd that has non-members: what to do about them. */
+  /** How to disconnect non-members, if there are any. Set only for an ensemble that zkd manages. */
   readonly lockOut?: Suggestion | undefined;
 }
 
@@ -68,7 +68,7 @@ interface FilesCheck extends ProgressCheck {
   readonly checkedAt: number;
 }
 
-/** How often a watch looks at the members' files. That takes a process in each container. */
+/** How often a watch checks the members' files, which starts a process in each container. */
 const FILES_INTERVAL_MS = 30_000;
 
 async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
@@ -76,7 +76,10 @@ async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesChec
   return { ...(await checkProgress(engine, view)), checkedAt: performance.now() };
 }
 
-/** The same, with what it is based on. With `after`, nothing is written through members that were proven then. */
+/**
+ * Reads the status once, and also returns the facts that it is based on. If `after` is the view of an earlier check,
+ * nothing is written through the members that were verified then.
+ */
 export async function checkStatus(
   engine: Engine,
   name: string,
@@ -93,7 +96,7 @@ export async function checkStatus(
   ]);
   const view = await diagnoseMembers(engine, verified);
   const readiness = evaluateReadiness(view.members);
-  // While members differ, it is not known whose memory is worth saving.
+  // While the members' data differs, zkd cannot know whose in-memory data is worth saving.
   const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
   const fileCauses = listProgressCauses(findings);
   const fault = activePartition(observed);
@@ -125,7 +128,7 @@ export async function checkStatus(
   };
 }
 
-/** A problem with the files comes first in a member's cause, and an injected fault replaces the cause. */
+/** Returns the kind of each member's cause. A problem with the files comes first, and an injected fault has no kind. */
 function collectCauseKinds(
   { evaluations }: ReadinessResult,
   fileCauses: readonly MemberCause[],
@@ -140,7 +143,7 @@ function collectCauseKinds(
   return kinds;
 }
 
-/** A member has one cause, which names all that is wrong with it. */
+/** Joins the causes of each member into one text. */
 function mergeCauses(first: readonly MemberCause[], second: readonly MemberCause[]): readonly MemberCause[] {
   const causes = new Map(first.map(({ member, cause }) => [member, cause]));
   for (const { member, cause } of second)

@@ -16,19 +16,19 @@ export type StatusUpdate =
       /** True for the first status, and if anything other than counters has changed. */
       readonly isNew: boolean;
     }
-  /** The engine no longer answers; reported once. */
+  /** The engine has stopped responding. This is reported once. */
   | { readonly kind: 'lost'; readonly error: ZkdError }
-  /** The engine answers again; the status follows. */
+  /** The engine responds again. A status update follows. */
   | { readonly kind: 'back' };
 
 export interface WatchOptions {
-  /** Time between the end of one check and the start of the next. */
+  /** The time between the end of one check and the start of the next. */
   readonly intervalMs: number;
-  /** Ends the watch; it rejects with the signal's reason. */
+  /** Ends the watch, which then rejects with the signal's reason. */
   readonly signal: AbortSignal;
   /** Ends the watch without an error, because nobody reads the output any more. */
   readonly until: AbortSignal;
-  /** A check that takes longer means that the engine is unavailable; the default is 30 seconds. */
+  /** The time after which a check counts as failed and the engine as unavailable. The default is 30 seconds. */
   readonly checkTimeoutMs?: number;
   readonly clock?: Clock;
 }
@@ -49,7 +49,7 @@ export async function* watchStatus(
   let last: string | undefined;
   let isLost = false;
   let check: StatusCheck | undefined;
-  // Writes prove the first state and each other one. In between, nothing is written.
+  // The first state and every changed state are verified with writes. In between, nothing is written.
   const poll = async (): Promise<StatusCheck> => {
     if (!check) return checkOnce();
     const readOnlyCheck = await checkOnce(check.view);
@@ -112,7 +112,7 @@ const withoutCounters = (status: StatusResult): object => ({
   },
 });
 
-/** Whether the error is temporary. An engine that is shutting down may report errors of its own. */
+/** Returns whether an error is temporary. An engine that is shutting down may report arbitrary errors. */
 function isTemporary(error: unknown): error is ZkdError {
   return error instanceof ZkdError && (error.code === 'engine-unavailable' || hasReason(error, 'other'));
 }

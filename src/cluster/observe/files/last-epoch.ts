@@ -1,4 +1,4 @@
-/** Finds out which epoch an ensemble has reached, also if it has no quorum. */
+/** Determines which epoch an ensemble has reached, even if it has no quorum. */
 import type { Engine } from '../../../engine/index.js';
 import { observe } from '../observe.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';

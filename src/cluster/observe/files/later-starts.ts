@@ -1,15 +1,15 @@
 /**
- * Reads from a server's log with what data it has started since the record was written. The engine restarts servers
- * without zkd, and afterwards their zxids say nothing: each election raises them.
+ * Reads from a server's log which data it loaded at each start since the progress record was written. The engine
+ * restarts servers without zkd, and their zxids cannot show a loss afterwards, because every election raises them.
  */
 import type { Engine } from '../../../engine/index.js';
 
 export interface ServerStart {
-  /** The last transaction that it has loaded; -1 without data. */
+  /** The last zxid that the server loaded, or -1 if it had no data. */
   readonly zxid: bigint;
-  /** The loaded data does not have the digests that the transactions name. */
+  /** Whether the loaded data failed to match the digests in the transactions. */
   readonly hasMismatch: boolean;
-  /** Its first role afterwards. A follower has got what it missed. */
+  /** The server's first role after the start. A follower has received the transactions that it was missing. */
   role?: 'leading' | 'following';
 }
 
@@ -18,7 +18,7 @@ const LOADING_LINE = /Reading snapshot /;
 const MISMATCH_LINE = /First digest mismatch/;
 const SERVING_LINE = /Peer state changed: (leading|following|observing) - broadcast/;
 
-/** Empty if the log is gone, or has no INFO lines. */
+/** Returns the server's starts after `recordedAt`. There are none if the log is gone or has no INFO lines. */
 export async function readLaterStarts(engine: Engine, container: string, recordedAt: string): Promise<ServerStart[]> {
   const starts: ServerStart[] = [];
   let hasMismatch = false;

@@ -1,4 +1,4 @@
-/** Finds files that were deleted under a running server, which has the data in its memory only. */
+/** Finds files that were deleted while a server was running, so that its data exists only in memory. */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
 import { filesOfKind, isGap, logsBetween, zxidOfFile } from '../../model/data-names.js';
@@ -9,20 +9,20 @@ export interface RunningFiles {
   /** See `MemberProgress.process`. */
   readonly process: string;
   readonly listedAt: string;
-  /** The newest snapshot that is written to its end. */
+  /** The newest snapshot that has been written completely. */
   readonly snapshot: string | null;
   readonly isWritingSnapshot: boolean;
   readonly logs: readonly string[];
   /** Logs that no longer exist, although the server writes to them. */
   readonly deletedLogs: readonly string[];
-  /** Its copy of the record. */
+  /** The member's copy of the progress record. */
   readonly progress: string;
 }
 
-/** Only files that are open for writing: a backup reads some, too. */
+/** Matches data files that are open for writing. Those that are open for reading may belong to a backup. */
 const OPEN_FILE = /^l.w.* -> (\/data(?:log)?\/version-2\/\S+)( \(deleted\))?$/gm;
 
-/** Undefined if the container cannot run the listing. */
+/** Lists the data files of a running member. Returns undefined if its container cannot run the script. */
 export async function listRunningFiles(engine: Engine, container: string): Promise<RunningFiles | undefined> {
   const { stdout } = await engine.exec(container, { command: ['sh', '-c', LIST_FILES] });
   const text = stdout.toString('utf8');
@@ -59,7 +59,7 @@ export function neededFiles(files: RunningFiles, recorded: MemberProgress | unde
   return { snapshot, logs: filesOfKind('log', snapshot === recorded?.snapshot ? [...recordedLogs, ...logs] : logs) };
 }
 
-/** Names what the server would miss at its next start; empty if its files are complete. Pure. */
+/** Returns the files that would be missing at the server's next start. Pure. */
 export function missingFiles(files: RunningFiles, recorded: MemberProgress | undefined): string[] {
   const needed = neededFiles(files, recorded, BigInt(recorded?.zxid ?? 0));
   const logs = filesOfKind('log', [...needed.logs.filter((name) => !files.logs.includes(name)), ...files.deletedLogs]);

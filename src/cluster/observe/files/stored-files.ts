@@ -1,6 +1,6 @@
 /**
- * Examines the files of a member that does not serve. An engine lists a folder only by sending all its content, with
- * 64 MB for each log. So a folder is read only if the files that the record names do not settle the question.
+ * Examines the files of a member that is not serving. An engine can list a folder only by sending its entire content,
+ * which is 64 MB for each log. So a folder is read only if checking the recorded files is not conclusive.
  */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
@@ -11,13 +11,13 @@ import { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
 
 /** What a server would load from its files. */
 export interface StoredData {
-  /** Undefined if there is no snapshot. */
+  /** The zxid of the newest snapshot, or undefined if there is none. */
   readonly snapshot: bigint | undefined;
   readonly newestLog: string | undefined;
   /** The transactions after the snapshot, up to the first gap. */
   readonly ranges: readonly ZxidRange[];
   readonly hasGap: boolean;
-  /** The last of them. */
+  /** The last zxid that the server would load. */
   readonly zxid: bigint;
 }
 
@@ -47,12 +47,12 @@ export class StoredFiles {
     return this.engine.hasFile(this.container, `${this.root}${LOG_FOLDER}`, 'log.');
   }
 
-  /** The epoch of its last leader; 0 for a standalone server. */
+  /** Returns the epoch of the member's last leader, or 0 for a standalone server. */
   async epoch(): Promise<number> {
     return Number((await this.read(`${SNAPSHOT_FOLDER}/currentEpoch`))?.toString()) || 0;
   }
 
-  /** Reads both folders, once. */
+  /** Reads the snapshot and log folders, and caches the result. */
   data(): Promise<StoredData> {
     this.#data ??= this.#readData();
     return this.#data;
@@ -63,14 +63,15 @@ export class StoredFiles {
     if (await this.#hasRecordedFiles(recorded)) return true;
     const { snapshot, ranges } = await this.data();
     if (snapshot === undefined) return false;
-    // A higher zxid proves nothing: it may be from a start without these transactions.
+    // A higher zxid is not enough, because it may come from a start without these transactions.
     const known = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
     return known.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
   }
 
   /**
-   * Whether the folder of the logs has changed after the last snapshot and election, and after the last write to
-   * `newestLog`. A server changes it only when it creates a log, and before it removes snapshots.
+   * Returns whether a log seems to have been removed: the log folder changed after the last snapshot and election, and
+   * after the last write to `newestLog`. A server changes that folder only when it creates a log, and before it removes
+   * snapshots.
    */
   async hasRemovedLog(newestLog?: string): Promise<boolean> {
     const paths = [LOG_FOLDER, SNAPSHOT_FOLDER, ...(newestLog === undefined ? [] : [`${LOG_FOLDER}/${newestLog}`])];
@@ -80,7 +81,7 @@ export class StoredFiles {
     return changedAt === undefined || others.every((time) => time !== undefined && changedAt > time);
   }
 
-  /** Whether the log of the last epoch is gone. An epoch in which nothing was written has none either. */
+  /** Returns whether the log of the last epoch was removed. An epoch without writes never had one. */
   async isEpochLogMissing(epoch: number): Promise<boolean> {
     const first = (BigInt(epoch) << 32n) + 1n;
     if ((await this.has(`${LOG_FOLDER}/log.${first.toString(16)}`)) || !(await this.hasRemovedLog())) return false;
@@ -107,7 +108,7 @@ export class StoredFiles {
     return found.every(Boolean);
   }
 
-  /** An older copy of a log has the same name and size. */
+  /** Returns whether a log contains the zxid. It has to be read, because an older copy has the same name and size. */
   async #logIncludes(path: string, zxid: bigint): Promise<boolean> {
     for await (const { content } of this.engine.streamFiles(this.container, `${this.root}${path}`))
       return includesZxid(await readZxidRanges(content, zxid), zxid);

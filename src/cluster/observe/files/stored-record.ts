@@ -10,30 +10,31 @@ import { FIRST_GENERATION, withKeyGeneration } from '../../model/rotation.js';
 import { rootOfMember, withVolumeAccess, type MemberFolders } from './volume-access.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
-/** What the engine lists of an ensemble. */
+/** An ensemble as the engine's lists and labels show it. */
 export interface LabelledEnsemble {
   /** The newest record in any labels. */
   readonly record: EnsembleRecord;
   /** The members' containers. */
   readonly containers: readonly ContainerSummary[];
-  /** May include the volumes of others. */
+  /** The volumes on the engine, which may include those of other ensembles. */
   readonly volumes: readonly VolumeSummary[];
 }
 
 export interface NewestRecord {
   readonly record: EnsembleRecord;
   /**
-   * - `keys`: the record is that of a plain ensemble, but a member has keys.
-   * - `no-image`: the volumes cannot be read, because the engine has no image for a container.
+   * Why the record may be wrong.
+   * - `keys`: the record describes a plain ensemble, but a member has keys.
+   * - `no-image`: the volumes cannot be read, because the engine has no image to create a container from.
    */
   readonly recordProblem?: 'keys' | 'no-image' | undefined;
-  /** With the problem `keys`: their newest generation. */
+  /** The newest generation of the members' keys, if `recordProblem` is `keys`. */
   readonly keyGeneration?: number | undefined;
 }
 
 /**
- * Reads files only if the labels may be outdated. Without any container, that takes a temporary one, which
- * `readsVolumes` allows. Rejects with `refused` if a newer zkd has written a file.
+ * Returns the newest record, and reads files only if the labels may be outdated. If the ensemble has no containers,
+ * this needs a temporary one, which `readsVolumes` allows. Rejects with `refused` if a newer zkd wrote a file.
  */
 export async function findNewestRecord(
   engine: Engine,
@@ -80,7 +81,10 @@ async function readFromVolumes(engine: Engine, { record, volumes }: LabelledEnse
   return found ?? { record, recordProblem: 'no-image' };
 }
 
-/** Earlier releases wrote no record file, so the labels of a volume may name a user whom members no longer trust. */
+/**
+ * Removes the users that the members no longer trust. Volume labels may still list them, because earlier releases wrote
+ * no record file.
+ */
 async function withoutRemovedUsers(
   engine: Engine,
   record: EnsembleRecord,
@@ -108,7 +112,7 @@ async function readKeyGeneration(engine: Engine, members: readonly MemberFolders
   return generations.length > 0 ? Math.max(...generations) : undefined;
 }
 
-/** Files also seem to be missing if another zkd, or a prune, has removed the temporary container. */
+/** Rejects if another zkd process or a prune has removed the temporary container, which makes files appear missing. */
 async function requireContainer(
   engine: Engine,
   { cluster }: EnsembleRecord,
@@ -145,7 +149,7 @@ async function readRecordFile(engine: Engine, { container, root }: MemberFolders
   }
 }
 
-/** The engine gives no access to the files of such a container. */
+/** Returns whether a container is gone or being removed, so that the engine gives no access to its files. */
 async function isBeingRemoved(engine: Engine, id: string): Promise<boolean> {
   const container = await engine.findContainer(id);
   return container === undefined || container.state === 'removing' || container.state === 'dead';

@@ -1,4 +1,4 @@
-/** Reaches the files in volumes that no member's container uses, through a container that is never started. */
+/** Accesses the files in volumes that no member's container uses, through a container that is never started. */
 import { randomBytes } from 'node:crypto';
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
@@ -28,7 +28,7 @@ export async function withVolumeAccess<T>(
   volumes: readonly VolumeSummary[],
   work: (members: readonly MemberFolders[]) => Promise<T>,
 ): Promise<T | undefined> {
-  // Any image will do. That of an outdated record may have been pruned.
+  // Any image works. The image of an outdated record may have been pruned.
   const image = (await engine.findImage(record.image.id)) ?? (await engine.listImages({}))[0];
   if (!image) return undefined;
   const name = `${namePrefix(record.cluster)}${randomBytes(4).toString('hex')}`;
@@ -41,7 +41,7 @@ export async function withVolumeAccess<T>(
     mounts: volumes.map((volume) => ({
       volume: volume.name,
       target: `${rootOf(volume)}/${volume.labels[LABEL.volume]}`,
-      // The engine creates a volume again that was removed just now. With its labels, zkd can still remove it.
+      // The engine recreates a volume that has just been removed. These labels let zkd remove it again.
       labels: { ...volume.labels, [RECREATED_LABEL]: name },
       noCopy: true,
     })),
@@ -52,7 +52,7 @@ export async function withVolumeAccess<T>(
     run: async () => {
       await engine.removeContainer(name, { anonymousVolumes: true });
       const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
-      // If a member has started to use one meanwhile, it stays.
+      // The removal fails if a member has started to use the volume in the meantime.
       const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name));
       await Promise.all(removals.map((removal) => removal.catch(ignoreError('A volume that a member uses is kept'))));
     },
@@ -60,7 +60,7 @@ export async function withVolumeAccess<T>(
   });
 }
 
-/** Removes the containers that a killed zkd has left. They keep volumes from being removed. */
+/** Removes the access containers that a killed zkd process left behind, which would block the removal of volumes. */
 export async function removeAccessContainers(engine: Engine, cluster: string): Promise<void> {
   const leftover = await listAccessContainers(engine, cluster);
   await Promise.all(leftover.map(({ id }) => engine.removeContainer(id, { anonymousVolumes: true })));
@@ -82,7 +82,7 @@ async function listAccessContainers(engine: Engine, cluster: string): Promise<Co
   return temporary.filter(({ name }) => name.startsWith(namePrefix(cluster)));
 }
 
-/** Removes the containers for files that a killed zkd has left. They keep volumes from being removed. */
+/** Removes all temporary containers for file access that a killed zkd process left behind. */
 export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
   const [leftover] = await Promise.all([
     engine.findContainer(filesContainerName(name)),

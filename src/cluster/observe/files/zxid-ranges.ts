@@ -1,7 +1,7 @@
-/** Finds out which transactions a log has. It reads only their lengths and zxids; the server checks the rest. */
+/** Determines which transactions a log contains. It reads only their lengths and zxids; the server checks the rest. */
 import type { Bytes } from '../../../runtime/streams/tar.js';
 
-/** Consecutive transactions. */
+/** A range of consecutive transactions. */
 export interface ZxidRange {
   readonly first: bigint;
   last: bigint;
@@ -18,7 +18,7 @@ const RECORD_HEAD_BYTES = 32;
 export async function readZxidRanges(content: Bytes, until?: bigint): Promise<ZxidRange[]> {
   const ranges: ZxidRange[] = [];
   let buffered: Buffer = Buffer.alloc(0);
-  /** Where the next record starts, counted from the first byte that is held. */
+  /** The offset of the next record, relative to the first buffered byte. */
   let offset = FILE_HEADER_BYTES;
   for await (const chunk of content) {
     if (offset === Infinity) continue;
@@ -26,7 +26,7 @@ export async function readZxidRanges(content: Bytes, until?: bigint): Promise<Zx
     while (offset + RECORD_HEAD_BYTES <= bytes.length) {
       const length = bytes.readUInt32BE(offset + LENGTH_OFFSET);
       if (length > 0) addZxid(ranges, bytes.readBigInt64BE(offset + ZXID_OFFSET));
-      // The rest of a log is zeros.
+      // A length of 0 marks the end, because the rest of a log is padded with zeros.
       offset += length > 0 ? TRANSACTION_OFFSET + length + 1 : Infinity;
     }
     if (until !== undefined && (offset === Infinity || includesZxid(ranges, until))) break;

@@ -1,4 +1,4 @@
-/** Reads the keys of a secure ensemble through the engine: those who may use the engine are its administrators. */
+/** Reads the keys of a secure ensemble through the engine. Anyone with access to the engine is an administrator. */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
@@ -10,8 +10,8 @@ import type { ObservedEnsemble } from '../observe.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /**
- * Reads the keys from the first of these containers that has them, or else from the swarm. They are those of the
- * record, or newer ones if the record is out of date.
+ * Reads the keys from the first of these containers that has them, or else from the swarm. Their generation is that of
+ * the record, or a newer one if the record is out of date.
  */
 export async function findKeys(
   engine: Engine,
@@ -39,21 +39,21 @@ async function readKeys(engine: Engine, container: string, path: string): Promis
 }
 
 interface KeysWithTls extends Keys {
-  /** How zkd connects. */
+  /** The TLS options with which zkd connects. */
   readonly tls: TlsOptions;
 }
 
-/** By engine, and by the ensemble's random id and the state of its keys. Reading them takes longer than a probe. */
+/** The keys by engine, ensemble id and rotation state. They are cached, because reading them is slower than a probe. */
 const cachesByEngine = new WeakMap<Engine, Map<string, Promise<KeysWithTls | undefined>>>();
 
-/** Undefined for a plain ensemble, and if no member has them. */
+/** Returns the keys of a secure ensemble, or undefined if the ensemble is plain or no member has them. */
 export async function loadKeys(
   engine: Engine,
   { record, members }: ObservedEnsemble,
 ): Promise<KeysWithTls | undefined> {
   if (!record?.security) return undefined;
   const cache = cachesByEngine.get(engine) ?? new Map<string, Promise<KeysWithTls | undefined>>();
-  // Those of a container that was never started may still be replaced.
+  // The keys in a container that was never started may still be replaced.
   const started = [...members.values()].flatMap(({ container }) =>
     container.state === 'created' ? [] : [container.id],
   );
@@ -73,8 +73,8 @@ export async function loadKeys(
 }
 
 /**
- * Every member's certificate has the name `localhost`, whatever address zkd dials, and the authority signs no other
- * server. During a rotation, members may still have a certificate of the previous CA.
+ * Adds zkd's TLS options to the keys. zkd verifies the name `localhost` at any address, because every member's
+ * certificate has it and the CA signs no other servers. During a rotation, it also trusts the previous CA.
  */
 function withTls(keys: Keys, { security }: EnsembleRecord): KeysWithTls {
   const caCertificates = [...new Set([keys.authority.certificate, trustedCaCertificate(keys, security)])].join('');

@@ -1,4 +1,4 @@
-/** Finds out how far a rotation of the keys has got, and what stays exposed. */
+/** Determines the progress of a key rotation, and warns about what the old keys still allow. */
 import { X509Certificate } from 'node:crypto';
 import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
@@ -12,8 +12,8 @@ import type { ObservedEnsemble } from '../observe.js';
 import { pluralize } from '../../../runtime/text/plural.js';
 
 /**
- * Returns the members that have not taken the last step of a rotation. Those of an ephemeral ensemble keep their
- * containers and labels, so their files are read.
+ * Returns the members that have not completed the latest step of a rotation. The members of an ephemeral ensemble keep
+ * their containers and labels, so their files are read instead.
  */
 export async function findMembersWithOldKeys(engine: Engine, observed: ObservedEnsemble): Promise<number[]> {
   const { record } = observed;
@@ -38,7 +38,7 @@ async function hasKeyFiles(engine: Engine, container: string, keys: Keys, securi
   return new X509Certificate(certificate).verify(new X509Certificate(keys.authority.certificate).publicKey);
 }
 
-/** Whether a member still trusts a CA that is being replaced, or has to be. */
+/** Returns whether a member still trusts a CA that is being replaced or needs to be replaced. */
 export async function isRotationUnfinished(engine: Engine, observed: ObservedEnsemble): Promise<boolean> {
   return isRotationDue(observed.record?.security) || (await findMembersWithOldKeys(engine, observed)).length > 0;
 }

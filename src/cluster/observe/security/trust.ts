@@ -1,4 +1,4 @@
-/** Finds out which users each member of a secure ensemble lets in. */
+/** Determines which users each member of a secure ensemble accepts. */
 import type { Engine } from '../../../engine/index.js';
 import { readRecord } from '../../model/record.js';
 import type { Security, User } from '../../model/security.js';
@@ -32,7 +32,7 @@ export async function findMembersWithOtherUsers(
 const hasUsersOf = (security: Security, trust: TrustedUsers): boolean =>
   missingUsers(security, trust).length === 0 && removedIds(security, trust).length === 0;
 
-/** Returns the users of the record that a member is not known to let in. */
+/** Returns the users in the record that a member is not known to accept. */
 export const missingUsers = ({ users }: Security, { loaded }: TrustedUsers): User[] =>
   users.filter(({ id }) => !loaded.includes(id));
 
@@ -44,7 +44,7 @@ export const removedIds = ({ users }: Security, { listed }: TrustedUsers): strin
 export const unreachableMembers = (observed: ObservedEnsemble): number[] =>
   findLostHosts(observed).map(({ member }) => member.id);
 
-/** Finds the user of a certificate, also of a removed one. Earlier releases kept those only in the members' labels. */
+/** Finds the user of a certificate, even a removed one. Earlier releases kept those only in the members' labels. */
 export function findCertificate({ record, members }: ObservedEnsemble, id: string): User | undefined {
   const records = [record, ...Array.from(members.values(), ({ container }) => readRecord(container.labels))];
   const known = records.flatMap((candidate) => [

@@ -1,4 +1,4 @@
-/** Compares the users in the record of a secure ensemble with those that its members let in. Pure. */
+/** Compares the users in the record of a secure ensemble with those that its members accept. Pure. */
 import { compare } from '../../../runtime/compare.js';
 import { newestCertificateOf } from '../../model/renewal.js';
 import { isExpired, type Security, type User } from '../../model/security.js';
@@ -6,9 +6,9 @@ import type { ObservedEnsemble } from '../observe.js';
 import { findCertificate, removedIds, unreachableMembers } from './trust.js';
 import type { MemberTrust } from '../../topology/member-trust.js';
 
-/** One certificate of a user, and what the members do with it. */
+/** One certificate of a user, and whether the members accept it. */
 export interface UserState {
-  /** Null for a certificate that only the members' files know. */
+  /** The user's name, or null for a certificate that appears only in the members' files. */
   readonly name: string | null;
   readonly id: string;
   readonly expiresAt: string | null;
@@ -33,7 +33,9 @@ function stateOfAccepted(user: User, pendingIn: string | undefined): UserState['
   return pendingIn === undefined ? 'active' : 'renewing';
 }
 
-/** Returns the record's certificates and the removed ones that may still get in, sorted by name, the newest last. */
+/**
+ * Returns the record's certificates and the removed ones that may still be accepted, sorted by name and then by age.
+ */
 export function userStates(observed: ObservedEnsemble, security: Security, trust: readonly MemberTrust[]): UserState[] {
   const unknownMembers = unreachableMembers(observed);
   const known = trust.filter(({ id }) => !unknownMembers.includes(id));

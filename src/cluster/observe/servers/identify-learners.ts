@@ -1,12 +1,12 @@
 /**
- * Finds out from a leader's container who follows it. `mntr` has only counts, and members have no AdminServer. Failures
- * to read are ignored: the warning then has less detail.
+ * Identifies a leader's learners through its container, because `mntr` reports only counts and members have no
+ * AdminServer. Read errors are ignored, and only make the warning less detailed.
  */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { QUORUM_PORT } from '../../model/members.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
-/** What is known of a server that follows the leader. */
+/** The known facts about a server that follows the leader. */
 export interface Learner {
   readonly id?: number | undefined;
   readonly address?: string | undefined;
@@ -77,7 +77,7 @@ async function readUnlistedLearners(engine: Engine, leader: string): Promise<Lea
   return [...byThread.values()];
 }
 
-/** The local port and the remote address of an established connection. Java's IPv4 sockets are mapped to IPv6. */
+/** Matches the local port and remote address of an established connection. Java maps its IPv4 sockets to IPv6. */
 const CONNECTION = /^\s*\d+: \w+:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):\w{4} 01 /gm;
 
 /** Returns the IPv4 addresses that are connected to the leader's port for followers. */

@@ -1,18 +1,18 @@
-/** Compares the servers that get a leader's data, which ZooKeeper calls learners, with its list of members. Pure. */
+/** Compares a leader's learners, which are its followers and observers, with its list of members. Pure. */
 
 /** A server's counts of the learners that it sends transactions to. */
 export interface LearnerCounts {
-  /** Includes the non-voting ones. */
+  /** The number of followers, including non-voting ones. */
   readonly followers: number;
-  /** Followers whose ids are not those of voting members. */
+  /** The number of followers whose ids are not those of voting members. */
   readonly nonVotingFollowers: number;
-  /** Followers can serve observers too, if `observerMasterPort` is set. */
+  /** The number of observers. Followers can have observers too, if `observerMasterPort` is set. */
   readonly observers: number;
 }
 
 /**
- * Reads the counts from an answer to `mntr`. Returns undefined if it has none. It ignores `zk_learners`, which includes
- * connections that have not identified themselves.
+ * Reads the counts from a response to `mntr`, or returns undefined if it has none. `zk_learners` is ignored, because it
+ * includes connections that have not identified themselves.
  */
 export function readLearnerCounts(monitor: ReadonlyMap<string, string>): LearnerCounts | undefined {
   const countOf = (key: string): number => Number(monitor.get(`zk_synced_${key}`)) || 0;

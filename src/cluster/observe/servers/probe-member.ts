@@ -26,9 +26,9 @@ export interface ProbeTarget {
 export interface MemberHealth {
   readonly id: number;
   readonly role: Role;
-  /** Null if the server has reported its status. */
+  /** Why the server did not report its status, or null if it did. */
   readonly probeFailure: ProbeFailure | null;
-  /** Why TLS fails, if that is known. Completes "it ...". */
+  /** Why the TLS connection failed, if that is known. The text completes "it ...". */
   readonly tlsProblem?: string | undefined;
   readonly status: ServerStatus | null;
   readonly epoch: number | null;
@@ -38,15 +38,15 @@ export interface MemberHealth {
   readonly serversVersion: string | null;
   /** The id the server reports for itself; null for a standalone server or if unknown. */
   readonly serverId: number | null;
-  /** On a leader: number of followers in sync with it. */
+  /** The number of followers that are in sync with the server, if it is the leader. */
   readonly syncedFollowers: number | null;
-  /** Set if it is a leader, or serves observers. */
+  /** The counts of the server's learners, if it is a leader or serves observers. */
   readonly learners?: LearnerCounts | undefined;
-  /** How often its data had another digest than the leader's, since its start; null if it does not tell. */
+  /** How often its digest has differed from the leader's since it started, or null if it does not report that. */
   readonly mismatches: number | null;
-  /** The end of the certificate that it has shown; ISO-8601. */
+  /** The expiry time of the certificate that the server presented, in ISO 8601 format. */
   readonly expiresAt?: string;
-  /** It says that it accepts clients without TLS, although it was asked with TLS. */
+  /** Set if a server that was queried over TLS reports that it also accepts clients without TLS. */
   readonly hasPlainPort?: true;
 }
 
@@ -93,13 +93,13 @@ async function queryStatus(
   return { probeFailure: null, status: parseServerStatus(text), ...certificate };
 }
 
-/** Sends `srvr` and the further words to one member. */
+/** Sends `srvr` and the four-letter words in `words` to one member, and returns what it reports. */
 export async function probeMember(
   { id, role, address }: ProbeTarget,
   { probe, timeoutMs, signal }: ProbeOptions,
   words: readonly ('mntr' | 'conf')[] = ['mntr', 'conf'],
 ): Promise<MemberHealth> {
-  // A handshake takes a busy server longer than the answer.
+  // On a busy server, the TLS handshake takes longer than the response.
   const options = { timeoutMs: address.tls ? 2 * timeoutMs : timeoutMs, ...(signal ? { signal } : {}) };
   const response = await queryStatus(probe, address, options);
   const queryOptional = async (word: (typeof words)[number]): Promise<string> => {
@@ -130,8 +130,8 @@ export async function probeMember(
 }
 
 /**
- * Whether a server answers, with or without a quorum; false without an address. A server opens its client port just
- * before it takes part in elections.
+ * Returns whether a server responds, with or without a quorum. Returns false if it has no address. A server opens its
+ * client port just before it takes part in elections.
  */
 export async function isResponding(
   address: Address | undefined,
@@ -167,13 +167,13 @@ export async function isServing(
 const isFreshLeader = (leader: MemberHealth | undefined): boolean =>
   ((leader?.status?.zxid ?? 1n) & 0xffffffffn) === 0n;
 
-/** The epoch of a member, derived from zxids. */
+/** Returns a member's epoch. Under a leader that has not committed anything yet, a serving member has the leader's. */
 export function effectiveEpoch(leader: MemberHealth | undefined, health: MemberHealth): number | null {
   if (leader && health.status?.mode && isFreshLeader(leader)) return leader.epoch;
   return health.epoch;
 }
 
-/** Number of transactions a member is behind the leader; null if unknown. */
+/** Returns the number of transactions by which a member is behind the leader, or null if that is unknown. */
 export function lagBehind(leader: MemberHealth | undefined, health: MemberHealth): number | null {
   const memberZxid = health.status?.zxid ?? null;
   const leaderZxid = leader?.status?.zxid ?? null;
@@ -182,7 +182,7 @@ export function lagBehind(leader: MemberHealth | undefined, health: MemberHealth
   return memberZxid >= leaderZxid ? 0 : Number(leaderZxid - memberZxid);
 }
 
-/** The health of a member that was not queried, because its container is not running or zkd cannot reach it. */
+/** Returns the health of a member that was not queried, because it is not running or zkd cannot reach it. */
 export const unprobedHealth = (id: number, role: Role): MemberHealth => ({
   id,
   role,

@@ -1,7 +1,7 @@
 /**
- * Verifies that servers are one ensemble. Ids and lists of members cannot show this: two ensembles may have the same,
- * and one may know a member by several names. But one ensemble gives successive writes ascending zxids, whichever
- * member takes them, and two ensembles count independently.
+ * Verifies that servers belong to one ensemble. Ids and member lists cannot show this: two ensembles may have the same
+ * ones, and a member may have several names. But one ensemble assigns ascending zxids to successive writes, whichever
+ * member receives them, while two ensembles count independently.
  */
 import type { DistinctServer } from '../../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
@@ -9,7 +9,7 @@ import type { RoundTrip } from '../../../zookeeper/index.js';
 /** Commits empty transactions through a server. */
 export type WriteProbe = (server: DistinctServer) => Promise<RoundTrip>;
 
-/** `unknown`: the writes have succeeded, but without zxids. */
+/** The order of the zxids of successive writes. `unknown` means that the writes succeeded, but returned no zxids. */
 export type WriteOrder = 'ascending' | 'unordered' | 'failed' | 'unknown';
 
 /** Writes through the servers one after the other, and stops as soon as the result is known. */
@@ -32,7 +32,7 @@ export async function groupByEnsemble(
 ): Promise<string[][] | undefined> {
   const [first, ...others] = servers;
   if (!first) return [];
-  // The first server comes again, because the others might only have higher zxids.
+  // Write through the first server again at the end, because the others may just happen to have higher zxids.
   const order = others.length === 0 ? 'ascending' : await checkWriteOrder([...servers, first], write);
   if (order === 'ascending') return [servers.map(({ name }) => name)];
   if (order !== 'unordered') return undefined;

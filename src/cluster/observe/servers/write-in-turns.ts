@@ -1,15 +1,15 @@
 /**
- * Writes through several members without being harder on slow disks than one client. Simultaneous writes wait for two
- * fsyncs instead of one, and a leader drops the followers that exceed `syncLimit`.
+ * Writes through several members without putting more load on slow disks than one client would. Simultaneous writes
+ * wait for two fsyncs instead of one, and a leader drops the followers that exceed `syncLimit`.
  */
 import type { RoundTrip } from '../../../zookeeper/index.js';
 
-/** Twice this time is below any practical `syncLimit`. */
+/** The duration up to which a write counts as fast. Twice this time is below any practical `syncLimit`. */
 const FAST_WRITE_MS = 200;
 
 /**
- * Writes through one member after the other, until a write shows that the disks are fast. It also stops taking turns if
- * nothing is committed at all, because each member would use up its time limit. So the leader should come first.
+ * Writes through one member at a time until a write shows that the disks are fast, and then through the rest at once.
+ * It also stops taking turns if nothing is committed, because every member would time out. Pass the leader first.
  */
 export async function writeInTurns<T>(members: readonly T[], write: (member: T) => Promise<RoundTrip>): Promise<void> {
   let turns = 0;
