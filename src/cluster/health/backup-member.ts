@@ -68,13 +68,13 @@ function toBackupMember({ id, observed, health }: MemberView, record: EnsembleRe
 
 function noSuitableMemberError(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {
   const summary = hasQuorum
-    ? `No member of ensemble "${name}" that can be copied is known to have all data`
+    ? `None of the members of ensemble "${name}" that zkd can copy from is known to have all data`
     : `Ensemble "${name}" has no quorum, so no member is known to have all data`;
   return unavailableError(name, summary, causes);
 }
 
 function timeoutError(name: string, causes: readonly MemberCause[]): ZkdError {
-  const summary = `Ensemble "${name}" does not answer in time, so no member is known to have all data`;
+  const summary = `Ensemble "${name}" did not respond in time, so no member is known to have all data`;
   const error = unavailableError(name, summary, causes);
   return error.suggesting(['If the members are only busy, raise --timeout, up to 20s', ...error.suggestions]);
 }

@@ -51,7 +51,7 @@ function describePartitionEvent({ action, attributes }: EngineEvent, name: strin
 function describeMemberEvent({ action, attributes }: EngineEvent): EventDescription {
   const member = Number(attributes[LABEL.member]);
   const fault = { kill: SIGNAL_TEXTS[attributes['signal'] ?? ''], pause: 'paused', oom: 'out of memory' }[action];
-  const change = { start: 'started', unpause: 'no longer paused', die: 'has ended' }[action];
+  const change = { start: 'started', unpause: 'no longer paused', die: 'exited' }[action];
   const text = fault ?? change;
   return member && text ? { member, kind: fault ? 'fault' : 'container', text } : undefined;
 }

@@ -36,7 +36,7 @@ export class ExportFolder {
     const obstacle = await findObstacle(path);
     if (obstacle === undefined) return;
     throw new ZkdError('conflict', `${path} ${obstacle}`, {
-      suggestions: ['Name a folder that does not exist yet'],
+      suggestions: ['Use a folder that does not exist yet'],
       details: { dir: resolve(path) },
     });
   }

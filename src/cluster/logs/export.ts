@@ -188,8 +188,8 @@ class Exporter {
     const { engine, probe, signal } = this.#context;
     const member = membersOf(this.#observed).find((other) => other.id === id);
     await this.#tryExport(file, async () => {
-      if (container.state !== 'running') throw new Error(`not asked: its container is ${container.state}`);
-      if (!member) throw new Error('not asked: the ensemble has no such member');
+      if (container.state !== 'running') throw new Error(`not queried: its container is ${container.state}`);
+      if (!member) throw new Error('not queried: the ensemble has no such member');
       const address = await addressOf(engine, this.#observed, member);
       if (!address)
         throw new Error(

@@ -39,7 +39,7 @@ export async function* readExportedLogs(
     try {
       yield* readLog(join(folder, name, 'log.txt'), Number(name.slice('member-'.length)));
     } catch (error) {
-      warn(`the log of ${name} cannot be read: ${messageOf(error)}`);
+      warn(`The log of ${name} cannot be read: ${messageOf(error)}`);
     }
   }
 }
@@ -58,7 +58,7 @@ async function listMemberFolders(folder: string): Promise<string[]> {
 }
 
 const notAnExportError = (folder: string): ZkdError =>
-  new ZkdError('usage', `${JSON.stringify(folder)} is not a folder that "zkd cluster logs --export" has written`);
+  new ZkdError('usage', `${JSON.stringify(folder)} is not a folder written by "zkd cluster logs --export"`);
 
 async function* readLog(file: string, member: number): AsyncGenerator<MemberLine[], void, undefined> {
   let rest = '';

@@ -16,8 +16,8 @@ const MAX_NON_ASCII_SHARE = 0.3;
 /** Signatures of files that are mistaken for logs. */
 const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^ZK(?:LG|SN)\0/, 'a transaction log or a snapshot, not the text that a server logs'],
-  [/^PK\x03\x04|^[^]{257}ustar[\0 ]/, 'an archive: unpack it first'],
-  [/^(?:BZh\d1AY|\xfd7zXZ|\x28\xb5\x2f\xfd)/, 'compressed, but not with gzip: unpack it first'],
+  [/^PK\x03\x04|^[^]{257}ustar[\0 ]/, 'an archive: extract it first'],
+  [/^(?:BZh\d1AY|\xfd7zXZ|\x28\xb5\x2f\xfd)/, 'compressed, but not with gzip: decompress it first'],
 ];
 
 /**

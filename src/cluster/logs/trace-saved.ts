@@ -60,11 +60,11 @@ export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest,
     else obstacles.push(`${log.source.name} ${found}`);
   }
   if (members.length === 0) throw new ZkdError('usage', `No log can be traced: ${obstacles.join('; ')}`);
-  for (const obstacle of obstacles) output.warn(`a log is left out: ${obstacle}`);
+  for (const obstacle of obstacles) output.warn(`A log was skipped: ${obstacle}`);
   for (const limitation of describeLimitations(members)) output.warn(limitation);
   const timeline = new Timeline(output, since);
   for (const { member, log } of members) {
-    timeline.add({ time: log.firstTime, member, kind: 'log', text: `its log begins: ${log.source.name}` });
+    timeline.add({ time: log.firstTime, member, kind: 'log', text: `its log starts: ${log.source.name}` });
     for (const { time, ...step } of log.steps) timeline.add({ time, member, ...step });
     timeline.add({ time: log.lastTime, member, kind: 'log', text: `its log ends: ${log.source.name}` });
   }
@@ -80,17 +80,19 @@ async function readServerLogs(file: string, stdin: InputChunks): Promise<ServerL
   };
   await readSavedLog(file, { stdin, onLine, keepsLines: false });
   const servers = [...logs.values()].filter(({ source }) => source.isZooKeeper);
-  if (servers.length === 0) throw new ZkdError('usage', `${describeSavedLog(file)} has no line of a ZooKeeper server`);
+  if (servers.length === 0)
+    throw new ZkdError('usage', `${describeSavedLog(file)} contains no lines from a ZooKeeper server`);
   return servers;
 }
 
 /** Returns the id of the member, or the reason why its log cannot be placed on a timeline. */
 function identifyMember({ source, firstTime }: ServerLog): number | string {
   const [id, ...others] = source.memberIds;
-  if (id === undefined) return "does not show the server's id, so it is of a standalone server or has no election";
+  if (id === undefined)
+    return "does not show the server's id, so it is from a standalone server or contains no election";
   if (others.length > 0)
     return `mixes the lines of ${formatMemberIds(source.memberIds)} (save one file for each, or use "kubectl logs --prefix")`;
-  return firstTime === '' ? 'has no dates (save it with --timestamps)' : id;
+  return firstTime === '' ? 'has no timestamps (save it with --timestamps)' : id;
 }
 
 /** Returns what the timeline cannot show, or may show incorrectly. */
@@ -111,10 +113,10 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
   const mentioned = new Set(members.flatMap(({ log }) => [...log.reader.peers]));
   const missing = [...mentioned].filter((id) => !present.has(id)).sort((a, b) => a - b);
   if (missing.length > 0)
-    limitations.push(`there is no log of ${formatMemberIds(missing)}, so the timeline is incomplete`);
+    limitations.push(`No log of ${formatMemberIds(missing)} was passed, so the timeline is incomplete`);
   const local = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
-  if (local.length > 0) limitations.push(`the times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
-  if (present.size > 1) limitations.push("the order of different members' events is only as exact as their clocks");
+  if (local.length > 0) limitations.push(`The times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
+  if (present.size > 1) limitations.push("The order of different members' events is only as accurate as their clocks");
   return limitations;
 }
 

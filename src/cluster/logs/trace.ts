@@ -67,14 +67,14 @@ export class Timeline {
   warn(): void {
     for (const [member, reader] of this.#readers) {
       const gap = reader.describeGap();
-      if (gap !== undefined) this.#output.warn(`the log of member ${member} ${gap}`);
+      if (gap !== undefined) this.#output.warn(`The log of member ${member} ${gap}`);
     }
   }
 
   #startReader(member: number, time: string): ZabReader {
     const reader = new ZabReader(member);
     this.#readers.set(member, reader);
-    this.#steps.push({ time, member, kind: 'log', text: 'its log begins' });
+    this.#steps.push({ time, member, kind: 'log', text: 'its log starts' });
     if (this.#firstLineTime === undefined || time < this.#firstLineTime) this.#firstLineTime = time;
     return reader;
   }

@@ -24,9 +24,9 @@ const VOTE =
 const PEER = /^(?:Notification: my state:\w+; n\.sid:|Cannot open (?:secure )?channel to |Follower sid: )(\d+)/;
 
 const SYNC_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  'Getting a diff': 'DIFF, gets the transactions that it lacks, up to',
-  'Getting a snapshot': 'SNAP, gets the whole tree at',
-  'Truncating log': 'TRUNC, drops what it has after',
+  'Getting a diff': 'DIFF, receives the missing transactions up to',
+  'Getting a snapshot': 'SNAP, receives a full snapshot at',
+  'Truncating log': 'TRUNC, discards its transactions after',
 };
 
 type Rule = readonly [RegExp, (found: readonly string[], thread: string) => ZabStep | undefined];
@@ -88,7 +88,7 @@ export class ZabReader {
       /^Have quorum of supporters, sids: \[ ?\[([\d, ]+)\].* zxid: (0x[\da-f]+)/,
       ([ids = '', zxid = '0']) => ({
         kind: 'epoch',
-        text: `epoch ${epochOf(BigInt(zxid))} begins, with ${formatMemberIds(ids.split(',').map(Number))}`,
+        text: `epoch ${epochOf(BigInt(zxid))} starts, with ${formatMemberIds(ids.split(',').map(Number))}`,
       }),
     ],
     [
@@ -144,7 +144,7 @@ export class ZabReader {
 
   /** Returns why steps may be missing, as the end of a sentence about the log. */
   describeGap(): string | undefined {
-    if (!this.#hasKnownLayout) return 'has no line in a layout that zkd knows';
+    if (!this.#hasKnownLayout) return 'has no lines in a layout that zkd recognizes';
     return this.#hasInfo ? undefined : 'has no INFO lines, so its log level may hide elections';
   }
 

@@ -210,7 +210,7 @@ const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry
 function wrongMyidError(member: DesiredMember, myid: string): ZkdError {
   return new ZkdError(
     'refused',
-    `Member ${member.id} (${member.container}) holds the data of member ${myid}: /data/myid says ${myid}`,
+    `Member ${member.id} (${member.container}) holds the data of member ${myid}: /data/myid contains ${myid}`,
     {
       details: { member: member.id, myid },
     },

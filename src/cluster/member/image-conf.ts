@@ -75,7 +75,9 @@ export function planImageConf(
     if (old.length > 0 && digestOf(old) !== copied[path]) {
       const isUpdate = content !== undefined && ![copied[path], digestOf(old)].includes(digestOf(content));
       if (isUpdate)
-        warnings.push(`${path} was edited in a member, so the one of ${record.image.used} is not used there`);
+        warnings.push(
+          `${path} was edited in a member, so that member does not use the version from ${record.image.used}`,
+        );
     } else if (content) {
       files.push(privateFile(path, content));
     } else if (old.length > 0) {

@@ -43,16 +43,16 @@ export function parseZooSetting(input: string): readonly [string, string] {
     throw invalidValue('Setting', start, 'key=value on one line, as in zoo.cfg');
   }
   const alternative = findAlternative(key);
-  if (alternative !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${alternative}`);
+  if (alternative !== undefined) throw new InvalidValueError('Setting', key, `is not allowed: ${alternative}`);
   if (SECRET_KEY.test(key)) {
     const reason =
       'settings are stored in labels, which must not contain secrets; use a setting that names a file with the secret, such as ssl.*.passwordPath';
-    throw new InvalidValueError('Setting', key, `cannot be given: ${reason}`);
+    throw new InvalidValueError('Setting', key, `is not allowed: ${reason}`);
   }
   // ZooKeeper itself adds this prefix to the keys of zoo.cfg that it passes on as Java properties.
   const name = key.replace(/^zookeeper\./, '');
   const problem = findValueProblem(name, value.trim());
-  if (problem !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${problem}`);
+  if (problem !== undefined) throw new InvalidValueError('Setting', key, `is not valid: ${problem}`);
   return [name, value.trim()];
 }
 
@@ -64,12 +64,9 @@ export function parseJavaOptions(input: string): string | null {
   if (text === '' || text === 'none') return null;
   const nonOption = text.split(/\s+/).find((option) => !option.startsWith('-'));
   if (nonOption !== undefined || /["'\\]/.test(text))
-    throw new ZkdError('usage', 'Java options are not valid: use options that begin with "-", without quotes');
+    throw new ZkdError('usage', 'Java options are not valid: use options that start with "-", without quotes');
   if (SECRET_KEY.test(text))
-    throw new ZkdError(
-      'usage',
-      'Java options cannot be given: settings are stored in labels, which must not contain secrets',
-    );
+    throw new ZkdError('usage', 'Java options must not contain secrets, because settings are stored in labels');
   return text;
 }
 
@@ -82,7 +79,7 @@ export function assertNoTlsSettings(set: Readonly<Record<string, string>>, javaO
   const properties = Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)/g), ([, key = '']) => key);
   const key = [...Object.keys(set), ...properties].find((name) => TLS_KEY.test(name));
   if (key === undefined) return;
-  throw new ZkdError('usage', `Setting "${key}" cannot be given with --secure: zkd manages the ports and TLS itself`, {
-    suggestions: key in set ? [`If the ensemble has it: --set ${key}=`] : [],
+  throw new ZkdError('usage', `Setting "${key}" cannot be used with --secure: zkd manages the ports and TLS itself`, {
+    suggestions: key in set ? [`To remove it from an existing ensemble, pass --set ${key}=`] : [],
   });
 }

@@ -43,5 +43,5 @@ export function checkLayout(reference: string, { env = {}, command = [] }: Image
     });
   }
   const isLikelyZooKeeper = 'ZOO_CONF_DIR' in env || /zookeeper|zkServer/i.test([env['PATH'], ...command].join(' '));
-  return isLikelyZooKeeper ? null : `image ${reference} does not look like ZooKeeper's; ${LAYOUT_REQUIREMENT}`;
+  return isLikelyZooKeeper ? null : `Image ${reference} does not look like a ZooKeeper image; ${LAYOUT_REQUIREMENT}`;
 }

@@ -50,14 +50,12 @@ export function upgradeQuestions(name: string, from: string | null, to: string |
   if (compareVersions(to, from) < 0) {
     throw new ZkdError(
       'refused',
-      `Ensemble "${name}" runs ZooKeeper ${from}, and ${to} is older: it may not be able to read its data`,
+      `Ensemble "${name}" runs ZooKeeper ${from}, and ${to} is older: it may not be able to read the existing data`,
       {
         suggestions: [cmd`zkd cluster up ${name}`],
         details: { cluster: name, from, to },
       },
     );
   }
-  return minorOf(from) === minorOf(to)
-    ? []
-    : [`an upgrade from ZooKeeper ${from} to ${to}, from which there is no way back`];
+  return minorOf(from) === minorOf(to) ? [] : [`an upgrade from ZooKeeper ${from} to ${to}, which cannot be undone`];
 }

@@ -14,7 +14,7 @@ export const suggestRenewal = (cluster: string, user: string, out: string): Advi
   cmd`zkd cluster user add ${user} --renew --out ${out} --cluster ${cluster}`;
 
 export const describeUnfinishedRenewal = (cluster: string, user: string, out: string): Advice =>
-  advice`the renewal of user ${user} is not finished: ${suggestRenewal(cluster, user, out)}`;
+  advice`The renewal of user ${user} is not finished: ${suggestRenewal(cluster, user, out)}`;
 
 /** Returns a warning for each unfinished renewal that no later one has superseded. */
 export function renewalWarnings(cluster: string, users: readonly UserCertificate[]): Advice[] {
@@ -30,10 +30,14 @@ export function assertCanRemoveOldCertificates(cluster: string, users: readonly 
   const newest = newestCertificateOf(users, user);
   const hasValid = users.some((certificate) => certificate.name === user && !isExpired(certificate));
   if (!newest || !isExpired(newest) || !hasValid) return;
-  throw new ZkdError('refused', `The newest certificate of user "${user}" has expired, so it would be locked out`, {
-    suggestions: [suggestRenewal(cluster, user, 'DIR')],
-    details: { cluster, user },
-  });
+  throw new ZkdError(
+    'refused',
+    `The newest certificate of user "${user}" has expired, so the user would be locked out`,
+    {
+      suggestions: [suggestRenewal(cluster, user, 'DIR')],
+      details: { cluster, user },
+    },
+  );
 }
 
 function assertRenewalFinished(cluster: string, users: readonly UserCertificate[], user: string): void {
@@ -43,7 +47,7 @@ function assertRenewalFinished(cluster: string, users: readonly UserCertificate[
   throw new ZkdError('refused', message, {
     suggestions: [
       suggestRenewal(cluster, user, out),
-      'If that folder is lost, the same command issues another key, with any --out',
+      'If that folder is lost, run the same command with any other --out to issue a new key',
     ],
     details: { cluster, user, out },
   });

@@ -40,7 +40,7 @@ export const isRotationDue = (security: Security | undefined): boolean =>
 
 /** Describes how a member's keys change. */
 export const describeKeyChanges = (from: KeyState, to: KeyState): string[] => [
-  ...(from.generation === to.generation ? [] : ["a new CA and a new super user's password"]),
+  ...(from.generation === to.generation ? [] : ['a new CA and a new super user password']),
   ...(from.trusted === to.trusted ? [] : ['stop trusting the old CA']),
 ];
 

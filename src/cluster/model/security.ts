@@ -78,7 +78,7 @@ export const ZKD_USER = 'zkd';
 
 /** Returns the name if it can be used in a certificate, an ACL and a path. Throws `usage` otherwise. */
 export function parseUserName(input: string): string {
-  if (input.toLowerCase() === ZKD_USER) throw new ZkdError('usage', `User name "${input}" is that of zkd itself`);
+  if (input.toLowerCase() === ZKD_USER) throw new ZkdError('usage', `User name "${input}" is reserved for zkd itself`);
   if (/^[A-Za-z0-9][\w.@-]{0,63}$/.test(input)) return input;
   throw new ZkdError(
     'usage',

@@ -128,7 +128,9 @@ export function findValueProblem(key: string, value: string): string | undefined
   // Servers do not start with such a number, or silently use the default.
   if (/^\d{1,3}([,_]\d{3})+$/.test(value)) return 'write the number without separators';
   const isDigest = key.replace(/^zookeeper\./, '') === DIGEST_KEY && value !== '';
-  return isDigest && hashName(value) === undefined ? 'no such algorithm is known here; give SHA-256' : undefined;
+  return isDigest && hashName(value) === undefined
+    ? 'the algorithm is not supported; use one such as SHA-256'
+    : undefined;
 }
 
 const RELEASE_BY_KEY: ReadonlyMap<string, string> = new Map(
@@ -151,11 +153,11 @@ export function findSettingWarning(key: string, version: string | null): string 
     const backport = BACKPORTS.get(name);
     const required = backport !== undefined && minorOf(backport) === minorOf(version) ? backport : since;
     if (!isOlder(version, required)) return undefined;
-    return `setting "${key}" has no effect: ZooKeeper ${version} does not know it, ${required} does`;
+    return `Setting "${key}" has no effect in ZooKeeper ${version}: it requires ${required}`;
   }
   const actualKey = GUIDE_NAMES.get(name);
   if (actualKey !== undefined)
-    return `setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${actualKey}"`;
+    return `Setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${actualKey}"`;
   const [closest] = findSimilarWords(name, [...RELEASE_BY_KEY.keys(), ...JAVA_PROPERTIES]);
   const hint = closest === undefined ? '' : `; did you mean "${closest}"?`;
   return `ZooKeeper 3.5 to 3.9 has no setting "${key}"${hint}`;

@@ -297,25 +297,25 @@ function checkMemory({ memoryBytes, heapBytes }: Settings): void {
   if (memoryBytes === null || memoryBytes >= minBytes) return;
   throw new ZkdError(
     'usage',
-    `Memory ${formatBytes(memoryBytes)} is too small for a heap of ${formatBytes(heapBytes)}: give at least ${formatBytes(minBytes)}`,
+    `Memory ${formatBytes(memoryBytes)} is too small for a heap of ${formatBytes(heapBytes)}: use at least ${formatBytes(minBytes)}`,
   );
 }
 
 function checkFlagCombinations({ network, subnet, swarm, ephemeral, alias, spread, secure, tlsName }: Settings): void {
   if (network !== null && subnet !== null)
-    throw new ZkdError('usage', '--subnet cannot be given with --network: an existing network already has a subnet');
+    throw new ZkdError('usage', '--subnet cannot be used with --network: an existing network already has a subnet');
   if (swarm && ephemeral)
     throw new ZkdError(
       'usage',
-      '--ephemeral cannot be given with --swarm: a swarm makes a new container at each start',
+      '--ephemeral cannot be used with --swarm: a swarm creates a new container on every start',
     );
   if (swarm && alias.length > 0)
     throw new ZkdError(
       'usage',
-      '--alias cannot be used with --swarm: there, clients reach the members by the names of their hosts',
+      '--alias cannot be used with --swarm: on a swarm, clients reach the members by their host names',
     );
-  if (!swarm && spread !== null) throw new ZkdError('usage', '--spread can be given only with --swarm');
-  if (!secure && tlsName.length > 0) throw new ZkdError('usage', '--tls-name can be given only with --secure');
+  if (!swarm && spread !== null) throw new ZkdError('usage', '--spread requires --swarm');
+  if (!secure && tlsName.length > 0) throw new ZkdError('usage', '--tls-name requires --secure');
 }
 
 function checkPortRange({ clientPort, swarm, size, observers }: Settings): void {

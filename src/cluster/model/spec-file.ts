@@ -46,7 +46,7 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   const content = splitLines(text).join('\n');
   const otherFormat = detectOtherFormat(content);
   if (otherFormat !== undefined)
-    throw invalidFileError(source, [`it is a ${otherFormat} file: give the settings as YAML`]);
+    throw invalidFileError(source, [`it is a ${otherFormat} file: write the settings as YAML`]);
   const lineCounter = new yaml.LineCounter();
   const document = yaml.parseDocument(content, { lineCounter, uniqueKeys: false, logLevel: 'error' });
   if (isComposeFile(yaml, document)) throw composeFileError(source);
@@ -75,7 +75,10 @@ function prepareDocument({ yaml, document, lineCounter, source, content }: Parse
     Scalar(role, scalar, path) {
       const [reference] = /\$\{\w+/.exec(scalar.source ?? '') ?? [];
       if (role !== 'key' && reference !== undefined && !isExtension(path))
-        report(scalar.range?.[0] ?? 0, `${reference}} is not replaced here: use a flag or a ZKD_ variable instead`);
+        report(
+          scalar.range?.[0] ?? 0,
+          `${reference}} is not expanded in this file: use a flag or a ZKD_ variable instead`,
+        );
       // Parsed as YAML numbers, `007` would become 7 and `3.10` would become 3.1.
       if (scalar.value !== null && scalar.source !== undefined) scalar.value = scalar.source;
     },
@@ -88,7 +91,7 @@ function readDocument(file: ParsedFile): SpecFile {
   const { document, source, content } = file;
   const fields = toPlainData(document, source);
   if (fields === null || fields === undefined)
-    throw invalidFileError(source, ['line 1: the file has no settings; {} stands for the defaults']);
+    throw invalidFileError(source, ['line 1: the file has no settings; write {} to use the defaults']);
   const problems: { readonly line: number; readonly message: string }[] = [];
   const spec = readFields(fields, (path, message) => void problems.push({ line: findLine(file, path), message }));
   if (problems.length === 0) return spec;
@@ -136,7 +139,7 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
   const keys = new Map(SETTING_KEYS.map((key) => [fileKeyOf(key), key]));
   const settings: Record<string, unknown> = {};
   let name: string | undefined;
-  if (!isMapping(fields)) report([], 'give a mapping of settings');
+  if (!isMapping(fields)) report([], 'the file must contain a mapping of settings');
   for (const [field, value] of Object.entries(isMapping(fields) ? fields : {})) {
     const key = keys.get(field);
     if (field === 'name') name = readValue([field], value, { allowed: 'a name', parse: parseClusterName }, report);
@@ -146,13 +149,13 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
     else if (key) settings[key] = readValue<unknown>([field], value, SETTINGS[key], report);
     // Fields whose names start with `x-` are for other tools, or hold anchors, as in compose files.
     else if (!field.startsWith('x-'))
-      report([field], `"${field}" is not known: give name, ${[...keys.keys()].join(', ')}`);
+      report([field], `"${field}" is not a known field: use name, ${[...keys.keys()].join(', ')}`);
   }
   return { ...(name !== undefined && { name }), settings };
 }
 
 function readZooSettings(entries: unknown, report: ReportProblem): Settings['set'] {
-  if (!isMapping(entries)) report(['set'], `"set": give ${SETTINGS.set.allowed}`);
+  if (!isMapping(entries)) report(['set'], `"set": use ${SETTINGS.set.allowed}`);
   const read = Object.entries(isMapping(entries) ? entries : {}).flatMap(([key, value]) => {
     const kind = {
       allowed: 'one value, as in zoo.cfg',
@@ -195,7 +198,9 @@ function toPlainData(document: { toJS(): unknown }, source: string): unknown {
     return document.toJS();
   } catch (error) {
     const message = messageOf(error);
-    const problem = /excessive/i.test(message) ? 'its aliases stand for too much: write it out' : message;
+    const problem = /excessive/i.test(message)
+      ? 'its YAML aliases expand to too much data: write the values out'
+      : message;
     throw invalidFileError(source, [`line 1: ${problem}`]);
   }
 }

@@ -85,7 +85,7 @@ async function listPublishedAddresses(
   const holder = first && holders.get(first.id);
   throw new ZkdError(
     'zookeeper-unavailable',
-    `Ensemble "${name}" does not run, and container "${holder?.name}" has its port ${first?.port} now`,
+    `Ensemble "${name}" is not running, and container "${holder?.name}" now uses its port ${first?.port}`,
     { suggestions: suggestPortConflictFixes(record, holder), details: { cluster: name, reason: 'port-taken' } },
   );
 }

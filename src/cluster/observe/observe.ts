@@ -274,7 +274,7 @@ function recordOfContainers(containers: readonly ContainerSummary[], name: strin
     'refused',
     ensemble === undefined
       ? `The labels of container ${nameList} cannot be read`
-      : `Two ensembles are called "${name}": ${nameList} do not belong to the same one as ${first?.name ?? ''}`,
+      : `Two ensembles are named "${name}": the one of ${nameList} is not the same as that of ${first?.name ?? ''}`,
     { suggestions: [cmd`docker inspect ${names}`], details: { cluster: name } },
   );
 }

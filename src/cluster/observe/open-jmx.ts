@@ -28,7 +28,7 @@ function hasOpenJmx({ details }: InspectedMember): boolean {
 export function openJmxWarnings(record: EnsembleRecord, members: readonly InspectedMember[]): Advice[] {
   const ids = members.filter(hasOpenJmx).map(({ id }) => id);
   if (ids.length === 0) return [];
-  const problem = `other containers can reach a JMX port of ${formatMemberIds(ids)}`;
+  const problem = `Other containers can reach a JMX port of ${formatMemberIds(ids)}`;
   return [advice`${problem}. A restart leaves it open. ${suggestReplacement(record)}`];
 }
 
@@ -39,7 +39,7 @@ function suggestReplacement({ cluster, settings }: EnsembleRecord): Advice {
   const flags = ['--heap', `${otherHeapMib}m`];
   if (settings.ephemeral && settings.size === 1) {
     const command = cmd`zkd cluster up ${cluster} ${flags} --accept-data-loss`;
-    return advice`Any change of a setting closes it, but loses the data of this ephemeral ensemble: ${command}`;
+    return advice`Changing any setting closes it, but loses the data of this ephemeral ensemble: ${command}`;
   }
-  return advice`Any change of a setting closes it: ${cmd`zkd cluster up ${cluster} ${flags}`}`;
+  return advice`Changing any setting closes it: ${cmd`zkd cluster up ${cluster} ${flags}`}`;
 }

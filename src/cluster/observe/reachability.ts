@@ -90,9 +90,9 @@ export function unreachableNewEnsembleError(
       ? [cmd`docker network create ${sharedNetwork}`, cmd`docker network connect ${sharedNetwork} ${ownContainer.name}`]
       : []),
     cmd`zkd cluster up ${name} --network ${sharedNetwork}`,
-    'Or run the container of zkd with --network host, or use --no-wait and connect that container to the network of the ensemble afterwards',
+    "Or run zkd's container with --network host, or use --no-wait and connect it to the ensemble's network afterwards",
   ];
-  return new ZkdError('usage', `Ensemble "${name}" could not be reached from here: ${reason}`, {
+  return new ZkdError('usage', `Ensemble "${name}" would not be reachable from here: ${reason}`, {
     suggestions,
     details,
   });

@@ -26,7 +26,10 @@ export function explicitName({
   isFlagExplicit,
 }: Pick<Selection, 'argument' | 'flag' | 'isFlagExplicit'>): string | undefined {
   if (argument !== undefined && flag !== undefined && isFlagExplicit && argument !== flag) {
-    throw new ZkdError('usage', `Two ensembles are named: "${maskValue(argument)}" and --cluster "${maskValue(flag)}"`);
+    throw new ZkdError(
+      'usage',
+      `Two different ensembles were specified: "${maskValue(argument)}" and --cluster "${maskValue(flag)}"`,
+    );
   }
   const explicit = argument ?? flag;
   return explicit === undefined ? undefined : parseClusterName(explicit);
@@ -44,7 +47,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
   if (selection.requiresExplicitName && !selection.prompt) {
     // Never guess which ensemble to remove. Only the default name may be omitted.
     if (names.length === 0 || names.includes(DEFAULT_CLUSTER)) return DEFAULT_CLUSTER;
-    throw new ZkdError('usage', `No ensemble is named: choose one of ${names.join(', ')}`, {
+    throw new ZkdError('usage', `No ensemble was specified: choose one of ${names.join(', ')}`, {
       suggestions: ['--cluster NAME'],
       details: { clusters: names },
     });

@@ -18,9 +18,13 @@ export const SWARM: Topology = {
   listHosts: (engine) => engine.swarm.listHosts(),
   findLocalMembers,
   assertSupportsFaults(cluster) {
-    throw new ZkdError('refused', `Ensemble "${cluster}" is on a swarm: faults are for ensembles on one engine`, {
-      details: { cluster },
-    });
+    throw new ZkdError(
+      'refused',
+      `Ensemble "${cluster}" is on a swarm: faults can be injected only into ensembles on one engine`,
+      {
+        details: { cluster },
+      },
+    );
   },
 
   // Each member is published at the address of its own host, which takes precedence over `bind`.
@@ -31,7 +35,7 @@ export const SWARM: Topology = {
   findPortHolders: async () => new Map(),
   addressableContainers: () => undefined,
   suggestStoppingNonMembers: (cluster, count) =>
-    `Look for containers called zkd-${cluster}-ID on former hosts, and stop ${count === 1 ? 'it' : 'them'}`,
+    `Look for containers named zkd-${cluster}-ID on former hosts, and stop ${count === 1 ? 'it' : 'them'}`,
 
   // zkd connects to a member by the name or address of its host, which the certificate already contains.
   certificateNamesFor: () => [],
@@ -51,7 +55,7 @@ async function findLocalMembers(engine: Engine, record: EnsembleRecord): Promise
   if (desiredMembers(record).some(isLocal)) return isLocal;
   const names = Object.values(hosts).map(({ name }) => name);
   throw new ZkdError('refused', `No member of ensemble "${cluster}" is on the host of this engine`, {
-    suggestions: [`Give the engine of one of these hosts with --docker-host: ${names.join(', ')}`],
+    suggestions: [`Use --docker-host to connect to the engine of one of these hosts: ${names.join(', ')}`],
     details: { cluster, hosts: names },
   });
 }

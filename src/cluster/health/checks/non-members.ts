@@ -126,8 +126,8 @@ async function identifyNonMembers(
 export function describeNonMembers({ count, learners = [] }: NonMembers): string {
   const finding =
     count === 1
-      ? 'a server that is not a member follows the leader, so it gets all data and can forward writes'
-      : `${count} servers that are not members follow the leader, so they get all data and can forward writes`;
+      ? 'a server that is not a member follows the leader, so it receives all data and can forward writes'
+      : `${count} servers that are not members follow the leader, so they receive all data and can forward writes`;
   return learners.length > 0 ? `${finding} (${learners.map(describeLearner).join('; ')})` : finding;
 }
 
@@ -138,7 +138,7 @@ function describeLearner({ id, address, container }: Learner): string {
 
 /** The advice for external ensembles, where zkd cannot know whether somebody is adding the server. */
 export const STOP_NON_MEMBER_ADVICE =
-  'Unless it is being added, stop it. The leader\'s log has its id, in a line with "not in the current config"';
+  'Stop that server unless it is being added. To find its id, search the leader\'s log for "not in the current config"';
 
 /** Suggests how to disconnect the non-members. A plain ensemble cannot reject them, so they have to be stopped. */
 export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
@@ -147,5 +147,5 @@ export function suggestLockOut({ count, learners = [] }: NonMembers, { name, rec
   const containers = learners.flatMap(({ container }) => container ?? []);
   if (containers.length === count) return advice`To stop ${pronoun}: ${cmd`docker stop ${containers}`}`;
   const stopAdvice = topologyOf(record?.settings).suggestStoppingNonMembers(name, count);
-  return `${stopAdvice}: an ensemble without --secure accepts every server that reaches it`;
+  return `${stopAdvice}: an ensemble without --secure accepts any server that can reach it`;
 }

@@ -71,16 +71,16 @@ export const isOutsider = ({ name }: DistinctServer, { ensembles = [] }: Ensembl
 
 /** Returns what is wrong with a server, if the comparison with the other members cannot show it. */
 export function findIdentityCause({ server, view }: ExternalMember, identity: EnsembleIdentity): string | undefined {
-  if (view.health.status?.isReadOnly) return 'it is in read-only mode: it is part of no quorum, and rejects writes';
+  if (view.health.status?.isReadOnly) return 'it is in read-only mode: it is not part of a quorum, and rejects writes';
   if (isOutsider(server, identity)) {
     return view.health.status?.mode === 'standalone'
       ? 'it runs standalone, not as a member of the ensemble'
-      : `it belongs to another ensemble than ${identity.ensembles?.[0]?.join(', ')}`;
+      : `it belongs to a different ensemble than ${identity.ensembles?.[0]?.join(', ')}`;
   }
   if (!server.isBalanced) return undefined;
-  if (identity.mixed.includes(server.name)) return 'the servers behind this address are not one ensemble';
+  if (identity.mixed.includes(server.name)) return 'the servers behind this address do not belong to one ensemble';
   if (server.states.includes('read-only')) return 'a server behind this address is in read-only mode: it has no quorum';
-  if (server.states.includes('not-serving')) return 'a server behind this address is part of no quorum';
+  if (server.states.includes('not-serving')) return 'a server behind this address is not part of a quorum';
   const isFailing = !hasRoundTrip(view) || identity.unreliable.includes(server.name);
-  return isFailing ? 'a write through a server behind this address does not succeed' : undefined;
+  return isFailing ? 'a write through a server behind this address failed' : undefined;
 }

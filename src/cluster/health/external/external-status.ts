@@ -105,12 +105,14 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
   const warnings: string[] = [];
   if (nonMembers) warnings.push(`${describeNonMembers(nonMembers)}. ${STOP_NON_MEMBER_ADVICE}`);
   if (uncheckedIds.length > 0 && balancers.length === 0)
-    warnings.push(`not named, so not checked: ${formatMemberIds(uncheckedIds)}`);
+    warnings.push(
+      `The connection string does not include ${formatMemberIds(uncheckedIds)}, which zkd therefore did not check`,
+    );
   if (guessed.length > 0)
-    warnings.push(`id and role are guesses where a server does not report them: ${guessed.join(', ')}`);
+    warnings.push(`zkd guessed the id and role of servers that do not report them: ${guessed.join(', ')}`);
   for (const { name } of balancers) warnings.push(describeBalancer(name, 'the state of each member'));
   for (const { server } of unused)
-    warnings.push(`${server.name} is an address of ${server.address.name}, but does not answer`);
+    warnings.push(`${server.name} is an address of ${server.address.name}, but does not respond`);
   if (!identity.ensembles) warnings.push('zkd could not verify that the servers belong to one ensemble');
   return warnings;
 }

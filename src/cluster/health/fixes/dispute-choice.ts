@@ -26,7 +26,7 @@ function suggestComparison({ observed, members }: EnsembleView, { groups }: Disp
   if (usesTls(observed.record))
     return representatives.map(({ id }) => {
       const command = cmd`zkd cluster shell ${observed.name} --member ${id}`;
-      return advice`To look at the data of member ${id}: ${command}`;
+      return advice`To inspect the data of member ${id}: ${command}`;
     });
   const [first, ...others] = representatives;
   return others.flatMap(({ id, address }) => {

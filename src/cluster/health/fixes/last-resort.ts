@@ -31,7 +31,7 @@ export function suggestRestore({ observed: { name, record }, members }: Ensemble
   const copyBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;
   return [
     fromBackup,
-    advice`Without a backup, load what is intact into a second ensemble: ${recover}`,
+    advice`Without a backup, load the intact data into a second ensemble: ${recover}`,
     advice`Check its data, then: ${copyBack}`,
   ];
 }

@@ -76,7 +76,7 @@ function suggestCommands(
     case 'rebuild':
       return [up(...rebuilds)];
     case 'free-space':
-      return [cmd`docker system df`, advice`Make room on the disk, then: ${up()}`];
+      return [cmd`docker system df`, advice`Free up disk space, then: ${up()}`];
     case 'heap':
       return change('--heap', formatBytes(2 * heapBytes), ...(memoryBytes === null ? [] : memory));
     case 'memory':

@@ -23,10 +23,11 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
   {
     kind: 'port-in-use',
     regex: new RegExp(`${LISTEN_FAILED}.*Address (?:already )?in use`),
-    cause: ({ address }) => `the address for its peers is already in use${formatDetail(simplifyAddress(address))}`,
+    cause: ({ address }) =>
+      `the address on which it listens for its peers is already in use${formatDetail(simplifyAddress(address))}`,
     fix: () => ({
       general:
-        'Check that no other server has the same myid, and stop the process that has the port (ss -ltnp shows it)',
+        'Check that no other server has the same myid, and stop the process that uses the port (ss -ltnp shows it)',
     }),
   },
   {
@@ -34,13 +35,15 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
     regex: /exiting abnormally[^]*Address (?:already )?in use/,
     context: /(?:binding|bound) to port \S*:(?<port>\d+)/,
     cause: ({ port }) => `${port ? `its client port ${port}` : 'one of its ports'} is already in use`,
-    fix: () => ({ general: 'Stop the process that has the port (ss -ltnp shows it), or change clientPort in zoo.cfg' }),
+    fix: () => ({
+      general: 'Stop the process that uses the port (ss -ltnp shows it), or change clientPort in zoo.cfg',
+    }),
   },
   {
     kind: 'address-not-local',
     regex: new RegExp(`${LISTEN_FAILED}.*(?:Cannot assign requested address|Address not available)`),
     cause: ({ address }) =>
-      `it cannot listen on the address of its server.N line${formatDetail(simplifyAddress(address))}, which is not one of this host: its myid may be that of another member`,
+      `it cannot listen on the address of its server.N line${formatDetail(simplifyAddress(address))}, which does not belong to this host: it may have the myid of another member`,
     fix: () => CHECK_SERVER_LINE,
   },
   {
@@ -90,7 +93,7 @@ export const UNREACHABLE_ROWS: readonly PatternRow[] = [
     cause: () => 'it has no client port: neither clientPort nor its server.N line sets one',
     fix: () => ({
       general: 'Set clientPort=2181 in zoo.cfg, or end each server.N line with ";2181"',
-      image: 'End each entry of ZOO_SERVERS with ";2181", and create the containers again',
+      image: 'End each entry of ZOO_SERVERS with ";2181", and recreate the containers',
     }),
     persistsInQuorum: true,
   },

@@ -161,7 +161,7 @@ const UNKNOWN_EXCEPTION: LogPattern = {
   scope: 'fatal',
   regex: EXCEPTION_LINE,
   cause: ({ exception }) => `the last exception in its log is "${exception}"`,
-  fix: () => ({ general: 'Read its log around that exception' }),
+  fix: () => ({ general: 'Read the server log around that exception' }),
 };
 
 /** Returns the root cause of the last exception. An exception that made the server exit takes precedence. */

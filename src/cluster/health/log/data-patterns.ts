@@ -18,7 +18,7 @@ const hasFailedOnLogHeader = (lines: readonly string[]): boolean =>
 
 const REPLACE_DATA: LogFix = {
   general:
-    'If a quorum of other members serves, move the folders version-2 of this server aside and start it: it gets the data from the leader. Otherwise restore a backup',
+    'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise restore a backup',
 };
 
 /**
@@ -40,8 +40,10 @@ export const DATA_ROWS: readonly PatternRow[] = [
     regex: /(?<problem>Log directory has snapshot files|Snapshot directory has log files)/,
     cause: ({ problem = '' }) => `dataDir and dataLogDir are mixed up: the ${problem.toLowerCase()}`,
     fix: () => ({
-      general: 'Delete nothing. Move the files log.* to dataLogDir/version-2, and snapshot.* to dataDir/version-2',
-      image: 'Delete nothing. Move the files log.* to /datalog/version-2, and snapshot.* to /data/version-2',
+      general:
+        'Do not delete anything. Move the log.* files to dataLogDir/version-2, and the snapshot.* files to dataDir/version-2',
+      image:
+        'Do not delete anything. Move the log.* files to /datalog/version-2, and the snapshot.* files to /data/version-2',
     }),
   },
   {
@@ -55,7 +57,7 @@ export const DATA_ROWS: readonly PatternRow[] = [
   damageRow(
     'epoch-files',
     /The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/,
-    'its epoch files do not fit its transactions',
+    'its epoch files do not match its transactions',
   ),
   {
     ...damageRow(
@@ -78,9 +80,9 @@ export const DATA_ROWS: readonly PatternRow[] = [
   {
     ...damageRow('data-damaged', /EOFException/, 'a transaction log is shorter than its header', hasFailedOnLogHeader),
     fix: () => ({
-      general: `If the newest file log.* in dataLogDir/version-2 has less than 16 bytes, it has no transaction: move it aside. If it is an older one, transactions are lost. ${REPLACE_DATA.general}`,
+      general: `If the newest log.* file in dataLogDir/version-2 is smaller than 16 bytes, it contains no transactions: move it aside. If an older file is that small, transactions are lost. ${REPLACE_DATA.general}`,
     }),
   },
   damageRow('data-damaged', /Unable to load database on disk/, 'its files are damaged'),
-  damageRow('data-damaged', CRASH_LINE, 'its server crashes while it reads the files', hasCrashedWhileLoading),
+  damageRow('data-damaged', CRASH_LINE, 'the server crashes while reading the files', hasCrashedWhileLoading),
 ];

@@ -7,28 +7,28 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
   {
     kind: 'id-not-listed',
     regex: /My id (?<id>-?\d+) not in the peer list/,
-    cause: ({ id }) => `it is not in the peer list: its configuration does not name member ${id}`,
+    cause: ({ id }) => `it is not in the peer list: its configuration does not list member ${id}`,
     fix: ({ id }) => ({
-      general: `Correct the file myid in dataDir, or add a line server.${id} to zoo.cfg on all servers`,
+      general: `Correct the myid file in dataDir, or add a server.${id} line to zoo.cfg on all servers`,
       image: `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers`,
     }),
   },
   {
     kind: 'myid-missing',
     regex: /myid file is missing/,
-    cause: () => 'the file myid is missing from its dataDir',
+    cause: () => 'the myid file is missing from its dataDir',
     fix: () => ({
       general:
-        'Check that dataDir is the right folder, and write the number of its server.N line to the file myid there',
+        'Check that dataDir is the right folder, and write the number of its server.N line to the myid file there',
       image: 'Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR',
     }),
   },
   {
     kind: 'myid-invalid',
     regex: /serverid (?<id>.{0,80}) is not a number/,
-    cause: ({ id }) => `its file myid contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
+    cause: ({ id }) => `its myid file contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
     fix: () => ({
-      general: 'Write the number of its server.N line to the file myid in dataDir',
+      general: 'Write the number of its server.N line to the myid file in dataDir',
       image: 'Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid',
     }),
   },
@@ -50,7 +50,7 @@ const GRANT_WRITE_ACCESS: LogFix = {
 const SCRIPT_DENIED =
   /^(?:\S+: line \d+|mkdir|chown|chmod|cp|touch): (?<message>.*: (?:Permission denied|Operation not permitted|Read-only file system))$/;
 
-const CHECK_HEAP_USAGE = 'Then run the doctor again, to see whether watches or znodes fill the heap';
+const CHECK_HEAP_USAGE = 'Then run "zkd doctor" again to see whether watches or znodes fill the heap';
 
 /**
  * Missing resources and permissions. These come before damage, because they also keep a server from loading intact
@@ -62,7 +62,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     regex:
       /OutOfMemoryError: (?<resource>unable to create (?:new )?native thread|Direct buffer memory|Metaspace)|Cannot allocate memory|insufficient memory for the Java/,
     cause: ({ resource }) => `it is out of memory outside the Java heap${formatDetail(resource)}`,
-    fix: () => ({ general: 'Raise its limits of memory and of processes, or give it a smaller heap' }),
+    fix: () => ({ general: 'Raise its memory and process limits, or give it a smaller heap' }),
     remedy: () => ({ action: 'memory' }),
     whileServing: 'any-run',
   },
@@ -82,8 +82,8 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     regex: /No space left on device|Disk quota exceeded/,
     cause: () => 'there is no space left on its data volume',
     fix: () => ({
-      general: 'Make room on the disk of the data, and set autopurge.purgeInterval=1 in zoo.cfg',
-      image: 'Make room on the disk of the data, and set ZOO_AUTOPURGE_PURGEINTERVAL=1',
+      general: 'Free up space on the data disk, and set autopurge.purgeInterval=1 in zoo.cfg',
+      image: 'Free up space on the data disk, and set ZOO_AUTOPURGE_PURGEINTERVAL=1',
     }),
     remedy: () => ({ action: 'free-space' }),
     whileServing: 'any-run',
@@ -92,7 +92,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     kind: 'permissions',
     regex: /(?:Cannot write to|Unable to create) (?:data|snap) directory (?<path>\S+)/,
     cause: ({ path }) =>
-      `it may not write its data: permission denied, or the file system is read-only${formatDetail(path)}`,
+      `it cannot write its data: permission denied, or the file system is read-only${formatDetail(path)}`,
     fix: () => GRANT_WRITE_ACCESS,
   },
   {
@@ -100,7 +100,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     // Match only data files, because a server keeps running if it cannot write others, such as its own log.
     regex:
       /(?<path>\/\S*version-2[^\s:]*):? \(?(?:Permission denied|Operation not permitted)|IOException: Permission denied|AccessDeniedException/,
-    cause: ({ path }) => `it may not write its data: permission denied${formatDetail(path)}`,
+    cause: ({ path }) => `it cannot write its data: permission denied${formatDetail(path)}`,
     fix: () => GRANT_WRITE_ACCESS,
   },
   {
@@ -108,14 +108,14 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     regex: SCRIPT_DENIED,
     // If the script continues after such a line, it does not need the file.
     requires: (lines) => SCRIPT_DENIED.test(lines.findLast((line) => line.trim() !== '')?.trimEnd() ?? ''),
-    cause: ({ message }) => `its start script may not write a file${formatDetail(message)}`,
+    cause: ({ message }) => `its start script cannot write a file${formatDetail(message)}`,
     fix: () => GRANT_WRITE_ACCESS,
   },
   {
     kind: 'read-only-disk',
     regex: /(?:(?<path>\/\S*version-2[^\s:]*):? \(?|IOException: )Read-only file system/,
-    cause: ({ path }) => `it may not write its data: the file system is read-only${formatDetail(path)}`,
-    fix: () => ({ general: 'Mount the disk of the data for writing; the kernel log says if errors made it read-only' }),
+    cause: ({ path }) => `it cannot write its data: the file system is read-only${formatDetail(path)}`,
+    fix: () => ({ general: 'Mount the data disk read-write. The kernel log shows whether errors made it read-only' }),
   },
   {
     kind: 'open-files',
@@ -131,7 +131,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
 
 const FIX_CONFIGURATION: LogFix = {
   general: 'Correct zoo.cfg',
-  image: 'Correct the ZOO_ variables and create the container again, or correct the zoo.cfg that is mounted',
+  image: 'Correct the ZOO_ variables and recreate the container, or correct the mounted zoo.cfg',
 };
 
 const CONFIGURATION_ROWS: readonly PatternRow[] = [

@@ -18,9 +18,9 @@ const describeClient = (client: string | undefined): string => (client ? `the cl
 
 const RAISE_LIMITS: LogFix = {
   general:
-    'Look for a slow disk, long pauses of Java or a bad network. Raise syncLimit, or initLimit if it happens while a member gets the data',
+    'Look for a slow disk, long JVM pauses or network problems. Raise syncLimit, or initLimit if it happens while a member is syncing',
   image:
-    'Look for a slow disk, long pauses of Java or a bad network. Raise ZOO_SYNC_LIMIT, or ZOO_INIT_LIMIT if it happens while a member gets the data',
+    'Look for a slow disk, long JVM pauses or network problems. Raise ZOO_SYNC_LIMIT, or ZOO_INIT_LIMIT if it happens while a member is syncing',
 };
 
 const SERVER_ROWS: readonly PatternRow[] = [
@@ -29,8 +29,7 @@ const SERVER_ROWS: readonly PatternRow[] = [
     regex: /First digest mismatch on txn|Digests are not matching/,
     cause: () => 'its data does not match the digest of a transaction, so it may differ from that of the other members',
     fix: () => ({
-      general:
-        'Compare the members with "zkd znode diff", and let the one that differs get the data from the leader again',
+      general: 'Compare the members with "zkd znode diff", and resync the one that differs from the leader',
     }),
   },
   {
@@ -42,13 +41,13 @@ const SERVER_ROWS: readonly PatternRow[] = [
   {
     kind: 'jvm-pause',
     regex: /Detected pause in JVM or host machine.*approximately (?<ms>\d+) ?ms/,
-    cause: ({ ms }) => `Java or its host paused for ${ms} ms`,
+    cause: ({ ms }) => `the JVM or its host paused for ${ms} ms`,
     fix: () => ({ general: 'Look for swapping, a CPU limit, or a heap that is too small' }),
   },
   {
     kind: 'sync-timeout',
     regex: /Exception when (?:following|observing) the leader.*\n.*Read timed out/,
-    cause: () => 'it left the quorum because the leader did not answer within syncLimit or initLimit',
+    cause: () => 'it left the quorum because the leader did not respond within syncLimit or initLimit',
     fix: () => RAISE_LIMITS,
   },
   {
@@ -56,14 +55,14 @@ const SERVER_ROWS: readonly PatternRow[] = [
     regex:
       /(?:LearnerHandler-\S*?\/(?<follower>[\w.:]+?):\d+[:\]].*)?Unexpected exception (?:in LearnerHandler|causing shutdown while sock).*\n.*Read timed out|Closing connection to peer due to transaction timeout/,
     cause: ({ follower }) =>
-      `it dropped a follower${formatDetail(follower)} that did not answer within syncLimit or initLimit`,
+      `it dropped a follower${formatDetail(follower)} that did not respond within syncLimit or initLimit`,
     fix: () => RAISE_LIMITS,
   },
 ];
 
 const CHECK_CERTIFICATES: LogFix = {
   general:
-    "Check that the certificates of client and server have not expired, name their hosts, and are in each other's trust store",
+    "Check that the certificates of client and server have not expired, match their host names, and are in each other's trust store",
 };
 /** Matches a TLS error of a client. ZooKeeper does not log the client's address with it. */
 const CLIENT_TLS_ERROR = String.raw`Exception caught.*\n.*DecoderException: `;
@@ -76,7 +75,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     ),
     minCount: ({ seen = '0', last = '0' }) => (BigInt(seen) - BigInt(last) > NORMAL_LAG ? 1 : 3),
     cause: ({ client, seen, last }) =>
-      `it refuses ${describeClient(client)}, which has seen zxid ${seen} while the server is at ${last}: the server has lost data or was restored, or the client comes from another ensemble`,
+      `it rejects ${describeClient(client)}, which has seen zxid ${seen} while the server is at ${last}: the server has lost data or was restored, or the client comes from another ensemble`,
     fix: () => ({
       general: 'If the servers have the right data, restart that client. Otherwise restore the newer data',
     }),
@@ -105,7 +104,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     kind: 'authentication',
     regex: new RegExp(String.raw`Client (?:${CLIENT_ADDRESS} )?failed to SASL authenticate`),
     cause: ({ client }) => `SASL authentication of ${describeClient(client)} failed`,
-    fix: () => ({ general: 'Compare the credentials of the client with the section Server of the JAAS file' }),
+    fix: () => ({ general: 'Compare the credentials of the client with the Server section of the JAAS file' }),
   },
   {
     kind: 'authentication',
@@ -158,7 +157,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     kind: 'connection-limit',
     regex: /Too many connections from [^\s/]*\/(?<client>\S+) - max is (?<max>\d+)/,
     cause: ({ client, max }) =>
-      `it rejected connections from ${client}, which had the ${max} that maxClientCnxns allows`,
+      `it rejected connections from ${client}, which had reached the limit of ${max} (maxClientCnxns)`,
     fix: ({ max }) => ({
       general: `Unless that client leaks connections, set maxClientCnxns=${2 * Number(max)} in zoo.cfg`,
       image: `Unless that client leaks connections, set ZOO_MAX_CLIENT_CNXNS=${2 * Number(max)}`,
@@ -168,7 +167,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
   {
     kind: 'connection-limit',
     regex: /Too many connections (?:max allowed|\d+ - max) is (?<max>\d+)/,
-    cause: ({ max }) => `it rejected connections because it had the ${max} that maxCnxns allows`,
+    cause: ({ max }) => `it rejected connections because it had reached the limit of ${max} (maxCnxns)`,
     fix: ({ max }) => ({
       general: `Unless a client leaks connections, set maxCnxns=${2 * Number(max)} in zoo.cfg`,
       flags: ['--set', `maxCnxns=${2 * Number(max)}`],

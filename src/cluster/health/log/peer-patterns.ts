@@ -10,7 +10,7 @@ const ROWS: readonly PatternRow[] = [
     regex: /connection request from a server with our own ID/,
     cause: () => 'another server uses the same id',
     fix: () => ({
-      general: 'Give each server the number of its own server.N line in the file myid',
+      general: 'Give each server the number of its own server.N line in its myid file',
       image: 'Give each server its own ZOO_MY_ID, and correct /data/myid, which overrides it',
     }),
     whileServing: 'this-run',
@@ -19,20 +19,20 @@ const ROWS: readonly PatternRow[] = [
     kind: 'epoch-ahead',
     regex: /Leaders epoch, (?<leaderEpoch>\d+) is less than accepted epoch, (?<accepted>\d+)/,
     cause: ({ leaderEpoch, accepted }) =>
-      `it rejects the leader, whose epoch ${leaderEpoch} is lower than the ${accepted} in its file acceptedEpoch`,
+      `it rejects the leader, whose epoch ${leaderEpoch} is lower than the epoch ${accepted} in its acceptedEpoch file`,
     fix: () => ({
       general:
-        'Check that the other members have not lost their data. If they have the right data, move the folders version-2 of this server aside and start it',
+        'Check that the other members have not lost their data. If they have the right data, move the version-2 folders of this server aside and start it',
     }),
     remedy: () => ({ action: 'rebuild' }),
   },
   {
     kind: 'quorum-tls',
     regex: /Failed to verify hostname.*\n.*Certificate for <(?<host>[^>]*)> doesn't match [^:]*: (?<names>.*)/,
-    cause: ({ host, names }) => `it rejects the certificate of ${host}, which names only ${names}`,
+    cause: ({ host, names }) => `it rejects the certificate of ${host}, which is valid only for ${names}`,
     fix: () => ({
       general:
-        "Issue certificates that have each member's IP address, or the name that a reverse lookup of it gives, as a subject alternative name",
+        "Issue certificates that have each member's IP address, or its reverse DNS name, as a subject alternative name",
     }),
   },
   {
@@ -42,7 +42,7 @@ const ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Correct the server.N lines or the DNS records. In Kubernetes, set publishNotReadyAddresses: true on the headless Service',
-      image: 'Check that those containers run, on the same network, and that ZOO_SERVERS has their names',
+      image: 'Check that those containers are running on the same network, and that ZOO_SERVERS lists their names',
     }),
   },
   {
@@ -52,7 +52,7 @@ const ROWS: readonly PatternRow[] = [
       `the TLS handshake with member ${peer} at ${simplifyAddress(address)} fails${formatDetail(reason)}`,
     fix: () => ({
       general:
-        'Check that all members have the same sslQuorum, and that their certificates have not expired, name their hosts, and are trusted by ssl.quorum.trustStore',
+        'Check that all members have the same sslQuorum, and that their certificates have not expired, match their host names, and are trusted by ssl.quorum.trustStore',
     }),
   },
   {
@@ -61,7 +61,7 @@ const ROWS: readonly PatternRow[] = [
     cause: ({ address }) => `SASL authentication between the members fails${formatDetail(simplifyAddress(address))}`,
     fix: () => ({
       general:
-        'Check that QuorumServer and QuorumLearner in the JAAS files, and the settings quorum.auth.*, agree on all members',
+        'Check that QuorumServer and QuorumLearner in the JAAS files, and the quorum.auth.* settings, match on all members',
     }),
   },
   {
@@ -78,9 +78,10 @@ const ROWS: readonly PatternRow[] = [
     regex: /Timeout while waiting for (?:epoch|NEWLEADER)|Waiting for a quorum of followers, only synced with/,
     cause: () => 'it was elected, but no quorum of followers joined it within initLimit',
     fix: () => ({
-      general: 'Check that the followers reach the first port of its server.N line. For large data, raise initLimit',
+      general:
+        'Check that the followers can reach the first port of its server.N line. For a large data set, raise initLimit',
       image:
-        'Check that the followers reach the first port of its entry in ZOO_SERVERS. For large data, raise ZOO_INIT_LIMIT',
+        'Check that the followers can reach the first port of its entry in ZOO_SERVERS. For a large data set, raise ZOO_INIT_LIMIT',
     }),
   },
   {
@@ -90,7 +91,7 @@ const ROWS: readonly PatternRow[] = [
       `it cannot connect to member ${peer} at ${simplifyAddress(address)}${formatDetail(reason)}`,
     fix: () => ({
       general:
-        'Check that the other members run, listen on the addresses of their server.N lines, and pass the firewall',
+        'Check that the other members are running, listen on the addresses of their server.N lines, and are not blocked by a firewall',
     }),
   },
 ];

@@ -63,7 +63,7 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
   if (!evidence) return undefined;
   const { myid, logTail, lastCrash = [], isEmptied } = evidence;
   if (myid !== null && myid !== String(id))
-    return createProblem(`wrong myid: its data says it is member ${myid}`, 'rebuild');
+    return createProblem(`wrong myid: its data belongs to member ${myid}`, 'rebuild');
   // The cause of the last crash counts only while the server is starting. If it responds, it has got past that point.
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
@@ -76,8 +76,7 @@ export function findContainerProblem(member: MemberView): Problem | undefined {
   if (!observed) return member.external ? undefined : createProblem('its container is gone', 'up');
   const stateProblem = findStateProblem(member, observed);
   if (stateProblem) return stateProblem;
-  if (!member.isAttached)
-    return createProblem('its container is cut off: not attached to the network of the ensemble', 'up');
+  if (!member.isAttached) return createProblem('its container is not attached to the network of the ensemble', 'up');
   return unreachableReason === null ? undefined : createProblem(unreachableReason, 'nothing');
 }
 
@@ -86,7 +85,7 @@ function findStateProblem(member: MemberView, { container, details }: ObservedMe
   const { state } = container;
   const { exitCode = null, outOfMemory, restarts = 0, startError } = details ?? {};
   if (outOfMemory && state !== 'running')
-    return createProblem('out of memory: the engine ended it at its memory limit', 'memory');
+    return createProblem('out of memory: it was killed because it reached its memory limit', 'memory');
   if (isCrashLoop(member)) {
     const lastExit = exitCode === null ? '' : `, last exit code ${exitCode}`;
     return explainExit(member, `crash loop: restarted ${restarts} times${lastExit}`, 'logs');
@@ -97,7 +96,7 @@ function findStateProblem(member: MemberView, { container, details }: ObservedMe
     case 'created':
       return createProblem(startError ? `never started: ${startError}` : 'never started', 'up');
     case 'paused':
-      return createProblem('paused', 'up');
+      return createProblem('its container is paused', 'up');
     case 'restarting':
       return explainExit(member, `restarting after it exited with code ${exitCode ?? 'unknown'}`, 'logs');
     case 'exited':
@@ -125,5 +124,5 @@ function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 
 /** Returns the problem that the exit code shows. This is needed because the log on a swarm may be incomplete. */
 function findExitCodeProblem({ id, observed }: MemberView): Problem | undefined {
   if (observed?.details?.exitCode !== DATA_ELSEWHERE_EXIT_CODE) return undefined;
-  return createProblem(`the data of member ${id} are not on this host`, 'logs');
+  return createProblem(`the data of member ${id} is not on this host`, 'logs');
 }

@@ -97,7 +97,7 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
       return { sameData: false, problem: { ...createProblem(cause, 'rebuild'), kind: 'data-differs' } };
     }
     if (!differing.includes(member)) return { sameData: null };
-    const found = `its data differs from the leader's, and zkd cannot tell who is right: ${describeDifference(member, leader)}`;
+    const found = `its data differs from the leader's, and zkd cannot tell which is correct: ${describeDifference(member, leader)}`;
     const cause = `${found}${describeFreshCopies([...withLeader, ...differing])}`;
     const fix = needsOtherLeader ? 'other-leader' : 'choice';
     return { sameData: null, problem: { ...createProblem(cause, fix), kind: 'data-differs' } };
@@ -110,5 +110,7 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
 
 function describeFreshCopies(members: readonly MemberView[]): string {
   const copies = members.filter((member) => isVoter(member) && member.isFreshCopy);
-  return copies.map(({ id }) => `; member ${id} has a fresh copy of a leader's data, so it does not count`).join('');
+  return copies
+    .map(({ id }) => `; member ${id} recently copied its data from a leader, so it does not count toward a majority`)
+    .join('');
 }

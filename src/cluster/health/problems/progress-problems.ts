@@ -14,7 +14,7 @@ export const describeProgress = (progress: Progress): string =>
 export function describeLoss({ zxid }: Loss, progress: Progress): string {
   const isShort = zxid !== null && BigInt(zxid) < committedZxid(progress);
   const found = isShort ? `data up to ${zxid}` : 'incomplete data';
-  return `its files were incomplete at a restart, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
+  return `it restarted with incomplete files, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
 }
 
 export function listProgressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {

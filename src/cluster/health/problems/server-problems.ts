@@ -32,15 +32,15 @@ export function findSyncProblem(member: MemberView, all: readonly MemberView[]):
 }
 
 function findProblem(member: MemberView, context: Context): Problem | undefined {
-  if (member.change) return createProblem(`it is ${member.change} the ensemble, and that is not finished`, 'up');
+  if (member.change) return createProblem(`it has not finished ${member.change} the ensemble`, 'up');
   return findContainerProblem(member) ?? (isAtConnectionLimit(member) ? undefined : findServerProblem(member, context));
 }
 
 /** The causes for external servers. They are less specific, because zkd cannot inspect a container. */
 const EXTERNAL_PROBE_CAUSES: Partial<Record<NonNullable<MemberHealth['probeFailure']>, string>> = {
   'port-closed': 'its client port cannot be reached',
-  closed: 'it closes the connection: it does not run, has too many connections, or TLS does not match',
-  'not-serving': 'it runs, but is part of no quorum',
+  closed: 'it closes the connection: it is not running, has too many connections, or expects different TLS settings',
+  'not-serving': 'it is running, but is not part of a quorum',
   'tls-failed': 'the TLS handshake fails',
 };
 
@@ -73,10 +73,10 @@ function findConfigurationProblem({ id, health: { serverId, probeFailure } }: Me
   if (serverId !== null && serverId !== id)
     return createProblem(`wrong myid: it identifies itself as member ${serverId}`, 'rebuild');
   if (probeFailure === 'not-whitelisted')
-    return createProblem('it does not allow the four-letter words zkd asks (4lw.commands.whitelist)', 'logs');
+    return createProblem('it does not allow the four-letter words that zkd needs (4lw.commands.whitelist)', 'logs');
   if (probeFailure === 'certificate-expired')
     return { ...createProblem('its certificate has expired', 'up'), kind: 'certificate-expired' };
-  if (probeFailure === 'tls-failed') return createProblem('its TLS files do not fit the keys of the ensemble', 'up');
+  if (probeFailure === 'tls-failed') return createProblem('its TLS files do not match the keys of the ensemble', 'up');
   return undefined;
 }
 
@@ -98,7 +98,7 @@ function withLoggedCause(
 
 function explainProbeFailure({ health, otherNetworks: networks = [] }: MemberView, context: Context): Problem {
   if (health.probeFailure === 'silent')
-    return createProblem('it does not answer on its client port (timeout)', 'restart');
+    return createProblem('it does not respond on its client port (timeout)', 'restart');
   if (health.probeFailure !== 'port-closed' && health.probeFailure !== 'closed') return explainElection(context);
   if (networks.length === 0) return createProblem('its client port is closed', 'restart');
   const reason = `it is also connected to ${networks.join(', ')}, and Docker may have moved the published port there`;
@@ -108,11 +108,12 @@ function explainProbeFailure({ health, otherNetworks: networks = [] }: MemberVie
 function explainElection({ voters, runningVoters, leader }: Context): Problem {
   if (runningVoters < quorumOf(voters))
     return createProblem(
-      `no quorum: ${runningVoters} of ${voters} voting members run, ${quorumOf(voters)} are needed`,
+      `no quorum: ${runningVoters} of ${voters} voting members are running, but ${quorumOf(voters)} are needed`,
       'nothing',
     );
-  if (leader) return createProblem(`looking for the leader (member ${leader.id} leads)`, 'restart');
-  return createProblem('looking for a leader: the election is not over', 'nothing');
+  if (leader)
+    return createProblem(`it is still looking for a leader, although member ${leader.id} is the leader`, 'restart');
+  return createProblem('it is looking for a leader: the election is not over', 'nothing');
 }
 
 function findMembershipCause(member: MemberView, { members, claimedLeader: leader }: Context): string | null {
@@ -125,8 +126,8 @@ function findMembershipCause(member: MemberView, { members, claimedLeader: leade
   if (missing.length > 0) return `its configuration does not list ${formatMemberIds(missing)}`;
   const reference = leader?.health.servers;
   if (leader && reference && !reference.has(member.id))
-    return `not in the peer list of the leader (member ${leader.id})`;
-  return isSameServerList(servers, reference ?? servers) ? null : 'it lists other servers than the leader';
+    return `it is not in the peer list of the leader (member ${leader.id})`;
+  return isSameServerList(servers, reference ?? servers) ? null : 'its list of servers differs from that of the leader';
 }
 
 function isSameServerList(a: ReadonlyMap<number, string>, b: ReadonlyMap<number, string>): boolean {
@@ -152,9 +153,9 @@ function findMissingLeaderProblem(member: MemberView, { members }: Context): Pro
   // The leader may be one of the members that zkd could not check.
   if (members.some(isAtConnectionLimit) || member.external?.uncheckedCount) return undefined;
   const mayHaveLeader = hasRoundTrip(member) || members.some(({ health }) => health.probeFailure === 'silent');
-  const reason = mayHaveLeader ? 'its leader does not answer' : 'no member leads';
-  const role = member.health.status?.mode === 'observer' ? 'observes' : 'follows';
-  return createProblem(`it ${role}, but ${reason}`, 'nothing');
+  const reason = mayHaveLeader ? 'its leader does not respond' : 'the ensemble has no leader';
+  const role = member.health.status?.mode === 'observer' ? 'an observer' : 'a follower';
+  return createProblem(`it is ${role}, but ${reason}`, 'nothing');
 }
 
 function findLeaderProblem(leader: MemberView, context: Context): Problem | undefined {
@@ -165,7 +166,7 @@ function findLeaderProblem(leader: MemberView, context: Context): Problem | unde
     (other) => other !== leader && isVoter(other) && !findProblem(other, context),
   );
   if (synced < healthyFollowers.length)
-    return createProblem(`leads, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing');
+    return createProblem(`it is the leader, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing');
   return undefined;
 }
 
@@ -174,21 +175,24 @@ function findLearnerProblem({ health }: MemberView, leader: MemberView): Problem
   const mode = health.status?.mode;
   const leaderEpoch = leader.health.epoch;
   if (mode === 'leader')
-    return createProblem(`it says that it leads, but member ${leader.id} leads in epoch ${leaderEpoch}`, 'restart');
+    return createProblem(
+      `it claims to be the leader, but member ${leader.id} is the leader in epoch ${leaderEpoch}`,
+      'restart',
+    );
   const expectedMode = health.role === 'observer' ? 'observer' : 'follower';
   if (mode !== expectedMode)
     return createProblem(`it is ${withArticle(mode)}, not ${withArticle(expectedMode)}`, 'logs');
   const epoch = effectiveEpoch(leader.health, health);
   if (epoch === null || leaderEpoch === null || epoch === leaderEpoch) return undefined;
-  return createProblem(`in epoch ${epoch}, the leader is in epoch ${leaderEpoch}`, 'nothing');
+  return createProblem(`it is in epoch ${epoch}, but the leader is in epoch ${leaderEpoch}`, 'nothing');
 }
 
 const withArticle = (mode: string | null | undefined): string => (mode === 'observer' ? 'an observer' : `a ${mode}`);
 
 function findWriteProblem(member: MemberView, { leader }: Context): Problem | undefined {
   if (hasRoundTrip(member)) return undefined;
-  if (!member.roundTrip) return createProblem('no write through it was tried yet', 'nothing');
+  if (!member.roundTrip) return createProblem('zkd has not tried a write through it yet', 'nothing');
   const note = hasTimedOut(member) ? ' (timeout)' : '';
-  const cause = `it reports mode ${member.health.status?.mode}, but a write through it does not succeed${note}`;
+  const cause = `it reports mode ${member.health.status?.mode}, but a write through it failed${note}`;
   return findProblemInEvidence(member) ?? createProblem(cause, leader ? 'restart' : 'nothing');
 }

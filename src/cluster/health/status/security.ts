@@ -32,7 +32,7 @@ function removalWarning(cluster: string, { name, id, pendingMembers, unknownMemb
   const certificate = name === null ? `certificate ${id}` : `certificate of user ${name}`;
   const members = formatMemberIds([...pendingMembers, ...unknownMembers]);
   const list = cmd`zkd cluster user ls --cluster ${cluster}`;
-  return advice`the removed ${certificate} may still get in through ${members}: ${list}`;
+  return advice`The removed ${certificate} may still be accepted by ${members}: ${list}`;
 }
 
 /** Returns warnings about the security of the ensemble, each with a suggested fix. */
@@ -46,14 +46,15 @@ export async function securityWarnings(engine: Engine, view: EnsembleView): Prom
   const removals = userStates(view.observed, record.security, otherUsers).filter(isRemoval);
 
   const warnings: Advice[] = [];
-  if (securityOf(view) !== 'secure') warnings.push(advice`not secure yet, plain clients still get in: ${secure}`);
+  if (securityOf(view) !== 'secure')
+    warnings.push(advice`The ensemble is not secure yet, and still accepts clients without TLS: ${secure}`);
   if (outdatedIds.length > 0)
-    warnings.push(advice`a change of the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`);
+    warnings.push(advice`A change to the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`);
   warnings.push(...(await rotationWarnings(engine, view.observed)));
   warnings.push(...removals.map((removal) => removalWarning(name, removal)));
   for (const { id, health } of view.members) {
     if (health.expiresAt && isRenewalDue(health.expiresAt))
-      warnings.push(advice`the certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${up}`);
+      warnings.push(advice`The certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${up}`);
   }
   warnings.push(...renewalWarnings(name, record.security.users));
   warnings.push(...userExpiryWarnings(name, record.security.users));
@@ -66,11 +67,11 @@ function userExpiryWarnings(cluster: string, users: readonly User[]): Advice[] {
   const expiring = [...expiryByUser].filter(([, time]) => Date.parse(time) - Date.now() < USER_EXPIRY_WARNING_MS);
   return expiring.map(([user, time]) => {
     const renew = suggestRenewal(cluster, user, 'DIR');
-    return advice`the certificate of user ${user} ${describeExpiry(time)}: ${renew}`;
+    return advice`The certificate of user ${user} ${describeExpiry(time)}: ${renew}`;
   });
 }
 
 function describeExpiry(time: string): string {
-  const verb = Date.parse(time) < Date.now() ? 'has expired' : 'expires';
+  const verb = Date.parse(time) < Date.now() ? 'expired' : 'expires';
   return `${verb} on ${time.slice(0, 10)}`;
 }

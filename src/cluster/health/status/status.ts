@@ -44,7 +44,7 @@ export function withRenderedSuggestions(
 }
 
 /** The note for an unfinished restore, during which no other command can start the members. */
-const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was killed, run the same command again';
+const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was interrupted, run the same command again';
 
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
 export const readStatus = async (engine: Engine, name: string, serverProbe: ServerProbe): Promise<StatusResult> =>
@@ -160,7 +160,7 @@ function withRestoreNote(causes: readonly MemberCause[], { restore }: ObservedEn
 function withFault(causes: readonly MemberCause[], fault: Partition | undefined): readonly MemberCause[] {
   if (!fault) return causes;
   const effect = fault.kind === 'isolate' ? 'isolated' : 'cut off from clients';
-  const cause = `${effect} by the fault "${fault.kind}" until ${fault.until}`;
+  const cause = `it is ${effect} by the fault "${fault.kind}" until ${fault.until}`;
   return [
     ...fault.members.map((member) => ({ member, cause })),
     ...causes.filter(({ member }) => !fault.members.includes(member)),

@@ -86,7 +86,7 @@ export async function* watchStatus(
 async function withTimeout<T>(work: Promise<T>, timeoutMs: number, stopSignal: AbortSignal): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<never>((_, reject) => {
-    const message = `The engine has not answered for ${formatDurationMs(timeoutMs)}`;
+    const message = `The engine has not responded for ${formatDurationMs(timeoutMs)}`;
     timer = setTimeout(
       () => reject(new ZkdError('engine-unavailable', message, { details: { reason: 'unreachable' } })),
       timeoutMs,

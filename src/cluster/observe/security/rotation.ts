@@ -50,7 +50,7 @@ export function oldCaWarnings(name: string, security: Security, generation: numb
   const owners = `${pluralize(users.length, 'user')} ${users.join(', ')}`;
   const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
   return [
-    advice`the files of ${owners} keep working, but trust the old CA, so whoever has its key can pose as a member to these clients. Update the files and hand them out again: ${update}`,
+    advice`The files of ${owners} keep working, but trust the old CA, so anyone with its key can impersonate a member to these clients. Update the files and distribute them again: ${update}`,
   ];
 }
 
@@ -60,5 +60,5 @@ export async function rotationWarnings(engine: Engine, observed: ObservedEnsembl
   if (!(await isRotationUnfinished(engine, observed)))
     return oldCaWarnings(name, record.security, record.security.keys.generation);
   const finish = cmd`zkd cluster up ${name} --rotate-keys`;
-  return [advice`the rotation of the keys is not finished, so the old keys still give full access: ${finish}`];
+  return [advice`The key rotation is not finished, so the old keys still give full access: ${finish}`];
 }
