@@ -64,7 +64,7 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
   return [];
 }
 
-/** Returns whether the existing zoo.cfg stays, either because ZooKeeper has started with it or because it is correct. */
+/** Returns whether to keep the existing zoo.cfg, because ZooKeeper has started with it or it is correct. */
 function canKeepConfiguration(found: ConfigurationState, members: readonly DesiredMember[]): boolean {
   if (found.zooCfg === undefined) return false;
   // `hasBooted` is never true for a standalone server, which gets no dynamicConfigFile.

@@ -25,7 +25,7 @@ const DOCUMENT = {
 };
 
 describe('cluster env', () => {
-  it('prints what a shell can eval, and nothing else on stdout', async () => {
+  it('prints only shell exports on stdout', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:env', [], world);
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
     expect(stdout).toBe(`export ZKD_CONNECT='127.0.0.1:2181,127.0.0.1:2182'
@@ -35,18 +35,18 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
 `);
   });
 
-  it('prints the document of the contract with --json and with --format json', async () => {
+  it('prints the same document with --json and with --format json', async () => {
     expect((await runJson('cluster:env', ['zk'], world)).document).toEqual(DOCUMENT);
     expect(JSON.parse((await runCommand('cluster:env', ['--format', 'json'], world)).stdout)).toEqual(DOCUMENT);
   });
 
-  it('tells a person at a terminal about Java clients, on stderr', async () => {
+  it('prints a hint about Java clients on stderr of a terminal', async () => {
     const { stderr } = await runCommand('cluster:env', ['zk'], world, { tty: true });
     expect(stderr).toContain('ensembleTracker(false)');
     expect(stderr).toContain('eval "$(zkd cluster env zk)"');
   });
 
-  it('says nothing of hosts entries in a container where the names are true already', async () => {
+  it("does not mention hosts entries in a container that can resolve the members' names", async () => {
     world = createWorld();
     await world.runInContainer('job');
     await world.up({ explicitSettings: { size: 2, network: 'job' } });
@@ -56,7 +56,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
     expect(stderr).not.toContain('HOSTS_ENTRY');
   });
 
-  it('prints nothing that leads nowhere: exit 6 in both forms, with a command that mends it', async () => {
+  it('exits with 6 and suggests a fix if the members are unreachable', async () => {
     await world.runInContainer('bridge');
     const { stdout, stderr, exitCode } = await runCommand('cluster:env', ['zk'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 6 });
@@ -79,7 +79,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
   });
 
   it.each([{}, { GITHUB_ENV: '' }])(
-    'is exit 2 for github without GITHUB_ENV, before the engine is asked: %j',
+    'exits with 2 for --format github without GITHUB_ENV, before it contacts the engine: %j',
     async (env) => {
       expect(await runCommand('cluster:env', ['--format', 'github'], world, { env })).toMatchObject({
         exitCode: 2,
@@ -92,7 +92,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
     },
   );
 
-  it('is exit 3 for an ensemble that is not there', async () => {
+  it('exits with 3 if the ensemble does not exist', async () => {
     expect((await runCommand('cluster:env', ['other'], world)).exitCode).toBe(3);
   });
 });

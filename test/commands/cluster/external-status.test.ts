@@ -1,4 +1,4 @@
-/** `cluster status --connect` does not present what it has not learnt as a member. */
+/** `cluster status --connect` does not present guesses or balancers as members. */
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
@@ -33,11 +33,11 @@ describe('the status of external servers', () => {
   it('does not show a balancer as a member', async () => {
     const stdout = await status(`127.0.0.1:${BALANCER_PORT},${MEMBERS}`);
     expect(stdout).toMatch(/^- +balancer /m);
-    expect(stdout).not.toContain('guesses');
+    expect(stdout).not.toContain('guessed');
   });
 
-  it('says that the id of a server that does not answer is a guess', async () => {
-    expect(await status('127.0.0.1:2181,127.0.0.1:2199')).toMatch(/guesses .*: 127\.0\.0\.1:2199$/m);
+  it('warns that the id of an unresponsive server is a guess', async () => {
+    expect(await status('127.0.0.1:2181,127.0.0.1:2199')).toMatch(/guessed .*: 127\.0\.0\.1:2199$/m);
   });
 
   it('names a TLS port as the cause', async () => {

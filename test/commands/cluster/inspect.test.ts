@@ -33,7 +33,7 @@ describe('cluster inspect', () => {
     { size: 1, secure: true, tlsName: ['*.example.org', '::1'], alias: ['zk', 'zookeeper'] },
     { size: 1, javaOptions: '-Xlog:gc -Da=#b', set: { snapCount: '007', 'a.b': 'x: "y" # z', c: 'null', d: '~' } },
   ])(
-    'of %j prints a file that changes nothing, and that creates the same ensemble elsewhere',
+    'prints a file for %j that changes nothing, and that recreates the ensemble elsewhere',
     async (explicitSettings) => {
       const world = await worldWith(explicitSettings);
       const { stdout, stderr } = await inspect(world);

@@ -21,7 +21,7 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182
 `);
   });
 
-  it('prints the document of the contract', async () => {
+  it('prints the JSON document', async () => {
     const document = {
       clusters: [
         {
@@ -39,13 +39,13 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182
     expect(parse((await runCommand('cluster:ls', ['-o', 'yaml'], world)).stdout)).toEqual(document);
   });
 
-  it('prints one document only with --json, whatever form is asked for', async () => {
+  it('prints only the JSON document with --json, regardless of --output', async () => {
     for (const format of ['name', 'yaml', 'json', 'wide']) {
       expect((await runJson('cluster:ls', ['--output', format], world)).document).toHaveProperty('clusters');
     }
   });
 
-  it('prints bare names for pipes, and nothing where there are none', async () => {
+  it('prints only names with -o name, and nothing if there are no ensembles', async () => {
     await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     expect((await runCommand('cluster:ls', ['-o', 'name'], world)).stdout).toBe('dev\nzk\n');
     expect((await runCommand('cluster:ls', ['-o', 'name'], createWorld())).stdout).toBe('');
@@ -54,7 +54,7 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182
 });
 
 describe('cluster ps', () => {
-  it('lists the members as a table, and more of them when wide', async () => {
+  it('lists the members as a table, with more columns for -o wide', async () => {
     await world.engine.killContainer('zkd-zk-2', 'KILL');
     const { stdout, exitCode } = await runCommand('cluster:ps', [], world);
     expect(exitCode).toBe(0);
@@ -66,7 +66,7 @@ describe('cluster ps', () => {
     expect((await runCommand('cluster:ps', ['-o', 'name'], world)).stdout).toBe('zkd-zk-1\nzkd-zk-2\n');
   });
 
-  it('prints the document of the contract, and asks no server', async () => {
+  it('prints the JSON document without querying a server', async () => {
     world.zooKeeper.queries.length = 0;
     const { document } = await runJson('cluster:ps', ['zk'], world);
     expect(document).toMatchObject({
@@ -79,7 +79,7 @@ describe('cluster ps', () => {
     expect(parse((await runCommand('cluster:ps', ['-o', 'yaml'], world)).stdout)).toEqual(document);
   });
 
-  it('says that only the volumes are left', async () => {
+  it('reports that only the volumes are left', async () => {
     await world.down();
     const { stderr, stdout, exitCode } = await runCommand('cluster:ps', ['zk', '-o', 'name'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 0 });
@@ -87,7 +87,7 @@ describe('cluster ps', () => {
     expect((await runCommand('cluster:ps', ['zk', '--quiet'], world)).stderr).toBe('');
   });
 
-  it('is exit 3 for an ensemble that is not there', async () => {
+  it('exits with 3 if the ensemble does not exist', async () => {
     expect((await runJson('cluster:ps', ['other'], world)).exitCode).toBe(3);
   });
 });

@@ -23,7 +23,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 describe('cluster logs', () => {
-  it('prints each line with its member, by time, and nothing on stderr', async () => {
+  it('prints the lines sorted by time and prefixed with their member', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:logs', [], world);
     expect({ stdout, stderr, exitCode }).toEqual({
       stdout: 'member-2 | first\nmember-1 | second\n',
@@ -36,7 +36,7 @@ describe('cluster logs', () => {
     );
   });
 
-  it('prints one document a line with --json, failures included', async () => {
+  it('prints one document per line with --json, including errors', async () => {
     const { stdout, exitCode } = await runCommand('cluster:logs', ['--json'], world);
     const documents = stdout
       .trimEnd()
@@ -54,7 +54,7 @@ describe('cluster logs', () => {
     expect(JSON.parse(failed.stdout)).toMatchObject({ error: { code: 'not-found' } });
   });
 
-  it('has a colour per member on a terminal, and none under --no-color or --json', async () => {
+  it('gives each member a colour on a terminal, except with --no-color or --json', async () => {
     const escape = String.fromCharCode(27);
     const { stdout } = await runCommand('cluster:logs', [], world, { tty: true });
     const [second = '', first = ''] = stdout.split('\n').map((line) => line.slice(0, line.indexOf('m') + 1));
@@ -63,14 +63,14 @@ describe('cluster logs', () => {
     expect((await runCommand('cluster:logs', ['--json'], world, { tty: true })).stdout).not.toContain(escape);
   });
 
-  it('says so where there is no container to read from', async () => {
+  it('reports if there is no container to read from', async () => {
     await world.down();
     const { stdout, stderr, exitCode } = await runCommand('cluster:logs', ['zk'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 0 });
     expect(stderr).toContain('has no container');
   });
 
-  it('is exit 3 for an ensemble or a member that is not there', async () => {
+  it('exits with 3 if the ensemble or the member does not exist', async () => {
     expect((await runCommand('cluster:logs', ['other'], world)).exitCode).toBe(3);
     const { exitCode, stderr } = await runCommand('cluster:logs', ['zk', '--member', '3'], world);
     expect(exitCode).toBe(3);
@@ -79,7 +79,7 @@ describe('cluster logs', () => {
 });
 
 describe('cluster logs --follow', () => {
-  /** Follows until the words are out, then does something. */
+  /** Follows the logs, and calls `act` after the write with the number `when`. */
   const following = (argv: readonly string[], when: number, act: () => void) => {
     let writes = 0;
     const onWrite = (): boolean => {
@@ -90,7 +90,7 @@ describe('cluster logs --follow', () => {
     return runCommand('cluster:logs', ['zk', '--follow', ...argv], world, { onWrite });
   };
 
-  it('goes on until Ctrl-C: exit 130, without a word', async () => {
+  it('continues until Ctrl-C, and then exits silently with 130', async () => {
     const run = await following([], 1, () => {
       world.engine.log('zkd-zk-1', 'third');
       setTimeout(() => deliver('SIGINT'), 400);
@@ -102,7 +102,7 @@ describe('cluster logs --follow', () => {
     });
   });
 
-  it('ends with its failure as the last document with --json', async () => {
+  it('prints the error as the last document with --json', async () => {
     const run = await following(['--json'], 1, () => deliver('SIGTERM'));
     expect(run.exitCode).toBe(143);
     expect(JSON.parse(run.stdout.trimEnd().split('\n').at(-1) ?? '')).toMatchObject({
@@ -110,14 +110,14 @@ describe('cluster logs --follow', () => {
     });
   });
 
-  it('ends well when its reader goes away', async () => {
+  it('exits with 0 when stdout is closed', async () => {
     const run = await runCommand('cluster:logs', ['zk', '--follow'], world, { onWrite: () => false });
     expect(run).toMatchObject({ exitCode: 0, stderr: '' });
   });
 });
 
 describe('cluster logs --export', () => {
-  it('writes a folder and tells what is in it', async () => {
+  it('writes a folder and reports its content', async () => {
     const dir = join(folder, 'bundle');
     const { document, exitCode } = await runJson('cluster:logs', ['zk', '--export', dir], world);
     expect(exitCode).toBe(0);
@@ -132,14 +132,14 @@ describe('cluster logs --export', () => {
     expect(await readFile(join(dir, 'member-2', 'log.txt'), 'utf8')).toContain('first');
   });
 
-  it('is a success of which the gaps are told where members are dead', async () => {
+  it('succeeds and reports the missing files if a member is down', async () => {
     await world.engine.killContainer('zkd-zk-1', 'KILL');
     const { exitCode, stderr } = await runCommand('cluster:logs', ['zk', '--export', join(folder, 'bundle')], world);
     expect(exitCode).toBe(0);
-    expect(stderr).toContain('member-1/srvr.txt is missing: not asked: its container is exited');
+    expect(stderr).toContain('member-1/srvr.txt is missing: not queried: its container is exited');
   });
 
-  it('is exit 4 for a folder of somebody else', async () => {
+  it('exits with 4 if the folder contains other files', async () => {
     await writeFile(join(folder, 'mine'), '');
     expect(await runJson('cluster:logs', ['zk', '--export', folder], world)).toMatchObject({
       exitCode: 4,

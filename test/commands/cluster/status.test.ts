@@ -12,14 +12,14 @@ beforeEach(async () => {
 });
 
 describe('cluster status', () => {
-  it('is exit 0 and a table where all is well', async () => {
+  it('prints a table and exits with 0 if all members are healthy', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:status', [], world);
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
     expect(stdout).toMatch(/^zk: healthy, leader 3, epoch 1, zookeeper:3\.9\n\nID +ROLE +STATE +MODE /);
     expect(stdout.trim().split('\n')).toHaveLength(6);
   });
 
-  it('is exit 10 and names the cause where it is not, and what to do next', async () => {
+  it('exits with 10 and prints the cause and the fix if a member is unhealthy', async () => {
     await world.engine.killContainer('zkd-zk-1', 'KILL');
     const { stdout, stderr, exitCode } = await runCommand('cluster:status', ['zk'], world);
     expect(exitCode).toBe(10);
@@ -29,27 +29,27 @@ describe('cluster status', () => {
     expect((await runCommand('cluster:status', ['zk', '--quiet'], world)).stderr).toBe('');
   });
 
-  it('prints the document of the contract, healthy or not', async () => {
-    const well = await runJson('cluster:status', [], world);
-    expect(well).toMatchObject({
+  it('prints the JSON document for a healthy and an unhealthy ensemble', async () => {
+    const healthy = await runJson('cluster:status', [], world);
+    expect(healthy).toMatchObject({
       exitCode: 0,
       document: { healthy: true, causes: [], cluster: { leader: 3, epoch: 1 } },
     });
     await world.engine.pauseContainer('zkd-zk-2');
-    const ill = await runJson('cluster:status', [], world);
-    expect(ill).toMatchObject({
+    const unhealthy = await runJson('cluster:status', [], world);
+    expect(unhealthy).toMatchObject({
       exitCode: 10,
       stderr: '',
       document: {
         healthy: false,
-        causes: [{ member: 2, cause: 'paused' }],
-        cluster: { members: [{}, { error: 'paused', mode: null }, {}] },
+        causes: [{ member: 2, cause: 'its container is paused' }],
+        cluster: { members: [{}, { error: 'its container is paused', mode: null }, {}] },
       },
     });
-    expect(Object.keys(ill.document)).toEqual(['cluster', 'healthy', 'causes', 'suggestions']);
+    expect(Object.keys(unhealthy.document)).toEqual(['cluster', 'healthy', 'causes', 'suggestions']);
   });
 
-  it('is exit 3 for an ensemble that is not there', async () => {
+  it('exits with 3 if the ensemble does not exist', async () => {
     expect(await runCommand('cluster:status', ['other'], world)).toMatchObject({ exitCode: 3, stdout: '' });
     expect(await runJson('cluster:status', ['--cluster', 'other'], world)).toMatchObject({
       exitCode: 3,
@@ -57,7 +57,7 @@ describe('cluster status', () => {
     });
   });
 
-  it('is exit 2 with several ensembles and none named, listing them', async () => {
+  it('exits with 2 and lists the ensembles if there are several and none is specified', async () => {
     await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     const { exitCode, stderr } = await runCommand('cluster:status', [], world);
     expect(exitCode).toBe(2);

@@ -7,7 +7,7 @@ import { createWorld } from '../../support/worlds/ensemble-world.js';
 
 /** What members 1 and 2 of a real ensemble logged after their leader was killed, with the prefixes of kubectl. */
 const FAILOVER = readFileSync(new URL('../../support/saved-logs/failover.txt', import.meta.url), 'utf8');
-const ELECTION = /1 +votes for member 2 in round 2: same epoch and zxid.*2 +epoch 2 begins, with members 1, 2/s;
+const ELECTION = /1 +votes for member 2 in round 2: same epoch and zxid.*2 +epoch 2 starts, with members 1, 2/s;
 const fileOf = useFolder();
 
 const trace = (input: string, ...argv: string[]) =>
@@ -24,9 +24,9 @@ describe('cluster trace --log', () => {
   it('finds the ids of the pods without an engine, and names the member whose log is missing', async () => {
     const { exitCode, stdout, stderr, openings } = await trace(FAILOVER);
     expect({ exitCode, openings }).toEqual({ exitCode: 0, openings: [] });
-    expect(stdout).toMatch(/ 1 +its log begins: zk-0\/zookeeper/);
+    expect(stdout).toMatch(/ 1 +its log starts: zk-0\/zookeeper/);
     expect(stdout).toMatch(ELECTION);
-    expect(stderr).toContain('there is no log of member 3');
+    expect(stderr).toContain('No log of member 3');
     expect(stderr).toContain('clocks');
     expect(stderr).not.toContain('time zone');
   });
@@ -49,7 +49,7 @@ describe('cluster trace --log', () => {
   });
 
   it.each([
-    ['the log of another program', 'GET / 200\n', [], 'has no line of a ZooKeeper server'],
+    ['the log of another program', 'GET / 200\n', [], 'contains no lines from a ZooKeeper server'],
     ['logs that were joined without prefixes', withoutPrefixes(FAILOVER), [], 'mixes the lines of members 1, 2'],
     [
       'a log without an id',

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 
 describe('cluster wait', () => {
-  it('waits for ready where nothing is said, and prints the document of the contract', async () => {
+  it('waits for "ready" by default, and prints the JSON document', async () => {
     expect(await runCommand('cluster:wait', ['zk'], world)).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(/^zk: ready after \d+ ms\n$/) as string,
@@ -25,7 +25,7 @@ describe('cluster wait', () => {
     });
   });
 
-  it('takes the state from its variable, and no other than there are', async () => {
+  it('reads the state from ZKD_FOR, and rejects unknown states', async () => {
     await world.stop();
     expect((await runJson('cluster:wait', ['zk'], world, { env: { ZKD_FOR: 'stopped' } })).document).toMatchObject({
       for: 'stopped',
@@ -33,7 +33,7 @@ describe('cluster wait', () => {
     expect((await runCommand('cluster:wait', ['zk', '--for', 'asleep'], world)).exitCode).toBe(2);
   });
 
-  it('is exit 7 with the causes when the time is up', async () => {
+  it('exits with 7 and reports the causes after the timeout', async () => {
     expect(await runJson('cluster:wait', ['zk', '--for', 'stopped', '--timeout', '50ms'], world)).toMatchObject({
       exitCode: 7,
       document: {
@@ -50,7 +50,7 @@ describe('cluster wait', () => {
     expect(stderr).toContain('Try:   zkd cluster start zk');
   });
 
-  it('is exit 3 for what is not there, and exit 0 where that is what is waited for', async () => {
+  it('exits with 3 for a missing ensemble, but with 0 for --for gone', async () => {
     expect((await runCommand('cluster:wait', ['other'], world)).exitCode).toBe(3);
     expect((await runCommand('cluster:wait', ['other', '--for', 'stopped'], world)).exitCode).toBe(3);
     expect((await runJson('cluster:wait', ['other', '--for', 'gone'], world)).document).toMatchObject({
@@ -68,7 +68,7 @@ describe.each([
     ['cluster:wait', ['zk', '--for', 'stopped']],
     ['cluster:wait', ['zk', '--for', 'ready']],
     ['cluster:start', ['zk']],
-  ])(`ends %s %j with exit ${exitCode}`, async (id, argv) => {
+  ])(`ends %s %j with exit code ${exitCode}`, async (id, argv) => {
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const before = new Set<unknown>(process.listeners(signal));
     const deliver = (): void => {

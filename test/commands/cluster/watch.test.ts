@@ -20,8 +20,8 @@ interface SoFar {
 }
 
 /**
- * Watches; each step waits until what was written so far is as it says, and then does something. The last one ends the
- * watch with a signal.
+ * Runs a watch. Each step waits until the output matches its predicate, and then runs its action. After the last step,
+ * the watch gets the signal.
  */
 async function watchThrough(
   signal: NodeJS.Signals,
@@ -45,7 +45,7 @@ async function watchThrough(
 }
 
 const nothing = (): void => undefined;
-/** So many whole lines, or tables, or frames. */
+/** These predicates wait for a number of complete lines, tables or frames. */
 const lines =
   (count: number) =>
   ({ stdout }: SoFar) =>
@@ -66,7 +66,7 @@ const linesOf = ({ stdout }: RunResult) =>
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 
 describe('cluster status --watch --json', () => {
-  it('is a document a line, at the start and at a change, and one for its end', async () => {
+  it('prints one line at the start, one for each change and one at the end', async () => {
     const result = await watchThrough(
       'SIGINT',
       [...WATCH, '--json'],
@@ -79,20 +79,20 @@ describe('cluster status --watch --json', () => {
     expect(more).toEqual([]);
     expect(Object.keys(first ?? {})).toEqual(['time', 'cluster', 'healthy', 'causes', 'suggestions']);
     expect(first).toMatchObject({ healthy: true, cluster: { leader: 3 } });
-    expect(second).toMatchObject({ healthy: false, causes: [{ member: 2, cause: 'paused' }] });
+    expect(second).toMatchObject({ healthy: false, causes: [{ member: 2, cause: 'its container is paused' }] });
     expect(last).toMatchObject({ error: { code: 'interrupted', exitCode: 130 } });
     expect(result).toMatchObject({ exitCode: 130, stderr: '' });
   });
 
-  it('ends with exit 143 at SIGTERM, and frees the signals', async () => {
-    // Those of the test before go a turn later.
+  it('exits with 143 on SIGTERM, and removes its signal listeners', async () => {
+    // The listeners of the previous test are removed in the next turn of the event loop.
     await new Promise((resolve) => setImmediate(resolve));
     const before = process.listenerCount('SIGTERM');
     expect((await watchThrough('SIGTERM', [...WATCH, '--json'], [[lines(1), nothing]])).exitCode).toBe(143);
     await expect.poll(() => process.listenerCount('SIGTERM'), { timeout: 10_000 }).toBe(before);
   });
 
-  it('ends with exit 3 when the ensemble is gone', async () => {
+  it('exits with 3 when the ensemble is removed', async () => {
     const result = await watchThrough(
       'SIGINT',
       [...WATCH, '--json'],
@@ -105,7 +105,7 @@ describe('cluster status --watch --json', () => {
     expect(linesOf(result).at(-1)).toMatchObject({ error: { code: 'not-found', details: { cluster: 'zk' } } });
   });
 
-  it('is one line also where there is nothing to watch', async () => {
+  it('prints an error on a single line too', async () => {
     const { stdout, exitCode } = await runCommand('cluster:status', ['other', '--watch', '--json'], world);
     expect(exitCode).toBe(3);
     expect(stdout.trimEnd().split('\n')).toHaveLength(1);
@@ -114,7 +114,7 @@ describe('cluster status --watch --json', () => {
     expect(linesOf(wrong)).toEqual([{ error: expect.objectContaining({ code: 'usage' }) as object }]);
   });
 
-  it('ends by itself, and well, when nobody reads any more', async () => {
+  it('exits with 0 when stdout is closed', async () => {
     const result = await runCommand('cluster:status', [...WATCH, '--json'], world, { readerLeavesAfter: 1 });
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     expect(linesOf(result)).toHaveLength(1);
@@ -122,22 +122,24 @@ describe('cluster status --watch --json', () => {
 });
 
 describe('cluster status --watch', () => {
-  it('writes a table at the start and at every change where stdout is no terminal', async () => {
+  it('prints a table at the start and on every change if stdout is not a terminal', async () => {
     const { stdout, stderr, exitCode } = await watchThrough('SIGINT', WATCH, [
       [tables(1), () => world.engine.pauseContainer('zkd-zk-2')],
       [tables(2), nothing],
     ]);
-    expect(stdout).toMatch(/^\d{4}-\S+Z\nzk: healthy, [^]*\n\n\d{4}-\S+Z\nzk: unhealthy, [^]*member 2: paused\n$/);
+    expect(stdout).toMatch(
+      /^\d{4}-\S+Z\nzk: healthy, [^]*\n\n\d{4}-\S+Z\nzk: unhealthy, [^]*member 2: its container is paused\n$/,
+    );
     expect(stdout.match(/^ID /gm)).toHaveLength(2);
     expect(stderr).toBe('');
     expect(exitCode).toBe(130);
   });
 
-  it('says once on stderr that the engine went away, and that it is back, and goes on', async () => {
+  it('continues during an engine outage, and reports its start and end once on stderr', async () => {
     const lost = () =>
       new ZkdError('engine-unavailable', 'Engine does not answer', { details: { reason: 'unreachable' } });
     const goAway = (): void => {
-      for (let look = 1; look <= 2; look += 1) world.engine.failNext('listVolumes', lost());
+      for (let poll = 1; poll <= 2; poll += 1) world.engine.failNext('listVolumes', lost());
     };
     const { stderr, stdout, exitCode } = await watchThrough('SIGINT', WATCH, [
       [tables(1), goAway],
@@ -150,7 +152,7 @@ describe('cluster status --watch', () => {
     expect(exitCode).toBe(130);
   });
 
-  it('ends by itself when nobody reads any more', async () => {
+  it('exits with 0 when stdout is closed', async () => {
     expect(await runCommand('cluster:status', WATCH, world, { readerLeavesAfter: 1 })).toMatchObject({
       exitCode: 0,
       stderr: '',
@@ -167,7 +169,7 @@ describe('cluster status --watch', () => {
     expect(exitCode).toBe(130);
   });
 
-  it('takes no pause below 100 ms, takes it from a variable too, and ends in the middle of a long one', async () => {
+  it('rejects an interval below 100 ms, reads ZKD_INTERVAL, and can be interrupted during a long pause', async () => {
     expect((await runCommand('cluster:status', ['zk', '--watch', '--interval', '99ms'], world)).exitCode).toBe(2);
     expect(
       (await runCommand('cluster:status', ['zk', '--watch'], world, { env: { ZKD_INTERVAL: 'soon' } })).exitCode,
@@ -177,7 +179,7 @@ describe('cluster status --watch', () => {
     expect(performance.now() - startedAt).toBeLessThan(5000);
   });
 
-  it('has no variable: a plain status looks once', async () => {
+  it('ignores ZKD_WATCH, so that a plain status checks once', async () => {
     expect((await runCommand('cluster:status', ['zk'], world, { env: { ZKD_WATCH: '1' } })).exitCode).toBe(0);
   });
 });

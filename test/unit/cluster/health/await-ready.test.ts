@@ -24,28 +24,28 @@ const wait = async ({ engine, zooKeeper }: World, options: Partial<AwaitOptions>
   });
 
 describe('waiting for an ensemble', () => {
-  it('ends at once where it is ready', async () => {
+  it('returns immediately if the ensemble is ready', async () => {
     expect(await wait(await upWorld(), { timeoutMs: 0 })).toMatchObject({
       outcome: 'ready',
       readiness: { ready: true },
     });
   });
 
-  it('ends when it becomes ready, having told now and then what it waits for', async () => {
+  it('reports the causes until the ensemble becomes ready', async () => {
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     setTimeout(() => world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined), 1300);
-    const told: string[] = [];
+    const reported: string[] = [];
     const { outcome } = await wait(world, {
       timeoutMs: 5000,
-      onWait: ({ causes }) => told.push(causes.map(({ member }) => member).join()),
+      onWait: ({ causes }) => reported.push(causes.map(({ member }) => member).join()),
     });
     expect(outcome).toBe('ready');
-    expect(told.length).toBeGreaterThan(0);
-    expect(told.every((members) => members.split(',').includes('1'))).toBe(true);
+    expect(reported.length).toBeGreaterThan(0);
+    expect(reported.every((members) => members.split(',').includes('1'))).toBe(true);
   });
 
-  it('ends with the time, with evidence of those that are not well only', async () => {
+  it('times out with evidence for only the unhealthy members', async () => {
     const world = await upWorld();
     world.engine.log('zkd-zk-2', 'No space left on device');
     world.engine.log('zkd-zk-1', 'all is well');
@@ -60,7 +60,7 @@ describe('waiting for an ensemble', () => {
     ]);
   });
 
-  it('ends early where a member has ended for good', async () => {
+  it('gives up early if a member has exited', async () => {
     const world = await upWorld();
     setTimeout(
       () =>
@@ -73,7 +73,7 @@ describe('waiting for an ensemble', () => {
     expect(performance.now() - startedAt).toBeLessThan(5000);
   });
 
-  it('ends early where a crash loop goes on, not for what crashed before', async () => {
+  it('gives up early if a crash loop continues, but not because of earlier crashes', async () => {
     const world = await upWorld();
     const member = world.engine.container('zkd-zk-1');
     const hasCrashed = (times: number): void =>
@@ -89,24 +89,24 @@ describe('waiting for an ensemble', () => {
     expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('ready');
   });
 
-  it('counts only the members it is told', async () => {
+  it('counts only the selected members', async () => {
     const world = await upWorld();
     await world.engine.killContainer('zkd-zk-1', 'KILL');
     expect((await wait(world, { only: [2, 3] })).outcome).toBe('ready');
     expect((await wait(world, { only: [1, 2] })).outcome).not.toBe('ready');
   });
 
-  it('judges them in view of all: with no quorum they are not in sync, and the cause says so', async () => {
+  it('evaluates the selected members in the context of all, and reports a missing quorum', async () => {
     const world = await upWorld();
     await world.stop({ members: [2, 3], force: true });
     const { outcome, readiness } = await wait(world, { only: [1] });
     expect({ outcome, causes: readiness.causes }).toEqual({
       outcome: 'timeout',
-      causes: [{ member: 1, cause: 'no quorum: 1 of 3 voting members run, 2 are needed' }],
+      causes: [{ member: 1, cause: 'no quorum: 1 of 3 voting members are running, but 2 are needed' }],
     });
   });
 
-  it('waits for members that do not run only where it is told to', async () => {
+  it('waits for stopped members only with untilStarted', async () => {
     const world = await upWorld();
     await world.stop();
     expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
@@ -115,18 +115,18 @@ describe('waiting for an ensemble', () => {
     expect((await waiting).outcome).toBe('ready');
   });
 
-  it('rejects with an interruption', async () => {
+  it('rejects if it is interrupted', async () => {
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     await expect(wait(world, { signal: AbortSignal.abort(new Error('interrupted')) })).rejects.toThrow('interrupted');
   });
 
-  it('does not ask the engine at every look', async () => {
+  it('does not query the engine on every poll', async () => {
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     await wait(world, { timeoutMs: 400 });
-    const looks = world.zooKeeper.queries.filter((question) => question.startsWith('srvr')).length / 3;
+    const polls = world.zooKeeper.queries.filter((query) => query.startsWith('srvr')).length / 3;
     const listings = world.engine.calls.filter(({ method }) => method === 'listContainers').length;
-    expect(looks).toBeGreaterThan(listings);
+    expect(polls).toBeGreaterThan(listings);
   });
 });

@@ -1,4 +1,4 @@
-/** Records of members that do not say the same as the servers' own list. */
+/** Records whose members differ from the servers' own list. */
 import { beforeEach, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -34,12 +34,9 @@ it('members that have left do not come back when all unused volumes are removed'
   await expectThreeMembers();
 });
 
-it.each([undefined, 3])(
-  'servers that are listed and do not exist are removed by an up with the size %s',
-  async (size) => {
-    const line = 'server.9=zkd-zk-9:2888:3888:participant;zkd-zk-9:2189';
-    await world.engine.exec('zkd-zk-1', { command: ['zkCli.sh'], stdin: `reconfig -add ${line}\n` });
-    await world.up({ ...TIMEOUT, yes: false, explicitSettings: size === undefined ? {} : { size } });
-    await expectThreeMembers();
-  },
-);
+it.each([undefined, 3])('up with size %s removes servers that are listed but do not exist', async (size) => {
+  const line = 'server.9=zkd-zk-9:2888:3888:participant;zkd-zk-9:2189';
+  await world.engine.exec('zkd-zk-1', { command: ['zkCli.sh'], stdin: `reconfig -add ${line}\n` });
+  await world.up({ ...TIMEOUT, yes: false, explicitSettings: size === undefined ? {} : { size } });
+  await expectThreeMembers();
+});

@@ -6,7 +6,7 @@ import { useQuickTime } from '../../../support/run/quick-time.js';
 useFakeHostPorts();
 useQuickTime();
 
-/** Member 3 has led and was stopped; the others elect a leader for so long. */
+/** Returns an ensemble whose leader, member 3, was stopped. The election of the others takes `electionMs`. */
 async function electingWorld(electionMs: number): Promise<World> {
   const world = createWorld();
   await world.up();
@@ -29,7 +29,7 @@ it('a member is not restarted during an election that keeps the quorum', async (
   await expect(world.restart({ members: [1] })).rejects.toMatchObject({ code: 'refused' });
 });
 
-it('a member can be stopped where an election does not end: there is no quorum to lose', async () => {
+it('a member can be stopped if an election does not end, because there is no quorum to lose', async () => {
   const world = await electingWorld(60_000);
   const startedAt = performance.now();
   await world.stop({ members: [1] });

@@ -19,11 +19,11 @@ const warningsOf = (name: string): LogInput[] =>
   readSample(name).filter(({ line }) => !/ - INFO |^Using config/.test(line));
 
 describe('the log that a real server wrote', () => {
-  it.each(listSamples())('gives the finding of its name: %s', (name) => {
+  it.each(listSamples())('yields the finding that the sample is named after: %s', (name) => {
     expect(kindsOf(readSample(name))[0]).toBe(expectedKind(name));
   });
 
-  it.each(listSamples())('gives the same finding in the layout of Kafka and Confluent: %s', (name) => {
+  it.each(listSamples())('yields the same finding in the layout of Kafka and Confluent: %s', (name) => {
     const lines = readSample(name).map(({ line, time }) => ({
       line: line.replace(/^(\S+ \S+) \[myid:\d*\] - (\w+) +\[.*?@\d+\] - (.*)/, '[$1] $2 $3 (org.apache.zookeeper.X)'),
       time,
@@ -31,7 +31,7 @@ describe('the log that a real server wrote', () => {
     expect(kindsOf(lines)[0]).toBe(expectedKind(name));
   });
 
-  it('exists for every pattern of a message of ZooKeeper', () => {
+  it('exists as a sample for every pattern of a ZooKeeper message', () => {
     const samples = listSamples().map((name) => ({ name, entries: splitEntries(readSample(name)) }));
     const untested = LOG_PATTERNS.filter(
       ({ kind, regex }) =>
@@ -57,13 +57,13 @@ describe('the log that a real server wrote', () => {
     ['request-too-large', /client at 127\.0\.0\.1 for a request of 2000000 bytes/, /jute\.maxbuffer=2097152/],
     ['request-too-large.netty', /client at 127\.0\.0\.1 for a request of 2000000 bytes/, /jute\.maxbuffer=2097152/],
     ['authentication.sasl', /client at 127\.0\.0\.1 /, /JAAS/],
-    ['connection-limit', /from 127\.0\.0\.1, which had the 3 /, /maxClientCnxns=6/],
+    ['connection-limit', /from 127\.0\.0\.1, which had reached the limit of 3 /, /maxClientCnxns=6/],
     ['quorum-tls', /member 2 at 127\.0\.0\.1:3882/, /trustStore/],
-    ['data-damaged.header', /shorter than its header$/, /less than 16 bytes/],
+    ['data-damaged.header', /shorter than its header$/, /smaller than 16 bytes/],
     ['client-tls.expired', /its certificate because it has expired/, /restart the server/],
     ['client-tls.plain', /without TLS$/, /client\.secure/],
-    ['exception', /"java\.lang\.ClassCastException: /, /Read its log/],
-  ])('gives the evidence and a fix: %s', (name, cause, fix) => {
+    ['exception', /"java\.lang\.ClassCastException: /, /Read the server log/],
+  ])('yields the evidence and a fix: %s', (name, cause, fix) => {
     const [finding] = analyzeLog(readSample(name)).findings;
     expect(finding?.cause).toMatch(cause);
     expect(finding?.fix.general).toMatch(fix);
@@ -123,7 +123,7 @@ describe('an old line', () => {
     expect(kindsOf(readSample('id-not-listed'), { nowMs: Date.parse('2100-01-01') })).toEqual(['id-not-listed']);
   });
 
-  it('counts in a crash loop whose next start has only begun', () => {
+  it('counts in a crash loop whose next run has just started', () => {
     const lines = [...readSample('myid-missing'), ...linesOf('Using config: /conf/zoo.cfg')];
     expect(kindsOf(lines, { state: 'not-serving' })).toEqual(['myid-missing']);
   });
@@ -151,10 +151,10 @@ describe('a server that serves', () => {
     expect(kindsOf(timeline([0, STARTED], [10, failures], [70, failures]))).toContain('unresolved-name');
   });
 
-  it('reports a client that is slightly ahead only if it keeps being refused', () => {
-    const refusal = readSample('client-ahead').map(({ line }) => ({ line: line.replace('zxid 0x1000', 'zxid 0x9') }));
-    expect(kindsOf(refusal)).toEqual([]);
-    expect(kindsOf([...refusal, ...refusal, ...refusal])).toEqual(['client-ahead']);
+  it('reports a client that is slightly ahead only if it is rejected repeatedly', () => {
+    const rejection = readSample('client-ahead').map(({ line }) => ({ line: line.replace('zxid 0x1000', 'zxid 0x9') }));
+    expect(kindsOf(rejection)).toEqual([]);
+    expect(kindsOf([...rejection, ...rejection, ...rejection])).toEqual(['client-ahead']);
   });
 });
 

@@ -12,7 +12,7 @@ import { createWorld, TEST_IMAGE, type World } from '../../../support/worlds/ens
 useFakeHostPorts();
 useQuickTime();
 
-describe('the learners beyond a list of three voters and an observer', () => {
+describe('unlisted learners in an ensemble of three voters and an observer', () => {
   const servers = new Map(
     ['participant', 'participant', 'participant', 'observer'].map((role, index) => [
       index + 1,
@@ -40,15 +40,15 @@ async function upWorld(explicitSettings: ExplicitSettings = {}): Promise<World> 
   return world;
 }
 
-/** Lets the leader count non-voting followers. */
+/** Returns a probe whose leader reports this number of non-voting followers. */
 const withNonVoting = ({ zooKeeper }: World, count: () => number): ServerProbe =>
   zooKeeper.probeWith(async (address, word, options) => {
     const answer = await zooKeeper.probe(address, word, options);
     return answer.includes('zk_synced_followers') ? `${answer}zk_synced_non_voting_followers\t${count()}\n` : answer;
   });
 
-const warningsOf = async ({ engine }: World, ask: ServerProbe): Promise<string[]> =>
-  ((await checkStatus(engine, 'zk', ask)).status.warnings ?? []).map(String);
+const warningsOf = async ({ engine }: World, serverProbe: ServerProbe): Promise<string[]> =>
+  ((await checkStatus(engine, 'zk', serverProbe)).status.warnings ?? []).map(String);
 
 /** A line of /proc/net/tcp6 for a connection to port 2888. */
 function connectionFrom(address: string): string {
@@ -69,7 +69,7 @@ async function worldWithOldServer(): Promise<World> {
 }
 
 describe('a follower that is not a member', () => {
-  it('is a warning with its id and container, and the ensemble stays healthy', async () => {
+  it('causes a warning with its id and container, and the ensemble stays healthy', async () => {
     const world = await worldWithOldServer();
     const address = await addressOf(world, 'old');
     const logOf = (port: number, text: string): string => `[LearnerHandler-/${address}:${port}:o.a.z.s.q] - ${text}`;
@@ -118,7 +118,7 @@ describe('a follower that is not a member', () => {
     ).toEqual([expect.stringMatching(/: zkd cluster up zk --rotate-keys$/)]);
   });
 
-  it('is not reported if it is gone a moment later', async () => {
+  it('is not reported if it is gone at the second reading', async () => {
     const world = await upWorld();
     const counts = [1];
     expect(
@@ -131,18 +131,18 @@ describe('a follower that is not a member', () => {
 
   it('is not identified again by a watch', async () => {
     const world = await upWorld();
-    const ask = withNonVoting(world, () => 1);
-    const first = await checkStatus(world.engine, 'zk', ask);
+    const serverProbe = withNonVoting(world, () => 1);
+    const first = await checkStatus(world.engine, 'zk', serverProbe);
     world.engine.calls.length = 0;
-    const second = await checkStatus(world.engine, 'zk', ask, first.view);
+    const second = await checkStatus(world.engine, 'zk', serverProbe, first.view);
     expect(second.status.warnings).toEqual(first.status.warnings);
     expect(world.engine.calls.filter(({ method }) => method === 'exec')).toEqual([]);
   });
 });
 
-it('a member that follows before it is listed, or after it was removed from the list, is no non-member', async () => {
+it('a joining or leaving member is not reported as a non-member', async () => {
   const seen: string[] = [];
-  let nonVotingLooks = 0;
+  let nonVotingChecks = 0;
   const countNonVoting = async (): Promise<number> => {
     const { view, status } = await checkStatus(world.engine, 'zk', world.zooKeeper.probe);
     const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
@@ -154,7 +154,7 @@ it('a member that follows before it is listed, or after it was removed from the 
     interceptEngine(engine, async ({ method }) => {
       if (!isResizing || !['exec', 'stopContainer'].includes(method)) return;
       const count = await countNonVoting();
-      if (count > 0) nonVotingLooks += 1;
+      if (count > 0) nonVotingChecks += 1;
       seen.push(
         ...(await warningsOf(
           world,
@@ -166,9 +166,9 @@ it('a member that follows before it is listed, or after it was removed from the 
   await world.up();
   isResizing = true;
   for (const size of [5, 3]) {
-    nonVotingLooks = 0;
+    nonVotingChecks = 0;
     await world.up({ explicitSettings: { size }, yes: true, timeoutMs: 60_000 });
-    expect(nonVotingLooks).toBeGreaterThan(0);
+    expect(nonVotingChecks).toBeGreaterThan(0);
   }
   expect(seen).toEqual([]);
 });

@@ -11,7 +11,7 @@ useFakeHostPorts();
 const MEBIBYTE = 1024 ** 2;
 
 /** Creates an ensemble with a large heap as earlier releases did. */
-async function earlierEnsemble(given: ExplicitSettings = {}): Promise<World> {
+async function earlierEnsemble(overrides: ExplicitSettings = {}): Promise<World> {
   let isEarlierRelease = true;
   const world = createWorld((engine) =>
     interceptEngine(engine, ({ method, args: [spec] }) => {
@@ -19,7 +19,7 @@ async function earlierEnsemble(given: ExplicitSettings = {}): Promise<World> {
         Reflect.deleteProperty((spec as ContainerSpec).env ?? {}, 'JMXDISABLE');
     }),
   );
-  await world.up({ explicitSettings: { heapBytes: 2048 * MEBIBYTE, ...given }, timeoutMs: 10_000 });
+  await world.up({ explicitSettings: { heapBytes: 2048 * MEBIBYTE, ...overrides }, timeoutMs: 10_000 });
   isEarlierRelease = false;
   world.progressLines.length = 0;
   return world;
@@ -39,7 +39,7 @@ describe('members with the JMX port of an earlier release', () => {
     expect(await warningsOf(world)).toEqual([expect.stringMatching(WARNING)]);
   });
 
-  it('keep it after a restart, and lose it with the suggested change', async () => {
+  it('keep the port after a restart, and close it with the suggested change', async () => {
     const world = await earlierEnsemble();
     await world.restart();
     expect(await warningsOf(world)).toHaveLength(1);
@@ -48,14 +48,14 @@ describe('members with the JMX port of an earlier release', () => {
     expect(await warningsOf(world)).toEqual([]);
   });
 
-  it('lose it in a rotation of the keys, which therefore does not warn', async () => {
+  it('close the port in a key rotation, which therefore does not warn', async () => {
     const world = await earlierEnsemble({ secure: true });
     await world.up({ rotateKeys: true, yes: true, timeoutMs: 10_000 });
     expect(jmxLines(world)).toEqual([]);
     expect(await warningsOf(world)).toEqual([]);
   });
 
-  it('are named without those that have joined since', async () => {
+  it('are reported without the members that joined later', async () => {
     const world = await earlierEnsemble();
     await world.up({ explicitSettings: { size: 5 }, yes: true });
     expect(await warningsOf(world)).toEqual([expect.stringMatching(WARNING)]);

@@ -51,15 +51,15 @@ describe('the files of a running server', () => {
     ['are as recorded', { logs: ['log.100000001'] }, []],
     ['were purged', { snapshot: 'snapshot.200000007', logs: ['log.200000001'] }, []],
     ['are a snapshot from the leader', { snapshot: 'snapshot.200000000' }, []],
-    ['miss an earlier log', { logs: ['log.200000001'] }, ['log.100000001']],
-    ['miss the open log', { logs: ['log.100000001'], deletedLogs: ['log.200000001'] }, ['log.200000001']],
-    ['miss all snapshots', { snapshot: null, logs: ['log.100000001'] }, ['all snapshots']],
+    ['are missing an earlier log', { logs: ['log.200000001'] }, ['log.100000001']],
+    ['are missing the open log', { logs: ['log.100000001'], deletedLogs: ['log.200000001'] }, ['log.200000001']],
+    ['are missing all snapshots', { snapshot: null, logs: ['log.100000001'] }, ['all snapshots']],
     [
       'have a gap after the snapshot',
       { snapshot: 'snapshot.100000007', logs: ['log.100000009'] },
       ['the logs before log.100000009'],
     ],
-  ])('are judged correctly if they %s', (_, files, missing) => {
+  ])('are evaluated correctly if they %s', (_, files, missing) => {
     expect(missingFiles({ ...FILES, ...files }, RECORDED)).toEqual(missing);
   });
 });
@@ -70,7 +70,7 @@ it.each<[string, Partial<Progress>, boolean]>([
   ['another log', { members: { 1: { ...RECORDED, logs: ['log.100000007'] } } }, false],
   ['a suspect', { suspects: [1] }, false],
   ['a loss', { loss: { member: 1, zxid: null } }, false],
-])('whether a record with %s can be left unwritten', (_, changes, isMinor) => {
+])('decides whether a record with %s is a minor update', (_, changes, isMinor) => {
   const stored = {
     version: 1,
     ensemble: 'a',
@@ -81,7 +81,7 @@ it.each<[string, Partial<Progress>, boolean]>([
   expect(isMinorUpdate(stored, { ...stored, ...changes })).toBe(isMinor);
 });
 
-it('the zxids of a log are found wherever its chunks end', async () => {
+it('the zxids of a log are found regardless of chunk boundaries', async () => {
   const log = Buffer.concat([logOf(5n, 3), logOf(9n, 1).subarray(16), Buffer.alloc(100)]);
   for (const size of [1, 7, 50, 1000]) {
     async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -95,7 +95,7 @@ it('the zxids of a log are found wherever its chunks end', async () => {
 });
 
 describe('a stopped ensemble with a record', () => {
-  /** Each member has one log, with so many transactions. */
+  /** Creates a stopped ensemble whose members each have one log with the number of transactions in `counts`. */
   async function createStopped(
     counts: readonly number[],
     first = 0x100000001n,
@@ -126,7 +126,7 @@ describe('a stopped ensemble with a record', () => {
     expect(await setAside(await createStopped([5, 0, 5]))).toEqual(['2']);
   });
 
-  it('does not start from older copies of its logs, and says how far they reach', async () => {
+  it('does not start from older copies of its logs, and reports their last zxids', async () => {
     const world = await createStopped([2, 4, 3]);
     for (const failure of [await failureOf(world.up()), await failureOf(world.start())]) {
       expect(failure).toMatchObject({ code: 'refused', details: { committedZxid: '0x100000005' } });
@@ -138,12 +138,12 @@ describe('a stopped ensemble with a record', () => {
     expect(await setAside(await createStopped([2, 4, 3]), true)).toEqual(['1', '3']);
   });
 
-  it('does not take the log of a later epoch for the missing one', async () => {
+  it('does not mistake the log of a later epoch for the missing one', async () => {
     const world = await createStopped([9, 9, 9], 0x200000001n);
     expect(await failureOf(world.up())).toMatchObject({ code: 'refused' });
   });
 
-  it('does not take a later snapshot for the log that followed it', async () => {
+  it('does not accept a later snapshot in place of the log that followed it', async () => {
     const world = await createStopped([5, 5, 5]);
     for (const id of [1, 2, 3]) {
       const { files } = world.engine.container(`zkd-zk-${id}`);
@@ -226,7 +226,7 @@ describe('an ensemble that the engine has restarted', () => {
       engine.log(`zkd-zk-${id}`, 'First digest mismatch on txn: 1');
       engine.log(`zkd-zk-${id}`, 'Snapshot loaded in 5 ms, highest zxid is 0x100000005, digest is 1');
     }
-    // The second time, the record tells.
+    // The second status reads the gap from the progress record.
     expect([await statusOf(world), await statusOf(world)]).toMatchObject([{ healthy }, { healthy }]);
   });
 

@@ -23,7 +23,7 @@ const SERVERS = new Map(
 );
 const zxidOf = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
 
-interface Differing {
+interface Overrides {
   readonly health?: Partial<MemberHealth>;
   readonly mode?: 'leader' | 'follower' | 'observer' | 'standalone' | null;
   readonly zxid?: bigint;
@@ -31,10 +31,11 @@ interface Differing {
   readonly view?: Partial<MemberView>;
 }
 
-/** A member of a healthy ensemble, led by 3, in epoch 2 after 5 transactions, but for what is said. */
-function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view }: Differing = {}): MemberView {
+/** Returns a member of a healthy ensemble with leader 3, in epoch 2 after 5 transactions, with the overrides applied. */
+function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view }: Overrides = {}): MemberView {
   const role = id === 4 ? 'observer' : 'participant';
-  const usual = id === 3 ? 'leader' : id === 4 ? 'observer' : 'follower';
+  const nonLeaderMode = role === 'observer' ? 'observer' : 'follower';
+  const usual = id === 3 ? 'leader' : nonLeaderMode;
   return {
     id,
     isAttached: true,
@@ -75,69 +76,69 @@ const silent = (probeFailure: NonNullable<MemberHealth['probeFailure']>) => ({
   serverId: null,
 });
 const CUT_OFF = { roundTrip: { outcome: 'silent' } } as const;
-const ensemble = (differing: Readonly<Record<number, Differing>> = {}): MemberView[] =>
-  [1, 2, 3, 4].map((id) => member(id, differing[id]));
-const causesOf = (differing: Readonly<Record<number, Differing>>) =>
-  Object.fromEntries(evaluateReadiness(ensemble(differing)).causes.map(({ member: id, cause }) => [id, cause]));
+const ensemble = (overrides: Readonly<Record<number, Overrides>> = {}): MemberView[] =>
+  [1, 2, 3, 4].map((id) => member(id, overrides[id]));
+const causesOf = (overrides: Readonly<Record<number, Overrides>>) =>
+  Object.fromEntries(evaluateReadiness(ensemble(overrides)).causes.map(({ member: id, cause }) => [id, cause]));
 
 describe('an ensemble is ready', () => {
-  it('when one leads and all others follow in sync in one epoch', () =>
+  it('when it has a leader and all other members are in sync in the same epoch', () =>
     expect(evaluateReadiness(ensemble())).toMatchObject({ ready: true, causes: [] }));
 
-  it('when the leader is fresh: its followers’ zxids still show the epoch before', () => {
+  it("when the leader is new and the followers' zxids still show the previous epoch", () => {
     const before = { zxid: zxidOf(1, 9) };
     expect(
       evaluateReadiness(ensemble({ 1: before, 2: { zxid: 0n }, 3: { zxid: zxidOf(2, 0) }, 4: before })).ready,
     ).toBe(true);
   });
 
-  it('when the one member runs standalone', () => {
+  it('when its only member runs standalone', () => {
     expect(
       evaluateReadiness([member(1, { mode: 'standalone', health: { servers: null, serverId: null } })]).ready,
     ).toBe(true);
   });
 
-  it('never when there is nobody', () => expect(evaluateReadiness([]).ready).toBe(false));
+  it('only if it has members', () => expect(evaluateReadiness([]).ready).toBe(false));
 
-  it('also where servers do not say what they are configured with', () => {
+  it('even if the servers do not report their configuration', () => {
     const silentOnConf = { health: { servers: null, serverId: null } };
     expect(evaluateReadiness(ensemble({ 1: silentOnConf, 2: silentOnConf, 3: silentOnConf })).ready).toBe(true);
   });
 });
 
-describe('it is not, and the engine knows why', () => {
+describe('the cause from the state of a container', () => {
   const young = { restarts: 3, startedAt: new Date().toISOString() };
   it.each<[string, Partial<ContainerDetails>, string | RegExp]>([
     ['exited', { state: 'exited', exitCode: 1 }, 'not running: exited with code 1'],
     ['killed', { state: 'exited', exitCode: 137 }, 'not running: exited with code 137 (killed)'],
     ['dead', { state: 'dead', exitCode: null }, 'not running'],
-    ['out of memory', { state: 'exited', exitCode: 137, outOfMemory: true }, /^out of memory: the engine ended it/],
+    ['out of memory', { state: 'exited', exitCode: 137, outOfMemory: true }, /^out of memory: it was killed/],
     ['created', { state: 'created', exitCode: null }, 'never started'],
-    ['paused', { state: 'paused' }, 'paused'],
+    ['paused', { state: 'paused' }, 'its container is paused'],
     ['a crash loop', { state: 'restarting', exitCode: 2, ...young }, 'crash loop: restarted 3 times, last exit code 2'],
     [
       'on another host than its data',
       { state: 'restarting', exitCode: 79, ...young },
-      /79: the data of member \d are not/,
+      /79: the data of member \d is not/,
     ],
     ['a crash loop between two crashes', { ...young }, 'crash loop: restarted 3 times'],
     ['restarting once', { state: 'restarting', restarts: 1, exitCode: 3 }, /code 3/],
   ])('%s', (_, container, cause) => {
-    const differing = { container, health: silent('port-closed') };
-    expect(causesOf({ 1: differing })).toEqual({
+    const overrides = { container, health: silent('port-closed') };
+    expect(causesOf({ 1: overrides })).toEqual({
       1: typeof cause === 'string' ? cause : (expect.stringMatching(cause) as string),
     });
   });
 
-  it('the container is gone', () => {
+  it('a missing container', () => {
     expect(causesOf({ 2: { health: unprobedHealth(2, 'participant'), view: { observed: undefined } } })).toEqual({
       2: 'its container is gone',
     });
   });
 
-  it('the container is cut off', () => {
+  it('a container that is not attached to the network', () => {
     expect(causesOf({ 1: { view: { isAttached: false }, health: silent('port-closed') } })[1]).toMatch(
-      /^its container is cut off/,
+      /^its container is not attached/,
     );
   });
 });
@@ -156,7 +157,7 @@ describe('a crash loop', () => {
     expect(selectRelevantLog(member(1, looping))).toEqual(evidence.lastCrash);
   });
 
-  it('is none where the server serves, or has run for long, or restarted once', () => {
+  it('is not detected if the server serves, has run for a long time, or has restarted only once', () => {
     const old = new Date(Date.now() - 3_600_000).toISOString();
     const now = new Date().toISOString();
     expect(isCrashLoop(member(1, { container: { restarts: 9, startedAt: now } }))).toBe(false);
@@ -172,41 +173,41 @@ describe('a crash loop', () => {
   });
 });
 
-describe('it is not, and the servers tell why', () => {
+describe('the cause from the responses of the servers', () => {
   it.each([
     ['port-closed', 'its client port is closed'],
     ['closed', 'its client port is closed'],
-    ['silent', 'it does not answer on its client port (timeout)'],
-    ['not-serving', 'looking for the leader (member 3 leads)'],
+    ['silent', 'it does not respond on its client port (timeout)'],
+    ['not-serving', 'it is still looking for a leader, although member 3 is the leader'],
   ] as const)('%s', (probeFailure, cause) =>
     expect(causesOf({ 1: { health: silent(probeFailure) } })).toEqual({ 1: cause }),
   );
 
-  it('the words are not whitelisted', () => {
+  it('the four-letter words are not whitelisted', () => {
     expect(causesOf({ 1: { health: silent('not-whitelisted') } })[1]).toContain('4lw.commands.whitelist');
   });
 
-  it('nobody leads yet although enough run', () => {
+  it('enough members are running, but there is no leader yet', () => {
     const electing = { health: silent('not-serving') };
     expect(causesOf({ 1: electing, 2: electing, 3: electing, 4: electing })).toEqual(
-      Object.fromEntries([1, 2, 3, 4].map((id) => [id, 'looking for a leader: the election is not over'])),
+      Object.fromEntries([1, 2, 3, 4].map((id) => [id, 'it is looking for a leader: the election is not over'])),
     );
   });
 
-  it('too few run: no quorum, and observers do not help', () => {
+  it('too few voters are running for a quorum, and observers do not count', () => {
     const stopped = {
       container: { state: 'exited', exitCode: 143 },
       health: unprobedHealth(1, 'participant'),
     } as const;
     const electing = { health: silent('not-serving') };
     const causes = causesOf({ 1: stopped, 2: stopped, 3: electing, 4: electing });
-    expect(causes[3]).toBe('no quorum: 1 of 3 voting members run, 2 are needed');
+    expect(causes[3]).toBe('no quorum: 1 of 3 voting members are running, but 2 are needed');
     expect(causes[4]).toBe(causes[3]);
   });
 
-  it('a deposed leader still says that it leads', () => {
+  it('a deposed leader still claims to be the leader', () => {
     const deposed = { 1: { mode: 'leader', zxid: zxidOf(1, 9), view: CUT_OFF } } as const;
-    expect(causesOf(deposed)).toEqual({ 1: 'it says that it leads, but member 3 leads in epoch 2' });
+    expect(causesOf(deposed)).toEqual({ 1: 'it claims to be the leader, but member 3 is the leader in epoch 2' });
     expect(evaluateReadiness(ensemble(deposed)).leader).toBe(3);
   });
 
@@ -215,27 +216,27 @@ describe('it is not, and the servers tell why', () => {
     const result = evaluateReadiness(ensemble({ 1: cutOff, 2: cutOff, 3: cutOff, 4: cutOff }));
     expect(result).toMatchObject({ ready: false, leader: null });
     expect(result.evaluations[2]).toMatchObject({ serves: true, inSync: false, sameData: null });
-    expect(result.causes[2]?.cause).toBe('it reports mode leader, but a write through it does not succeed (timeout)');
+    expect(result.causes[2]?.cause).toBe('it reports mode leader, but a write through it failed (timeout)');
   });
 
-  it('somebody follows, but nobody leads', () => {
+  it('there are followers, but no leader', () => {
     expect(causesOf({ 1: { view: CUT_OFF }, 3: { mode: 'follower' } })).toMatchObject({
-      1: 'it follows, but no member leads',
-      4: 'it observes, but its leader does not answer',
+      1: 'it is a follower, but the ensemble has no leader',
+      4: 'it is an observer, but its leader does not respond',
     });
   });
 
   it('a follower is not in sync with the leader', () => {
     expect(causesOf({ 3: { health: { syncedFollowers: 1 } } })).toEqual({
-      3: 'leads, but only 1 of 2 followers are in sync',
+      3: 'it is the leader, but only 1 of 2 followers are in sync',
     });
   });
 
   it('a follower is in another epoch', () => {
-    expect(causesOf({ 2: { zxid: zxidOf(1, 900) } })).toEqual({ 2: 'in epoch 1, the leader is in epoch 2' });
+    expect(causesOf({ 2: { zxid: zxidOf(1, 900) } })).toEqual({ 2: 'it is in epoch 1, but the leader is in epoch 2' });
   });
 
-  it('a voter observes, an observer follows', () => {
+  it('a voter runs as an observer, or an observer as a follower', () => {
     expect(causesOf({ 1: { mode: 'observer' } })[1]).toBe('it is an observer, not a follower');
     expect(causesOf({ 4: { mode: 'follower' } })[4]).toBe('it is a follower, not an observer');
   });
@@ -244,11 +245,11 @@ describe('it is not, and the servers tell why', () => {
     expect(causesOf({ 1: { mode: 'standalone', health: { servers: null } } })[1]).toMatch(/^it runs standalone/);
   });
 
-  it('a member has another id', () => {
+  it('a member has the wrong id', () => {
     expect(causesOf({ 2: { health: { serverId: 9 } } })).toEqual({ 2: 'wrong myid: it identifies itself as member 9' });
   });
 
-  it('a member does not know of others, or of itself, or differently', () => {
+  it("a member's server list omits others, omits itself, or has different addresses", () => {
     const without = (...ids: number[]) => ({
       health: { servers: new Map([...SERVERS].filter(([id]) => !ids.includes(id))) },
     });
@@ -256,26 +257,28 @@ describe('it is not, and the servers tell why', () => {
     expect(causesOf({ 1: without(2, 4) })).toEqual({ 1: 'its configuration does not list members 2, 4' });
     expect(causesOf({ 1: without(1) })[1]).toMatch(/not in the peer list of its own/);
     const moved = new Map([...SERVERS, [2, 'elsewhere:2888:3888:participant;elsewhere:2182'] as const]);
-    expect(causesOf({ 1: { health: { servers: moved } } })).toEqual({ 1: 'it lists other servers than the leader' });
+    expect(causesOf({ 1: { health: { servers: moved } } })).toEqual({
+      1: 'its list of servers differs from that of the leader',
+    });
   });
 
   it('the leader itself does not list a member', () => {
     const servers = new Map([...SERVERS].filter(([id]) => id !== 2));
     const causes = causesOf({ 3: { health: { servers } } });
-    expect(causes[2]).toBe('not in the peer list of the leader (member 3)');
+    expect(causes[2]).toBe('it is not in the peer list of the leader (member 3)');
     expect(causes[3]).toBe('its configuration does not list member 2');
   });
 });
 
-describe('members with other data', () => {
-  const having = (znodes: number, isMismatching = false): Differing => ({ view: { znodes, isMismatching } });
-  const withDigest = (value: string): Differing => ({ view: { isMismatching: true, digest: { zxid: 128n, value } } });
-  const curesOf = (...members: Differing[]) =>
-    evaluateReadiness(ensemble(Object.fromEntries(members.map((one, at) => [at + 1, one]))))
+describe('members with different data', () => {
+  const having = (znodes: number, isMismatching = false): Overrides => ({ view: { znodes, isMismatching } });
+  const withDigest = (value: string): Overrides => ({ view: { isMismatching: true, digest: { zxid: 128n, value } } });
+  const remediesOf = (...members: Overrides[]) =>
+    evaluateReadiness(ensemble(Object.fromEntries(members.map((overrides, index) => [index + 1, overrides]))))
       .evaluations.slice(0, 3)
       .map(({ sameData, problem }) => problem?.remedy.action ?? sameData);
 
-  it.each<[string, Differing[], unknown[]]>([
+  it.each<[string, Overrides[], unknown[]]>([
     ['none', [having(5), having(5), having(5)], [true, true, true]],
     ['a follower, by its count', [having(4), having(5), having(5)], ['rebuild', true, true]],
     ['a follower, by its digest', [having(5, true), having(5), having(5)], ['rebuild', true, true]],
@@ -306,11 +309,11 @@ describe('members with other data', () => {
       ['choice', null, null],
     ],
     [
-      'none, if the counts are of different moments',
+      'none, if the counts are from different zxids',
       [{ ...having(4), zxid: zxidOf(2, 4) }, having(5), having(5)],
       [true, true, true],
     ],
-  ])('%s', (_, members, cures) => expect(curesOf(...members)).toEqual(cures));
+  ])('%s', (_, members, remedies) => expect(remediesOf(...members)).toEqual(remedies));
 
   it('do not block a repair', () => {
     const members = ensemble({ 1: having(4), 2: having(5), 3: having(5) });
@@ -331,21 +334,21 @@ describe('a member between two crashes', () => {
 
   it.each<[string, Parameters<typeof crashed>, string | undefined]>([
     ['with a full disk', [1, 100, 'No space left on device'], 'free-space'],
-    ['with room again', [5, 1, 'No space left on device', true], undefined],
+    ['with free space again', [5, 1, 'No space left on device', true], undefined],
     ['with a full heap', [2, 100, 'OutOfMemoryError'], 'heap'],
     ['long after that', [2, 400, 'OutOfMemoryError'], undefined],
     ['for no known cause', [2, 5, ''], 'logs'],
     ['killed once', [1, 5, ''], undefined],
     ['after a reboot', [0, 5, 'OutOfMemoryError'], undefined],
-  ])('%s', (_, how, cure) => {
-    expect(evaluateReadiness(crashed(...how)).evaluations[0]?.problem?.remedy.action).toBe(cure);
-    expect(evaluateReadiness(crashed(...how), { level: 'same-data' }).ready).toBe(true);
+  ])('%s', (_, crash, action) => {
+    expect(evaluateReadiness(crashed(...crash)).evaluations[0]?.problem?.remedy.action).toBe(action);
+    expect(evaluateReadiness(crashed(...crash), { level: 'same-data' }).ready).toBe(true);
   });
 });
 
-describe('last words', () => {
+describe('the last log lines', () => {
   it.each([
-    ['My id 1 not in the peer list', /^it is not in the peer list: its configuration does not name member 1$/],
+    ['My id 1 not in the peer list', /^it is not in the peer list: its configuration does not list member 1$/],
     ['java.lang.OutOfMemoryError: Java heap space', /^it is out of memory: the Java heap/],
     ['java.io.IOException: No space left on device', /^there is no space left/],
     ['Unable to load database on disk: CRC check failed', /^it cannot load its data: its transaction log is damaged$/],
@@ -358,7 +361,7 @@ describe('last words', () => {
       /^its configuration is not valid \(Invalid config, exiting abnormally\)$/,
     ],
     ['ConfigException: Error processing /conf/zoo.cfg', /^its configuration is not valid/],
-  ])('say why a port is closed or silent: %s', (line, cause) => {
+  ])('explain a closed or unresponsive port: %s', (line, cause) => {
     const evidence = { logTail: ['INFO starting', line], myid: '1' };
     for (const probeFailure of ['port-closed', 'silent'] as const)
       expect(causesOf({ 1: { health: silent(probeFailure), view: { evidence } } })[1]).toMatch(cause);
@@ -379,7 +382,7 @@ describe('last words', () => {
     );
   });
 
-  it('say which peer a member cannot reach, unless that peer is down', () => {
+  it('show which peer a member cannot reach, unless that peer is down', () => {
     const { findings } = analyzeLog(readSample('unresolved-name'));
     const looking = { health: silent('not-serving'), view: { evidence: { logTail: [], myid: '1', findings } } };
     const stopped = { container: { state: 'exited', exitCode: 0 }, health: silent('port-closed') } as const;
@@ -387,7 +390,7 @@ describe('last words', () => {
     expect(causesOf({ 1: looking, 3: stopped })[1]).toMatch(/; the name zk-2\.invalid of member 2 does not resolve$/);
   });
 
-  it('do not blame what every single server logs', () => {
+  it('are not a cause if every standalone server logs them', () => {
     const logTail = ['ERROR - Invalid configuration, only one server specified (ignoring)'];
     const health = silent('port-closed');
     expect(causesOf({ 1: { health, view: { evidence: { logTail, myid: '1' } } } })[1]).toBe(
@@ -395,10 +398,10 @@ describe('last words', () => {
     );
   });
 
-  it('do not excuse a myid of another member', () => {
+  it('do not hide the myid of another member', () => {
     const evidence = { logTail: ['No space left on device'], myid: '2' };
     expect(causesOf({ 1: { health: silent('port-closed'), view: { evidence } } })[1]).toBe(
-      'wrong myid: its data says it is member 2',
+      'wrong myid: its data belongs to member 2',
     );
   });
 });
@@ -411,13 +414,13 @@ describe('epoch and lag', () => {
     expect(lagBehind(leader, member(1, { zxid: zxidOf(2, 7) }).health)).toBe(0);
   });
 
-  it('are unknown across epochs, but for a fresh leader', () => {
+  it('are unknown across epochs, except under a new leader', () => {
     const earlier = member(1, { zxid: zxidOf(1, 2) }).health;
     expect([lagBehind(leader, earlier), effectiveEpoch(leader, earlier)]).toEqual([null, 1]);
     expect([lagBehind(fresh, earlier), effectiveEpoch(fresh, earlier)]).toEqual([0, 2]);
   });
 
-  it('are unknown without a leader or an answer', () => {
+  it('are unknown without a leader or a response', () => {
     expect([lagBehind(undefined, leader), effectiveEpoch(undefined, leader)]).toEqual([null, 2]);
     expect([
       lagBehind(leader, unprobedHealth(1, 'participant')),

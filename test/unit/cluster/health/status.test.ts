@@ -15,7 +15,7 @@ async function upWorld(explicitSettings = {}): Promise<World> {
 const statusOf = ({ engine, zooKeeper }: World): Promise<StatusResult> => readStatus(engine, 'zk', zooKeeper.probe);
 
 describe('the status of an ensemble', () => {
-  it('is healthy where one leads and all follow in sync, fresh leader or not', async () => {
+  it('is healthy if all members are in sync with the leader, even a new one', async () => {
     const world = await upWorld({ observers: 1 });
     for (const commits of [0, 5]) {
       world.zooKeeper.commit('zk', commits);
@@ -27,7 +27,7 @@ describe('the status of an ensemble', () => {
     expect((await statusOf(world)).cluster.members[0]?.zxid).toBe('0x100000006');
   });
 
-  it('asks every member over its client port, and only lists the files inside its container', async () => {
+  it('queries every member on its client port, and runs only the file listing in its container', async () => {
     const world = await upWorld();
     world.zooKeeper.queries.length = 0;
     world.engine.calls.length = 0;
@@ -38,28 +38,28 @@ describe('the status of an ensemble', () => {
     expect(world.engine.calls.filter(({ method, args }) => method === 'exec' && !isListing(method, args))).toEqual([]);
   });
 
-  it('tells the lag of a member that is behind', async () => {
+  it('reports the lag of a member that is behind', async () => {
     const world = await upWorld();
     world.zooKeeper.commit('zk', 20);
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { lag: 12 });
     expect((await statusOf(world)).cluster.members.map(({ lag }) => lag)).toEqual([12, 0, 0]);
   });
 
-  it('is healthy where the first transaction of an epoch comes between two answers', async () => {
+  it('is healthy if the first transaction of an epoch is committed between two responses', async () => {
     const { engine, zooKeeper } = await upWorld();
     let isFirst = true;
-    const ask = zooKeeper.probeWith(async (address, word, options) => {
+    const serverProbe = zooKeeper.probeWith(async (address, word, options) => {
       const isFollower = address.port === 2181 && word === 'srvr';
       const answer = isFollower && isFirst ? await zooKeeper.probe(address, word, options) : undefined;
       if (isFollower && isFirst) {
         isFirst = false;
         zooKeeper.commit('zk', 1);
       }
-      // The leader and the others answer after that.
+      // The leader and the other members respond after the commit.
       else if (isFirst) await vi.waitUntil(() => !isFirst);
       return answer ?? zooKeeper.probe(address, word, options);
     });
-    const { healthy, causes } = await readStatus(engine, 'zk', ask);
+    const { healthy, causes } = await readStatus(engine, 'zk', serverProbe);
     expect({ healthy, causes }).toEqual({ healthy: true, causes: [] });
   });
 
@@ -73,11 +73,11 @@ describe('the status of an ensemble', () => {
     expect(causes).toEqual([{ member: 3, cause: 'not running: exited with code 137 (killed)' }]);
   });
 
-  it('is not found where there is no such ensemble', async () => {
+  it('rejects with not-found if the ensemble does not exist', async () => {
     expect((await failureOf(statusOf(createWorld()))).code).toBe('not-found');
   });
 
-  it('of an ensemble that was taken down names every container that is gone', async () => {
+  it('reports every missing container after down', async () => {
     const world = await upWorld();
     await world.down();
     const { causes, cluster } = await statusOf(world);
@@ -94,7 +94,7 @@ describe('the status of an ensemble', () => {
       'not running: exited with code 143',
     ],
     ['out of memory', ({ engine }) => engine.exit('zkd-zk-1', 137, { oom: true }), /^out of memory/],
-    ['paused', ({ engine }) => engine.pauseContainer('zkd-zk-1'), 'paused'],
+    ['paused', ({ engine }) => engine.pauseContainer('zkd-zk-1'), 'its container is paused'],
     ['gone', ({ engine }) => engine.removeContainer('zkd-zk-1', { force: true }), 'its container is gone'],
     [
       'port closed',
@@ -109,7 +109,7 @@ describe('the status of an ensemble', () => {
     [
       'silent',
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' }),
-      'it does not answer on its client port (timeout)',
+      'it does not respond on its client port (timeout)',
     ],
     [
       'not whitelisted',
@@ -119,14 +119,14 @@ describe('the status of an ensemble', () => {
     [
       'electing',
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' }),
-      'looking for the leader (member 3 leads)',
+      'it is still looking for a leader, although member 3 is the leader',
     ],
     [
       'another member’s id',
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { serverId: 7 }),
       'wrong myid: it identifies itself as member 7',
     ],
-    ['another member’s data', silentWithMyid, 'wrong myid: its data says it is member 2'],
+    ['another member’s data', silentWithMyid, 'wrong myid: its data belongs to member 2'],
     [
       'a missing peer',
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { without: 3 }),
@@ -137,14 +137,14 @@ describe('the status of an ensemble', () => {
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { without: 1 }),
       /not in the peer list/,
     ],
-    ['missing in its words', wordsOfMissing, /^it is not in the peer list/],
+    ['itself missing, according to its log', logMissingId, /^it is not in the peer list/],
     [
       'standalone',
       ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { mode: 'standalone' }),
       /^it runs standalone/,
     ],
-    ['in an earlier epoch', staleEpoch, 'in epoch 0, the leader is in epoch 1'],
-    ['cut off', cutOff, /^its container is cut off/],
+    ['in an earlier epoch', staleEpoch, 'it is in epoch 0, but the leader is in epoch 1'],
+    ['cut off', cutOff, /^its container is not attached/],
     [
       'a crash loop',
       crashLoop,
@@ -152,7 +152,7 @@ describe('the status of an ensemble', () => {
     ],
   ])('names the cause of a member: %s', async (_, harm, cause) => {
     const world = await upWorld();
-    // What happened to it is not mended by the engine while we look.
+    // The engine must not restart the member during the check.
     world.engine.restartDelayMs = 60_000;
     await (harm(world) as Promise<unknown> | undefined);
     const { healthy, causes, cluster } = await statusOf(world);
@@ -162,16 +162,18 @@ describe('the status of an ensemble', () => {
     expect(cluster.members[0]?.error).toBe(found);
   });
 
-  it('names no quorum, with how many run and how many are needed', async () => {
+  it('reports a missing quorum with the number of running and required members', async () => {
     const world = await upWorld();
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     const { causes, cluster } = await statusOf(world);
-    expect(causes.find(({ member }) => member === 3)?.cause).toBe('no quorum: 1 of 3 voting members run, 2 are needed');
+    expect(causes.find(({ member }) => member === 3)?.cause).toBe(
+      'no quorum: 1 of 3 voting members are running, but 2 are needed',
+    );
     expect(cluster.leader).toBeNull();
   });
 
-  it('does not call a crash loop what was restarted long ago and serves well', async () => {
+  it('does not report a crash loop for a member that has been serving since its last restart', async () => {
     const world = await upWorld();
     world.zooKeeper.commit('zk');
     for (let round = 1; round <= 3; round += 1) {
@@ -191,7 +193,7 @@ function silentWithMyid({ engine, zooKeeper }: World): void {
   zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'port-closed' });
 }
 
-function wordsOfMissing({ engine, zooKeeper }: World): void {
+function logMissingId({ engine, zooKeeper }: World): void {
   engine.log('zkd-zk-1', 'java.lang.RuntimeException: My id 1 not in the peer list');
   zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
 }

@@ -22,7 +22,7 @@ async function upWorld(): Promise<World> {
   return world;
 }
 
-/** A clock whose pauses are steps of a test: each does the next of these, and after the last the watch is ended. */
+/** Returns a clock whose pauses each run the next step. The pause after the last step calls `end`. */
 function scripted(steps: readonly (() => unknown)[], end: () => void): Clock & { readonly pausesMs: number[] } {
   const pausesMs: number[] = [];
   return {
@@ -43,7 +43,7 @@ interface Watched {
   readonly zooKeeper: World['zooKeeper'];
 }
 
-/** Watches through these steps; answers a word a look, and how it ended. */
+/** Runs a watch through these steps. Returns a summary of each update, and the error that ended the watch. */
 async function watched(
   world: Watched,
   steps: readonly (() => unknown)[],
@@ -52,7 +52,7 @@ async function watched(
   const until = new AbortController();
   const clock = scripted(steps, () => until.abort());
   const seen: string[] = [];
-  const tell = (update: StatusUpdate): string => {
+  const summarize = (update: StatusUpdate): string => {
     if (update.kind !== 'status') return update.kind;
     return `${update.isNew ? 'new' : 'same'} ${update.status.healthy ? 'healthy' : update.status.causes.map(({ member }) => member).join()}`;
   };
@@ -67,7 +67,7 @@ async function watched(
       ...options,
     };
     for await (const update of watchStatus((after) => checkStatus(world.engine, 'zk', all.probe, after), all))
-      seen.push(tell(update));
+      seen.push(summarize(update));
   } catch (error) {
     failure = error;
   }
@@ -75,7 +75,7 @@ async function watched(
 }
 
 describe('a watched status', () => {
-  it('is new at the start and when something changes, and pauses as told in between', async () => {
+  it('is new at the start and after a change, and pauses for the interval', async () => {
     const world = await upWorld();
     const { seen, failure, pausesMs } = await watched(world, [
       () => undefined,
@@ -88,7 +88,7 @@ describe('a watched status', () => {
     expect(pausesMs).toEqual([2000, 2000, 2000, 2000, 2000]);
   });
 
-  it('is the same where only counters move', async () => {
+  it('is not new if only counters change', async () => {
     const world = await upWorld();
     world.zooKeeper.commit('zk', 5);
     const { seen } = await watched(world, [
@@ -98,14 +98,14 @@ describe('a watched status', () => {
     expect(seen).toEqual(['new healthy', 'same healthy', 'same healthy']);
   });
 
-  it('is new where a cause becomes another', async () => {
+  it('is new if a cause changes', async () => {
     const world = await upWorld();
     await world.engine.pauseContainer('zkd-zk-1');
     const { seen } = await watched(world, [() => world.stop({ members: [1] })]);
     expect(seen).toEqual(['new 1', 'new 1']);
   });
 
-  it('goes on while the ensemble is down with its data kept, and ends with not-found when all is gone', async () => {
+  it('continues while the ensemble is down with its data kept, and rejects with not-found once it is removed', async () => {
     const world = await upWorld();
     const { seen, failure } = await watched(world, [
       () => world.down(),
@@ -116,7 +116,7 @@ describe('a watched status', () => {
     expect(failure).toMatchObject({ code: 'not-found', details: { cluster: 'zk' } });
   });
 
-  it('tells once that the engine went away and that it is back, and tells a status that did not change as the same', async () => {
+  it('reports an engine outage and its end once, and does not report an unchanged status as new', async () => {
     const world = await upWorld();
     const fail = () => world.engine.failNext('listContainers', unreachable());
     const { seen, failure } = await watched(world, [fail, fail, () => undefined]);
@@ -124,7 +124,7 @@ describe('a watched status', () => {
     expect(failure).toBeUndefined();
   });
 
-  it('outlives what an engine says that is about to end', async () => {
+  it('continues after errors of an engine that is shutting down', async () => {
     const world = await upWorld();
     const refuse = () =>
       world.engine.failNext('listVolumes', new ZkdError('failure', 'shutting down', { details: { reason: 'other' } }));
@@ -136,7 +136,7 @@ describe('a watched status', () => {
     ]);
   });
 
-  it('takes an engine that hangs for one that went away, and goes on when it answers', async () => {
+  it('treats a hanging engine as unavailable, and continues when it responds', async () => {
     const world = await upWorld();
     let isHanging = false;
     const engine = interceptEngine(world.engine, () => (isHanging ? new Promise(() => undefined) : undefined));
@@ -146,7 +146,7 @@ describe('a watched status', () => {
     expect(failure).toBeUndefined();
   });
 
-  it('ends with an engine that does not answer the first look, and with labels it cannot read', async () => {
+  it('rejects if the engine is unavailable at the first check, or if labels are unreadable', async () => {
     const world = await upWorld();
     world.engine.failNext('listContainers', unreachable());
     expect((await watched(world, [])).failure).toMatchObject({ code: 'engine-unavailable' });
@@ -154,7 +154,7 @@ describe('a watched status', () => {
     expect((await watched(world, [refuse])).failure).toMatchObject({ code: 'refused' });
   });
 
-  it('ends with the reason of its signal, in a look or between two, and says nothing more', async () => {
+  it('rejects with the reason of its signal, both during and between checks', async () => {
     const world = await upWorld();
     const stop = new AbortController();
     const interrupt = () => stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
@@ -165,15 +165,15 @@ describe('a watched status', () => {
     const slow = new AbortController();
     const looking = failureOf(
       (async () => {
-        const ask = world.zooKeeper.probeWith(
+        const serverProbe = world.zooKeeper.probeWith(
           () => new Promise(() => slow.abort(new ZkdError('terminated', 'Ended by SIGTERM'))),
         );
-        const sightings = watchStatus((after) => checkStatus(world.engine, 'zk', ask, after), {
+        const updates = watchStatus((after) => checkStatus(world.engine, 'zk', serverProbe, after), {
           intervalMs: 1,
           signal: slow.signal,
           until: never,
         });
-        for (;;) if ((await sightings.next()).done) return;
+        for (;;) if ((await updates.next()).done) return;
       })(),
     );
     expect(await looking).toMatchObject({ code: 'terminated' });

@@ -41,7 +41,7 @@ const filesBelow = async (path: string): Promise<string[]> => {
 };
 
 describe('an export', () => {
-  it('has everything of every member, and tells what it has', async () => {
+  it('contains and lists all files of every member', async () => {
     world.engine.log('zkd-zk-1', 'hello');
     world.engine.log('zkd-zk-1', 'trouble', 'stderr');
     const { dir: path, files, missing } = await exported();
@@ -77,7 +77,7 @@ describe('an export', () => {
     for (const file of await filesBelow(dir)) expect((await stat(join(dir, file))).mode & 0o777).toBe(0o600);
   });
 
-  it('holds no secret: not the credential, not its digest, not what stands behind the name of one', async () => {
+  it('contains neither the credential, nor its digest, nor the values of secret keys', async () => {
     const credential = (await world.engine.readFile('zkd-zk-1', '/conf/zkd-super'))?.toString().trim() ?? '';
     const digest =
       /superDigest=(\S+)/.exec((await world.engine.readFile('zkd-zk-1', '/conf/zoo.cfg'))?.toString() ?? '')?.[1] ?? '';
@@ -95,7 +95,7 @@ describe('an export', () => {
     });
   });
 
-  it('is of the members asked for, and of the last lines', async () => {
+  it('can be limited to some members and to the last lines', async () => {
     world.engine.log('zkd-zk-2', 'one');
     world.engine.log('zkd-zk-2', 'two');
     const { files } = await exported({ members: [2], tail: 1 });
@@ -105,8 +105,8 @@ describe('an export', () => {
   });
 });
 
-describe('an export of what is half dead', () => {
-  it('has the rest, and says what is missing and why', async () => {
+describe('an export of a damaged ensemble', () => {
+  it('contains what is available, and lists what is missing and why', async () => {
     world.engine.log('zkd-zk-1', 'last words');
     await world.engine.killContainer('zkd-zk-1', 'KILL');
     await world.engine.removeContainer('zkd-zk-2', { force: true });
@@ -122,7 +122,7 @@ describe('an export of what is half dead', () => {
     const words = ['cons', 'conf', 'dump', 'mntr', 'srvr'];
     expect(missing).toEqual([
       ...words
-        .map((word) => ({ file: `member-1/${word}.txt`, error: 'not asked: its container is exited' }))
+        .map((word) => ({ file: `member-1/${word}.txt`, error: 'not queried: its container is exited' }))
         .sort((a, b) => (a.file < b.file ? -1 : 1)),
       { file: 'member-2', error: 'its container is gone' },
     ]);
@@ -130,11 +130,11 @@ describe('an export of what is half dead', () => {
     expect(await document('status.json')).toMatchObject({ healthy: false });
   });
 
-  it('goes on where one log, one configuration and the status cannot be read', async () => {
-    const trouble = (what: string): Error => new ZkdError('failure', what, { details: { reason: 'other' } });
-    world.engine.failNext('readFiles', trouble('no configuration'));
-    for (let time = 0; time < 3; time++) world.engine.failNext('logs', trouble('no log'));
-    world.engine.failNext('info', trouble('no version'));
+  it('continues if a log, a configuration and the status cannot be read', async () => {
+    const engineError = (message: string): Error => new ZkdError('failure', message, { details: { reason: 'other' } });
+    world.engine.failNext('readFiles', engineError('no configuration'));
+    for (let time = 0; time < 3; time++) world.engine.failNext('logs', engineError('no log'));
+    world.engine.failNext('info', engineError('no version'));
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const { missing } = await exported();
     expect(missing.map(({ error }) => error)).toEqual(
@@ -146,7 +146,7 @@ describe('an export of what is half dead', () => {
 });
 
 describe('the folder of an export', () => {
-  it('may be there, if it is empty; or be an earlier export, which goes', async () => {
+  it('may be empty or contain an earlier export, which is replaced', async () => {
     await mkdir(dir, { recursive: true });
     await exported();
     await world.engine.removeContainer('zkd-zk-2', { force: true });
@@ -156,9 +156,9 @@ describe('the folder of an export', () => {
   });
 
   it.each([
-    ['a file of somebody', async () => writeFile(join(dir, 'notes.txt'), 'mine')],
+    ['another file', async () => writeFile(join(dir, 'notes.txt'), 'mine')],
     [
-      'a file of somebody beside an export',
+      'another file next to an export',
       async () =>
         writeFile(join(dir, 'export.json'), '{"zkdExport":1}').then(() => writeFile(join(dir, 'member-1'), '')),
     ],
@@ -168,7 +168,7 @@ describe('the folder of an export', () => {
       async () => mkdir(join(dir, 'member-1', 'x'), { recursive: true }),
     ],
     ['a link', async () => symlink(import.meta.dirname, join(dir, 'member-x'))],
-  ])('is left alone with %s: exit 4', async (_, put) => {
+  ])('is rejected with a conflict and left unchanged if it contains %s', async (_, put) => {
     await mkdir(dir, { recursive: true });
     await put();
     const before = await readdir(dir, { recursive: true });
@@ -177,21 +177,21 @@ describe('the folder of an export', () => {
     expect(world.engine.calls.filter(({ method }) => method === 'logs')).toEqual([]);
   });
 
-  it('that is a file is a conflict, and nothing is made for an ensemble that is not there', async () => {
+  it('must not be a file, and is not created for a missing ensemble', async () => {
     await writeFile(join(parent, 'file'), '');
     expect(await failureOf(exported({ directory: join(parent, 'file') }))).toMatchObject({ code: 'conflict' });
     expect(await failureOf(exported({ name: 'other' }))).toMatchObject({ code: 'not-found' });
     expect(await readdir(parent)).toEqual(['file']);
   });
 
-  it('is made with what is above it, or is said to be impossible at once', async () => {
+  it('is created with its parents, or fails immediately', async () => {
     expect((await exported({ directory: join(dir, 'a', 'b') })).files.length).toBeGreaterThan(0);
-    // Where a folder that is there takes no other.
+    // /proc exists, but rejects new folders with ENOENT.
     const failure = await failureOf(exported({ directory: '/proc/zkd-export/deep' }));
     expect(failure).toMatchObject({ code: 'failure', message: expect.stringMatching(/^Cannot write /) as string });
   });
 
-  it('is emptied again, and the failure told, where a file cannot be written', async () => {
+  it('is emptied again if a file cannot be written', async () => {
     // In the middle of the work the folder of a member turns into a file.
     const { probe } = world.zooKeeper;
     const sabotage = world.zooKeeper.probeWith(async (address, word, options) => {
@@ -217,7 +217,7 @@ describe('the folder of an export', () => {
     expect(await readdir(parent)).toEqual([]);
   });
 
-  it('is emptied again where the export is interrupted', async () => {
+  it('is emptied again if the export is interrupted', async () => {
     const stop = new AbortController();
     const reason = new ZkdError('interrupted', 'Interrupted by SIGINT');
     const { probe } = world.zooKeeper;

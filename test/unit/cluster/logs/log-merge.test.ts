@@ -10,11 +10,11 @@ interface Numbered extends LogLine {
 
 const timeOf = (nanoseconds: number): string => `2026-11-22T15:48:30.${String(nanoseconds).padStart(9, '0')}Z`;
 
-/** Sources with few different times, so that equal ones are the rule. */
+/** Generates sources with few distinct times, so that equal times are common. */
 const sources = (isSorted: boolean) =>
   fc.array(fc.array(fc.nat(20), { maxLength: 12 }), { maxLength: 5 }).map((all) =>
     all.map((times, source) => {
-      const ordered = isSorted ? [...times].sort((one, other) => one - other) : times;
+      const ordered = isSorted ? [...times].sort((a, b) => a - b) : times;
       return ordered.map((time, index): Numbered => ({
         time: timeOf(time),
         stream: 'stdout',
@@ -25,13 +25,13 @@ const sources = (isSorted: boolean) =>
     }),
   );
 
-/** A source that knows how far ahead it was read, and whether it was ended. */
+/** Returns a source that records how many lines were read, and whether it was closed. */
 function counted(lines: readonly Numbered[]) {
-  const state = { given: 0, isEnded: false };
+  const state = { readCount: 0, isEnded: false };
   async function* read(): AsyncGenerator<Numbered, void, undefined> {
     try {
       for (const line of lines) {
-        state.given += 1;
+        state.readCount += 1;
         yield line;
       }
     } finally {
@@ -48,19 +48,17 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 describe('merging by time', () => {
-  it('gives every line once, by time, each source in its own order, the earlier source first among equals', async () => {
+  it('yields every line once, sorted by time and then by source', async () => {
     await fc.assert(
       fc.asyncProperty(sources(true), async (all) => {
         const merged = await collect(mergeByTime(all.map((lines) => counted(lines).lines)));
-        const expected = all
-          .flat()
-          .sort((one, other) => byTime(one, other) || one.source - other.source || one.index - other.index);
+        const expected = all.flat().sort((a, b) => byTime(a, b) || a.source - b.source || a.index - b.index);
         expect(merged).toEqual(expected);
       }),
     );
   });
 
-  it('loses, doubles and swaps nothing of a source whose own times are out of order', async () => {
+  it('keeps the order of a source whose times are out of order', async () => {
     await fc.assert(
       fc.asyncProperty(sources(false), async (all) => {
         const merged = await collect(mergeByTime(all.map((lines) => counted(lines).lines)));
@@ -79,13 +77,13 @@ describe('merging by time', () => {
         for await (const { source } of mergeByTime(counters.map(({ lines }) => lines))) {
           taken[source] = (taken[source] ?? 0) + 1;
           for (const [index, { state }] of counters.entries())
-            expect(state.given - (taken[index] ?? 0)).toBeLessThanOrEqual(1);
+            expect(state.readCount - (taken[index] ?? 0)).toBeLessThanOrEqual(1);
         }
       }),
     );
   });
 
-  it('ends its sources when it is ended, and when one of them fails', async () => {
+  it('closes its sources when it is closed, and when one of them fails', async () => {
     const line = (source: number, time: number): Numbered => ({
       time: timeOf(time),
       stream: 'stdout',
@@ -107,7 +105,7 @@ describe('merging by time', () => {
 });
 
 describe('batches', () => {
-  it('hold all lines in order, none of them more than a line above the size', async () => {
+  it('contain all lines in order, and exceed the size by at most one line', async () => {
     await fc.assert(
       fc.asyncProperty(sources(true), fc.integer({ min: 1, max: 30 }), async ([lines = []], size) => {
         const batches = await collect(inBatches(counted(lines).lines, size));
@@ -122,8 +120,8 @@ describe('batches', () => {
 });
 
 describe('a position in a log', () => {
-  it('goes on without a line lost or doubled, wherever the reading was cut, as often as it was', () => {
-    const times = fc.array(fc.nat(6), { maxLength: 30 }).map((all) => all.sort((one, other) => one - other));
+  it('resumes without losing or repeating a line, wherever reading was interrupted', () => {
+    const times = fc.array(fc.nat(6), { maxLength: 30 }).map((all) => all.sort((a, b) => a - b));
     fc.assert(
       fc.property(times, fc.array(fc.nat(30), { maxLength: 6 }), (all, cuts) => {
         const log = all.map((time, index): Numbered => ({
@@ -135,12 +133,12 @@ describe('a position in a log', () => {
         }));
         const position = new LogPosition();
         const seen: Numbered[] = [];
-        for (const cut of [...cuts.sort((one, other) => one - other), log.length]) {
+        for (const cut of [...cuts.sort((a, b) => a - b), log.length]) {
           const { since } = position;
           position.reopen();
-          // The engine gives what is there, from that time on; the log has grown since.
-          const given = log.slice(0, cut).filter(({ time }) => since === undefined || time >= since);
-          for (const line of given) if (position.isNew(line)) seen.push(line);
+          // The engine returns the lines from that time on, and the log has grown in the meantime.
+          const available = log.slice(0, cut).filter(({ time }) => since === undefined || time >= since);
+          for (const line of available) if (position.isNew(line)) seen.push(line);
         }
         expect(seen).toEqual(log);
       }),

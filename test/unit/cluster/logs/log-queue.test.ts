@@ -18,14 +18,14 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-/** Whether a promise has been kept by now. */
-const isKept = async (promise: Promise<void>): Promise<boolean> => {
+/** Returns whether a promise has already been fulfilled. */
+const isFulfilled = async (promise: Promise<void>): Promise<boolean> => {
   const later = new Promise((resolve) => setImmediate(() => resolve('later')));
   return (await Promise.race([promise, later])) !== 'later';
 };
 
 describe('a queue of log lines', () => {
-  it('gives what came within a window in order of time', async () => {
+  it('sorts the lines of one window by time', async () => {
     const queue = open();
     const windows = queue.windows();
     await queue.put(line(1, 5));
@@ -36,18 +36,18 @@ describe('a queue of log lines', () => {
     expect((await windows.next()).value).toEqual([line(2, 1)]);
   });
 
-  it('makes whoever is ahead wait while nobody reads, and no longer', async () => {
+  it('blocks a writer while it is full, until it is read', async () => {
     const queue = open(10, 60_000);
     await queue.put(line(1, 1, 'short'));
     const waiting = queue.put(line(1, 2, 'too much now'));
-    expect(await isKept(waiting)).toBe(false);
+    expect(await isFulfilled(waiting)).toBe(false);
     // A full queue does not wait for the window either.
     const windows = queue.windows();
     expect((await windows.next()).value).toHaveLength(2);
     await waiting;
   });
 
-  it('is full in the middle of a window too', async () => {
+  it('ends a window early when it becomes full', async () => {
     const queue = open(10, 60_000);
     const first = queue.windows().next();
     await queue.put(line(1, 1));
@@ -56,7 +56,7 @@ describe('a queue of log lines', () => {
     await waiting;
   });
 
-  it('gives out what is left when it is closed, and keeps nobody waiting', async () => {
+  it('delivers the remaining lines and unblocks writers when it is closed', async () => {
     const queue = open(10, 60_000);
     const waiting = queue.put(line(1, 1, 'more than it holds'));
     queue.close();

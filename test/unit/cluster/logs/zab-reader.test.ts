@@ -34,10 +34,10 @@ it('keeps a vote that is logged after the member has left the election', () => {
   ]);
 });
 
-it('does not believe the length of an election that has not begun', () => {
+it('ignores the duration of an election that never started', () => {
   expect(read('LEADING - LEADER ELECTION TOOK - 3712280 MS')).toEqual(['discovery: leads']);
 });
 
-it("does not take a client's text for an event", () => {
+it("does not mistake a client's text for an event", () => {
   expect(read('Invalid path /a] - Peer state changed: leading - broadcast')).toEqual([]);
 });

@@ -15,7 +15,7 @@ beforeEach(() => {
   engine.addImage('zookeeper:3.9', { files: { '/conf/.keep': '', '/data/.keep': '', '/datalog/.keep': '' } });
 });
 
-/** A container of member 1, and the configuring of it. */
+/** Creates the container of member 1, and returns functions to configure and inspect it. */
 async function memberOf(size: number) {
   const record = {
     ...sampleRecord({ size }),
@@ -29,7 +29,7 @@ async function memberOf(size: number) {
   return {
     put: (path: string, content: string) => files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 }),
     read: (path: string) => files.get(path)?.content?.toString(),
-    wanted: formatZooCfg(serverSettings(record, member), members, CREDENTIAL),
+    expected: formatZooCfg(serverSettings(record, member), members, CREDENTIAL),
     configure: (isNew = false) =>
       configureMember(engine, {
         containerId,
@@ -44,64 +44,64 @@ async function memberOf(size: number) {
 }
 
 describe('configuring a member', () => {
-  it('writes everything a new one needs', async () => {
+  it('writes all files of a new member', async () => {
     const member = await memberOf(3);
     expect(await member.configure(true)).toEqual([]);
-    expect(member.read('/conf/zoo.cfg')).toBe(member.wanted);
+    expect(member.read('/conf/zoo.cfg')).toBe(member.expected);
     expect(member.read('/data/myid')).toBe('1\n');
     expect(member.read('/conf/zkd-super')).toBe(`${CREDENTIAL}\n`);
   });
 
-  it('writes nothing where all is there', async () => {
+  it('writes nothing if all files exist', async () => {
     const member = await memberOf(3);
     await member.configure(true);
     expect(await member.configure()).toEqual([]);
     expect(member.writes()).toBe(1);
   });
 
-  it.each(['/conf/zoo.cfg', '/data/myid'])('finishes a member that lacks %s', async (path) => {
+  it.each(['/conf/zoo.cfg', '/data/myid'])('completes a member that is missing %s', async (path) => {
     const member = await memberOf(3);
     await member.configure(true);
     engine.container('zkd-zk-1').files.delete(path);
     expect(await member.configure()).toEqual([]);
-    expect(member.read('/conf/zoo.cfg')).toBe(member.wanted);
+    expect(member.read('/conf/zoo.cfg')).toBe(member.expected);
     expect(member.read('/data/myid')).toBe('1\n');
   });
 
-  it('finishes a member that never ran and has another zkd’s credential', async () => {
+  it('rewrites a member that never ran and has the credential of another zkd process', async () => {
     const member = await memberOf(3);
     await member.configure(true);
-    member.put('/conf/zoo.cfg', member.wanted.replace(/superDigest=.*/, 'superDigest=super:other'));
+    member.put('/conf/zoo.cfg', member.expected.replace(/superDigest=.*/, 'superDigest=super:other'));
     expect(await member.configure()).toEqual([]);
-    expect(member.read('/conf/zoo.cfg')).toBe(member.wanted);
+    expect(member.read('/conf/zoo.cfg')).toBe(member.expected);
   });
 
-  it('leaves a member that ran as it is, and answers what was edited', async () => {
+  it('keeps the configuration of a member that has run, and returns the edited keys', async () => {
     const member = await memberOf(3);
     await member.configure(true);
-    const booted = `${member.wanted.replace('initLimit=10', 'initLimit=20')}dynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n`;
+    const booted = `${member.expected.replace('initLimit=10', 'initLimit=20')}dynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n`;
     member.put('/conf/zoo.cfg', booted);
     expect(await member.configure()).toEqual(['initLimit']);
     expect(member.read('/conf/zoo.cfg')).toBe(booted);
   });
 
-  it('leaves a single member as it is: a standalone server never says that it booted', async () => {
+  it('keeps the configuration of a standalone server, which never records that it has run', async () => {
     const member = await memberOf(1);
     await member.configure(true);
-    const edited = member.wanted.replace('initLimit=10', 'initLimit=20');
+    const edited = member.expected.replace('initLimit=10', 'initLimit=20');
     member.put('/conf/zoo.cfg', edited);
     expect(await member.configure()).toEqual(['initLimit']);
     expect(member.read('/conf/zoo.cfg')).toBe(edited);
   });
 
-  it('refuses the data of another member, whatever else is missing, and writes nothing', async () => {
+  it('rejects the data of another member, and writes nothing', async () => {
     const member = await memberOf(3);
     member.put('/data/myid', '2\n');
     expect(await failureOf(member.configure())).toMatchObject({ code: 'refused', details: { member: 1, myid: '2' } });
     expect(member.writes()).toBe(0);
   });
 
-  it('fails where what was written does not read back', async () => {
+  it('fails if the written files cannot be read back', async () => {
     const member = await memberOf(3);
     engine.writeFiles = async () => undefined;
     const failure = await failureOf(member.configure(true));
@@ -115,14 +115,14 @@ describe('the credential of an ensemble', () => {
     createSecrets(engine, sampleRecord(), { keyContainers: () => [], credentialContainers: () => containers })
       .credential;
 
-  it('is the one that is there, in the order of the containers', async () => {
+  it('is read from the first container that has it', async () => {
     const member = await memberOf(3);
     member.put('/conf/zkd-super', 'super:original\n');
     const credential = credentialOf(['zkd-zk-1']);
     expect(await credential()).toBe('super:original');
   });
 
-  it('is made once where there is none, and is no other’s', async () => {
+  it('is created once if there is none, and is unique', async () => {
     const credential = credentialOf([]);
     const [one, again] = await Promise.all([credential(), credential()]);
     expect(one).toMatch(/^super:[\w-]{32}$/);

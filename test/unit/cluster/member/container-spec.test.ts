@@ -7,8 +7,8 @@ import { IMAGE_ID, sampleMembers, sampleRecord } from '../../../support/worlds/s
 
 const MEBIBYTE = 1024 ** 2;
 
-function specOf(given: ExplicitSettings, index = 0): ContainerSpec {
-  const record = sampleRecord(given);
+function specOf(overrides: ExplicitSettings, index = 0): ContainerSpec {
+  const record = sampleRecord(overrides);
   const members = sampleMembers(record);
   const member = members[index];
   if (!member) throw new Error('no such member');
@@ -16,7 +16,7 @@ function specOf(given: ExplicitSettings, index = 0): ContainerSpec {
 }
 
 describe('the container of a member', () => {
-  it('is closed by default, pinned, and mounts three labelled volumes', () => {
+  it('is locked down by default, pins its image, and mounts three labelled volumes', () => {
     const record = sampleRecord();
     const members = sampleMembers(record);
     const [, member] = members;
@@ -64,12 +64,12 @@ describe('the container of a member', () => {
     expect(specOf({ heapBytes: heapMib * MEBIBYTE }).env).toMatchObject({ JMXDISABLE: 'true' });
   });
 
-  it('gets no restart policy before its configuration was read back, whatever was asked for', () => {
+  it('has no restart policy until its configuration is verified', () => {
     expect(specOf({ restart: 'unless-stopped' }).restart).toBe('no');
     expect(specOf({ restart: 'no' }).restart).toBe('no');
   });
 
-  it('has the limits that were asked for, and memory above the heap where none was', () => {
+  it('has the requested limits, and by default a memory limit above the heap', () => {
     expect(specOf({ heapBytes: 1024 * MEBIBYTE }).memoryBytes).toBe(1280 * MEBIBYTE);
     expect(specOf({ memoryBytes: 700 * MEBIBYTE, cpus: 1.5 })).toMatchObject({
       memoryBytes: 700 * MEBIBYTE,
@@ -78,26 +78,26 @@ describe('the container of a member', () => {
     expect('cpus' in specOf({})).toBe(false);
   });
 
-  it('starts quickly up to a heap of 1g, and has the JVM choose above', () => {
+  it('is tuned for a fast start only up to a heap of 1g', () => {
     const quick = { SERVER_JVMFLAGS: expect.stringContaining('-XX:+UseSerialGC') as string };
     expect(specOf({ heapBytes: 1024 * MEBIBYTE }).env).toMatchObject(quick);
     expect(specOf({ heapBytes: 1025 * MEBIBYTE }).env).toMatchObject({ ZK_SERVER_HEAP: '1025' });
     expect(specOf({ heapBytes: 1025 * MEBIBYTE }).env).not.toMatchObject(quick);
   });
 
-  it('keeps data in anonymous volumes where it is ephemeral', () => {
+  it('keeps its data in anonymous volumes if it is ephemeral', () => {
     const { mounts = [] } = specOf({ ephemeral: true });
     expect(mounts.map(({ target }) => target)).toEqual(['/conf', '/data', '/datalog']);
     expect(mounts.some((mount) => 'volume' in mount)).toBe(false);
   });
 
-  it('tells an observer by its line and its label', () => {
+  it('marks an observer in its server line and its label', () => {
     const spec = specOf({ observers: 1 }, 3);
     expect(spec.labels).toMatchObject({ 'zkd.member': '4', 'zkd.role': 'observer' });
     expect(spec.env?.['ZOO_SERVERS']).toContain('server.4=zkd-zk-4:2888:3888:observer;zkd-zk-4:2184');
   });
 
-  it('is published where it was asked to be', () => {
+  it('publishes its port on the bind address', () => {
     expect(specOf({ bind: '0.0.0.0' }).ports).toEqual([
       { containerPort: 2181, hostAddress: '0.0.0.0', hostPort: 2181 },
     ]);

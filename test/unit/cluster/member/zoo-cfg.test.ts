@@ -14,15 +14,15 @@ import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ense
 
 const CREDENTIAL = 'super:secret';
 
-const settingsOf = (given: ExplicitSettings) => ({ ...sampleRecord(given).settings, internalPort: 2181 });
+const settingsOf = (overrides: ExplicitSettings) => ({ ...sampleRecord(overrides).settings, internalPort: 2181 });
 
-const zooCfg = (given: ExplicitSettings = {}): string => {
-  const record = sampleRecord(given);
-  return formatZooCfg(settingsOf(given), sampleMembers(record), CREDENTIAL);
+const zooCfg = (overrides: ExplicitSettings = {}): string => {
+  const record = sampleRecord(overrides);
+  return formatZooCfg(settingsOf(overrides), sampleMembers(record), CREDENTIAL);
 };
 
 describe('zoo.cfg', () => {
-  it('of three members and an observer is this text', () => {
+  it('has the expected text for three members and an observer', () => {
     expect(zooCfg({ observers: 1, tickTimeMs: 500, set: { maxSessionTimeout: '60000' } })).toBe(`dataDir=/data
 dataLogDir=/datalog
 tickTime=500
@@ -51,11 +51,11 @@ server.4=zkd-zk-4:2888:3888:observer;zkd-zk-4:2184
     [{ size: 1, observers: 1 }, 'false'],
     [{ size: 2 }, 'false'],
     [{ size: 3, growable: true }, 'false'],
-  ])('of %j has standaloneEnabled=%s', (given, value) => {
-    expect(parseProperties(zooCfg(given)).get('standaloneEnabled')).toBe(value);
+  ])('of %j has standaloneEnabled=%s', (overrides, value) => {
+    expect(parseProperties(zooCfg(overrides)).get('standaloneEnabled')).toBe(value);
   });
 
-  it('lets a given setting replace one of its own', () => {
+  it('lets a setting from --set override a default', () => {
     const text = zooCfg({ set: { initLimit: '20', 'admin.enableServer': 'true' } });
     expect(text.match(/^initLimit=.*$/gm)).toEqual(['initLimit=20']);
     expect(text.match(/^admin\.enableServer=.*$/gm)).toEqual(['admin.enableServer=true']);
@@ -65,26 +65,26 @@ server.4=zkd-zk-4:2888:3888:observer;zkd-zk-4:2184
     expect(zooCfg({ size: 1, set: { a: 'C:\\x\\' } })).toContain('\na=C:\\\\x\\\\\nserver.1=');
   });
 
-  it('never skips ACLs and never listens everywhere', () => {
+  it('never skips ACLs and never listens on 0.0.0.0', () => {
     expect(zooCfg()).not.toMatch(/skipACL|0\.0\.0\.0/);
   });
 });
 
 describe('the super-user credential', () => {
   it('is digested as ZooKeeper’s DigestAuthenticationProvider does', () => {
-    // DigestAuthenticationProvider.generateDigest("super:test") and ("super:admin"), as many a tutorial prints them.
+    // These are the results of DigestAuthenticationProvider.generateDigest, as many tutorials print them.
     expect(superDigest('super:test')).toBe('super:D/InIHSb7yEEbrWz8b9l71RjZJU=');
     expect(superDigest('super:admin')).toBe('super:xQJmxLMiHGwaqBvst5y6rkB6HQs=');
   });
 
-  it('is made of all the random bytes it is given', () => {
+  it('uses all the random bytes', () => {
     expect(superCredential(Buffer.alloc(24, 0xff))).toBe(`super:${'_'.repeat(32)}`);
     expect(superCredential(Buffer.alloc(24))).not.toBe(superCredential(Buffer.alloc(24, 1)));
   });
 });
 
 describe('parsing properties', () => {
-  it('reads what ZooKeeper makes of the file: escapes, blanks, comments, CRLF', () => {
+  it('handles escapes, spaces, comments and CRLF as ZooKeeper does', () => {
     const text =
       '#Mon Jan 01\r\n! also\r\n\r\n  tickTime = 2000 \r\ndataDir:/data\nsuper=super\\:x\\=y\nempty=\nnothing\n';
     expect([...parseProperties(text)]).toEqual([
@@ -101,23 +101,23 @@ describe('parsing properties', () => {
       fc.stringMatching(/^([\w:,./=\\-]( ?[\w:,./=\\-]){0,10})?$/),
     );
     fc.assert(
-      fc.property(set, (given) => {
-        const settings = settingsOf({ set: given });
+      fc.property(set, (overrides) => {
+        const settings = settingsOf({ set: overrides });
         const parsed = parseProperties(formatZooCfg(settings, [], CREDENTIAL));
         expect(Object.fromEntries(parsed)).toEqual(Object.fromEntries(staticSettings(settings, CREDENTIAL)));
       }),
     );
   });
 
-  it('survives any text', () =>
+  it('never throws, whatever the text', () =>
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseProperties(text))));
 });
 
-describe('checking what a member has', () => {
+describe('checking the configuration of a member', () => {
   const settings = settingsOf({ set: { snapCount: '1000' } });
-  const wanted = { id: 2, settings, credential: CREDENTIAL };
+  const desired = { id: 2, settings, credential: CREDENTIAL };
   const asWritten = zooCfg({ set: { snapCount: '1000' } });
-  /** As ZooKeeper leaves it after its first boot: no server lines, another order, escapes. */
+  /** The file as ZooKeeper leaves it after its first start: without server lines, and in another order. */
   const asBooted = `${asWritten
     .split('\n')
     .filter((line) => !line.startsWith('server.'))
@@ -128,7 +128,7 @@ describe('checking what a member has', () => {
     ['as it was written', asWritten],
     ['as ZooKeeper rewrote it', asBooted],
   ])('finds nothing wrong %s', (_, text) => {
-    expect(checkConfiguration({ zooCfg: text, myid: '2\n' }, wanted)).toEqual({
+    expect(checkConfiguration({ zooCfg: text, myid: '2\n' }, desired)).toEqual({
       missing: false,
       wrongMyid: null,
       edited: [],
@@ -136,28 +136,28 @@ describe('checking what a member has', () => {
   });
 
   it('finds what is missing', () => {
-    expect(checkConfiguration({ zooCfg: undefined, myid: '2' }, wanted)).toEqual({
+    expect(checkConfiguration({ zooCfg: undefined, myid: '2' }, desired)).toEqual({
       missing: true,
       wrongMyid: null,
       edited: [],
     });
-    expect(checkConfiguration({ zooCfg: asWritten, myid: undefined }, wanted)).toMatchObject({
+    expect(checkConfiguration({ zooCfg: asWritten, myid: undefined }, desired)).toMatchObject({
       missing: true,
       wrongMyid: null,
     });
   });
 
   it('finds the data of another member', () => {
-    expect(checkConfiguration({ zooCfg: asWritten, myid: '3\n' }, wanted)).toMatchObject({ wrongMyid: '3' });
-    expect(checkConfiguration({ zooCfg: asWritten, myid: '' }, wanted)).toMatchObject({ wrongMyid: '' });
+    expect(checkConfiguration({ zooCfg: asWritten, myid: '3\n' }, desired)).toMatchObject({ wrongMyid: '3' });
+    expect(checkConfiguration({ zooCfg: asWritten, myid: '' }, desired)).toMatchObject({ wrongMyid: '' });
   });
 
-  it('names the keys somebody edited, given ones included', () => {
+  it('lists the edited keys, including those from --set', () => {
     const text = asBooted
       .replace('tickTime=2000', 'tickTime=3000')
       .replace('snapCount=1000\n', '')
       .concat('added=by hand\n');
-    expect(checkConfiguration({ zooCfg: text, myid: '2' }, wanted).edited).toEqual(['tickTime', 'snapCount']);
+    expect(checkConfiguration({ zooCfg: text, myid: '2' }, desired).edited).toEqual(['tickTime', 'snapCount']);
   });
 });
 
@@ -175,7 +175,7 @@ describe('the files of a member', async () => {
       )
     : [];
 
-  it('end with zoo.cfg, so that where it is, the others are', () => {
+  it('end with zoo.cfg, so that its presence implies the others', () => {
     expect(files.map(({ path }) => path)).toEqual([
       '/conf',
       '/data',
@@ -189,7 +189,7 @@ describe('the files of a member', async () => {
     ]);
   });
 
-  it('belong to ZooKeeper’s user, and what is secret is his alone', () => {
+  it("belong to ZooKeeper's user, who alone can read the secret ones", () => {
     expect(files.every(({ uid, gid }) => uid === 1000 && gid === 1000)).toBe(true);
     const secret = files.filter(
       ({ content }) => String(content).includes('secret') || String(content).includes('superDigest'),

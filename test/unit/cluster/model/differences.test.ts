@@ -3,18 +3,18 @@ import { findDifferences } from '../../../../src/cluster/model/differences.js';
 import { SETTING_KEYS } from '../../../../src/cluster/model/settings.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
-describe('differences', () => {
-  it('compares only what was given', () => {
+describe('finding the differences between settings', () => {
+  it('compares only explicit settings', () => {
     expect(findDifferences({}, sampleRecord({ size: 5, heapBytes: 1024 ** 3 }))).toEqual([]);
   });
 
-  it('finds none where the same is given again', () => {
+  it('finds none if the same values are passed again', () => {
     const record = sampleRecord({ size: 5, set: { b: '2', a: '1' }, network: 'n', cpus: 2 });
     expect(findDifferences({ ...record.settings, set: { a: '1', b: '2' } }, record)).toEqual([]);
   });
 
-  it('names each one by its flag, as a person would write it', () => {
-    const given = {
+  it('reports each difference with its flag and formatted values', () => {
+    const explicit = {
       size: 5,
       observers: 1,
       image: 'zookeeper:3.8',
@@ -37,8 +37,8 @@ describe('differences', () => {
       secure: true,
       tlsName: ['a', 'b'],
     } as const;
-    expect(Object.keys(given)).toEqual(SETTING_KEYS);
-    expect(findDifferences(given, sampleRecord())).toEqual([
+    expect(Object.keys(explicit)).toEqual(SETTING_KEYS);
+    expect(findDifferences(explicit, sampleRecord())).toEqual([
       { setting: 'size', is: '3', wanted: '5' },
       { setting: 'observers', is: '0', wanted: '1' },
       { setting: 'image', is: 'zookeeper:3.9', wanted: 'zookeeper:3.8' },
@@ -63,7 +63,7 @@ describe('differences', () => {
     ]);
   });
 
-  it('compares zoo.cfg settings key by key, and only those that were given', () => {
+  it('compares only the explicit zoo.cfg settings, key by key', () => {
     const record = sampleRecord({ set: { snapCount: '1000', initLimit: '10' } });
     expect(findDifferences({ set: {} }, record)).toEqual([]);
     expect(findDifferences({ set: { initLimit: '10' } }, record)).toEqual([]);
@@ -76,7 +76,7 @@ describe('differences', () => {
     ]);
   });
 
-  it('takes auto for the ports it has, and the first port for what it is', () => {
+  it('treats auto and the current first port as unchanged', () => {
     const record = sampleRecord({}, 20_041);
     expect(findDifferences({ clientPort: 'auto' }, record)).toEqual([]);
     expect(findDifferences({ clientPort: 20_041 }, record)).toEqual([]);
@@ -85,7 +85,7 @@ describe('differences', () => {
     ]);
   });
 
-  it('takes a fallback that runs already for what asking for the default gave', () => {
+  it('treats both the requested image and its running fallback as unchanged', () => {
     const record = { ...sampleRecord(), image: { wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.9', id: 'x' } };
     expect(findDifferences({ image: 'zookeeper:3.9' }, record)).toEqual([]);
     expect(findDifferences({ image: 'zkd/zookeeper:3.9' }, record)).toEqual([]);

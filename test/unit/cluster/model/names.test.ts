@@ -16,7 +16,7 @@ describe('ensemble names', () => {
   );
 
   it.each(['', '-', '-a', 'a-', 'A', 'a_b', 'a.b', 'a b', 'zk\n', 'ä', 'x'.repeat(33), '../zk', 'zk;rm', '--json'])(
-    'refuses %j as usage',
+    'rejects %j with a usage error',
     async (name) => {
       const failure = await failureOf(() => parseClusterName(name));
       expect(failure.code).toBe('usage');
@@ -25,7 +25,7 @@ describe('ensemble names', () => {
     },
   );
 
-  it('accepts only what is a DNS label of at most 32 characters', () => {
+  it('accepts only DNS labels of at most 32 characters', () => {
     fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom('a', 'z', '0', '9', '-', '_', 'B', '.'), maxLength: 40 }),
@@ -51,7 +51,7 @@ describe('ensemble names', () => {
   });
 });
 
-it('names things as the contract says', () => {
+it('containers, networks and volumes have their released names', () => {
   expect([containerName('zk', 2), networkName('zk'), ...VOLUME_KINDS.map((kind) => volumeName('zk', 2, kind))]).toEqual(
     ['zkd-zk-2', 'zkd-zk', 'zkd-zk-2-conf', 'zkd-zk-2-data', 'zkd-zk-2-datalog'],
   );

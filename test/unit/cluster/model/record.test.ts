@@ -16,7 +16,7 @@ const [first] = sampleMembers(RECORD);
 const observer = sampleMembers(RECORD)[3];
 
 describe('the record of an ensemble', () => {
-  it('is on every container and every volume, and reads back whole', () => {
+  it('can be read back from every container and volume', () => {
     if (!first || !observer) throw new Error('no members');
     expect(readRecord(memberLabels(RECORD, first))).toEqual(RECORD);
     expect(readRecord(volumeLabels(RECORD, observer, 'data'))).toEqual(RECORD);
@@ -27,7 +27,7 @@ describe('the record of an ensemble', () => {
     });
   });
 
-  it('is written under the label keys of the contract', () => {
+  it('is written with the released label keys', () => {
     if (!first) throw new Error('no member');
     expect(Object.keys(memberLabels(RECORD, first)).sort()).toEqual([
       'zkd.cluster',
@@ -51,42 +51,45 @@ describe('the record of an ensemble', () => {
       growable: fc.boolean(),
     });
     fc.assert(
-      fc.property(settings, (given) => {
-        const record = sampleRecord(given);
+      fc.property(settings, (overrides) => {
+        const record = sampleRecord(overrides);
         const [member] = sampleMembers(record);
         expect(member && readRecord(memberLabels(record, member))).toEqual(record);
       }),
     );
   });
 
-  it('gives settings that an older zkd did not know their value at creation', () => {
+  it('uses the defaults for settings that an older zkd did not store', () => {
     if (!first) throw new Error('no member');
     const labels = { ...memberLabels(RECORD, first), 'zkd.settings': '{"size":1}' };
     expect(readRecord(labels)?.settings).toMatchObject({ size: 1, growable: false, heapBytes: 256 * 1024 ** 2 });
   });
 
-  it.each(['zkd.cluster', 'zkd.ensemble', 'zkd.settings', 'zkd.image', 'zkd.ports'])('is none without %s', (key) => {
-    if (!first) throw new Error('no member');
-    const labels: Record<string, string> = { ...memberLabels(RECORD, first) };
-    expect(readRecord(Object.fromEntries(Object.entries(labels).filter(([name]) => name !== key)))).toBeUndefined();
-    if (key.length > 12) expect(readRecord({ ...labels, [key]: '{' })).toBeUndefined();
-  });
+  it.each(['zkd.cluster', 'zkd.ensemble', 'zkd.settings', 'zkd.image', 'zkd.ports'])(
+    'is undefined without %s',
+    (key) => {
+      if (!first) throw new Error('no member');
+      const labels: Record<string, string> = { ...memberLabels(RECORD, first) };
+      expect(readRecord(Object.fromEntries(Object.entries(labels).filter(([name]) => name !== key)))).toBeUndefined();
+      if (key.length > 12) expect(readRecord({ ...labels, [key]: '{' })).toBeUndefined();
+    },
+  );
 });
 
-describe('another layout of labels', () => {
+describe('the format version of labels', () => {
   it.each([
     ['3', '3'],
     [undefined, null],
     ['', ''],
-  ])('is refused: %j', async (schema, told) => {
+  ])('is rejected if it is unknown: %j', async (schema, reported) => {
     const failure = await failureOf(() =>
       checkSchema({ 'zkd.cluster': 'zk', ...(schema === undefined ? {} : { 'zkd.schema': schema }) }),
     );
-    expect(failure).toMatchObject({ code: 'refused', details: { schema: told, known: '6' } });
+    expect(failure).toMatchObject({ code: 'refused', details: { schema: reported, known: '6' } });
     expect(failure.message).toContain('"zk"');
   });
 
-  it.each(['1', '2'])('is not this one: %s', (schema) => {
+  it.each(['1', '2'])('is accepted if it is known: %s', (schema) => {
     expect(() => checkSchema({ 'zkd.schema': schema })).not.toThrow();
   });
 });

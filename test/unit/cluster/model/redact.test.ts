@@ -19,7 +19,7 @@ describe('redaction', () => {
     ['2026-11-22 INFO [main] the passwords are fine', '2026-11-22 INFO [main] the passwords are fine'],
   ])('of %j is %j', (text, expected) => expect(redactor.text(text)).toBe(expected));
 
-  it('goes by the key in a document, however deep, and by what is known everywhere', () => {
+  it('redacts secret keys and known secrets at any depth of a document', () => {
     const document = {
       env: { DB_PASSWORD: 'hunter2', JVMFLAGS: '-Dx.password=hunter2', ZOO_MY_ID: '1' },
       labels: { note: `it is ${CREDENTIAL}` },
@@ -38,7 +38,7 @@ describe('redaction', () => {
     });
   });
 
-  it('leaves nothing of a known secret, wherever it stands', () => {
+  it('removes a known secret at any position', () => {
     const secret = fc.stringMatching(/^[A-Za-z0-9_-]{12,32}$/);
     fc.assert(
       fc.property(fc.string(), secret, fc.string(), (before, password, after) => {
@@ -48,7 +48,7 @@ describe('redaction', () => {
     );
   });
 
-  it('takes no longer than the text is long', () => {
+  it('takes linear time', () => {
     const startedAt = performance.now();
     redactor.text('x'.repeat(1_000_000));
     redactor.text(`${'a.'.repeat(500_000)}=1`);

@@ -9,8 +9,8 @@ import { DEFAULT_SETTINGS, SETTINGS, type Settings } from '../../../../src/clust
 
 const zooCfg = (set: Settings['set']) => staticSettings({ ...DEFAULT_SETTINGS, set, internalPort: 2181 }, 'super:word');
 
-function javaFlags(given: Partial<Settings>): string {
-  const settings = { ...DEFAULT_SETTINGS, size: 1, ...given };
+function javaFlags(overrides: Partial<Settings>): string {
+  const settings = { ...DEFAULT_SETTINGS, size: 1, ...overrides };
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'sha256:1' };
   const record = { cluster: 'zk', ensemble: 'e', settings, ports: { 1: 2181 }, image, revision: 1 };
   const members = desiredMembers(record);
@@ -19,9 +19,9 @@ function javaFlags(given: Partial<Settings>): string {
   return memberContainerSpec(member, members, record, 'net').env?.['SERVER_JVMFLAGS'] ?? '';
 }
 
-describe('a setting that only Java takes', () => {
+describe('a setting that works only as a Java property', () => {
   it.each(['jute.maxbuffer', 'znode.container.checkIntervalMs'])(
-    '%s is an option of Java, and not in zoo.cfg',
+    '%s becomes a Java option, and is not in zoo.cfg',
     (key) => {
       expect(javaFlags({ set: { [key]: '8388608' } }).split(' ')).toContain(`-D${key}=8388608`);
       expect([...zooCfg({ [key]: '8388608' }).keys()]).not.toContain(key);
@@ -32,18 +32,18 @@ describe('a setting that only Java takes', () => {
     expect(parseZooSetting('zookeeper.snapCount=5')).toEqual(['snapCount', '5']);
   });
 
-  it('has no spaces in it', () => {
+  it('must not contain spaces', () => {
     expect(() => parseZooSetting('jute.maxbuffer=8 MB')).toThrow('must not contain spaces');
   });
 
-  it('is no way to what zkd manages itself, also where an older zkd has stored it', () => {
+  it('cannot override a setting that zkd manages, even if an older zkd stored it', () => {
     expect(() => parseZooSetting('zookeeper.skipACL=yes')).toThrow('zkd sets it itself');
     expect(javaFlags({ set: { 'zookeeper.skipACL': 'yes' } })).not.toContain('skipACL');
   });
 });
 
 describe('Java options', () => {
-  it('follow those of zkd, so that they win', () => {
+  it('come after those of zkd, so that they take precedence', () => {
     expect(javaFlags({ javaOptions: '-Xms128m' })).toMatch(/UseSerialGC .* -Xms64m .* -Xms128m$/);
     expect(SETTINGS.javaOptions.parse('none')).toBeNull();
   });
@@ -56,12 +56,12 @@ describe('Java options', () => {
     expect(javaFlags({ javaOptions })).not.toContain(own);
   });
 
-  it.each(['UseG1GC', '-Da="b c"', '-Djavax.net.ssl.keyStorePassword=x'])('%s is refused', (text) => {
+  it.each(['UseG1GC', '-Da="b c"', '-Djavax.net.ssl.keyStorePassword=x'])('%s is rejected', (text) => {
     expect(() => SETTINGS.javaOptions.parse(text)).toThrow('Java options');
   });
 });
 
-it('further four-letter words are added to those that zkd needs', () => {
+it('additional four-letter words are added to those that zkd needs', () => {
   const key = '4lw.commands.whitelist';
   expect(zooCfg({}).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,hash');
   expect(zooCfg({ [key]: 'isro, mntr' }).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,hash,isro');
@@ -73,18 +73,18 @@ describe('the credential of zkd', () => {
   const digest = (set: Settings['set']) => zooCfg(set).get('DigestAuthenticationProvider.superDigest');
   const expected = (algorithm: string) => `super:${createHash(algorithm).update('super:word').digest('base64')}`;
 
-  it('has the digest that the servers are set to', () => {
+  it('is hashed with the configured algorithm', () => {
     expect(digest({})).toBe(expected('sha1'));
     expect(digest({ [key]: 'SHA-256' })).toBe(expected('sha256'));
     expect(digest({ [`zookeeper.${key}`]: 'SHA-512' })).toBe(expected('sha512'));
   });
 
-  it('cannot have one of an unknown algorithm', () => {
-    expect(() => parseZooSetting(`${key}=SHA-257`)).toThrow('give SHA-256');
+  it('cannot use an unknown algorithm', () => {
+    expect(() => parseZooSetting(`${key}=SHA-257`)).toThrow('SHA-256');
   });
 });
 
-it.each(['50,000', '1_000_000'])('the number %s is refused, which servers do not understand', (number) => {
+it.each(['50,000', '1_000_000'])('the number %s is rejected, because servers cannot parse it', (number) => {
   expect(() => parseZooSetting(`snapCount=${number}`)).toThrow('write the number without separators');
 });
 
@@ -95,22 +95,18 @@ it.each([
   ['jute.maxbuffer', '3.5.10', undefined],
   ['zookeeper.snapCount', '3.9.3', undefined],
   ['enforceQuota', '3.7.2', undefined],
-  ['enforceQuota', '3.6.4', 'setting "enforceQuota" has no effect: ZooKeeper 3.6.4 does not know it, 3.7 does'],
+  ['enforceQuota', '3.6.4', 'Setting "enforceQuota" has no effect in ZooKeeper 3.6.4: it requires 3.7'],
   ['fips-mode', '3.9.6', undefined],
   ['fips-mode', '3.8', undefined],
-  ['fips-mode', '3.8.0', 'setting "fips-mode" has no effect: ZooKeeper 3.8.0 does not know it, 3.8.2 does'],
+  ['fips-mode', '3.8.0', 'Setting "fips-mode" has no effect in ZooKeeper 3.8.0: it requires 3.8.2'],
   ['client.portUnification', '3.5.10', undefined],
   ['client.certReload', '3.7.2', undefined],
   ['client.certReload', '3.9.0', undefined],
-  [
-    'client.certReload',
-    '3.8.4',
-    'setting "client.certReload" has no effect: ZooKeeper 3.8.4 does not know it, 3.8.5 does',
-  ],
+  ['client.certReload', '3.8.4', 'Setting "client.certReload" has no effect in ZooKeeper 3.8.4: it requires 3.8.5'],
   [
     'throttledOpWaitTime',
     '3.9.6',
-    `setting "throttledOpWaitTime" has no effect, although ZooKeeper's guide lists it; use "throttled_op_wait_time"`,
+    `Setting "throttledOpWaitTime" has no effect, although ZooKeeper's guide lists it; use "throttled_op_wait_time"`,
   ],
   ['snapcount', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "snapcount"; did you mean "snapCount"?'],
   ['jute.maxbufer', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "jute.maxbufer"; did you mean "jute.maxbuffer"?'],

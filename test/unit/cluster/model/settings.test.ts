@@ -14,8 +14,8 @@ import { failureOf } from '../../../support/failure-of.js';
 
 const MEBIBYTE = 1024 ** 2;
 
-describe('settings at creation', () => {
-  it('are those of the contract', () => {
+describe('the default settings', () => {
+  it('have their released values', () => {
     expect(DEFAULT_SETTINGS).toEqual({
       size: 3,
       observers: 0,
@@ -43,7 +43,7 @@ describe('settings at creation', () => {
   });
 });
 
-describe('reading a value', () => {
+describe('parsing a value', () => {
   const good: readonly (readonly [keyof Settings, string, unknown])[] = [
     ['size', '9', 9],
     ['observers', '0', 0],
@@ -68,7 +68,7 @@ describe('reading a value', () => {
     ['growable', 'True', true],
     ['ephemeral', 'false', false],
   ];
-  it.each(good)('takes %s %s', (key, input, value) => expect(SETTINGS[key].parse(input)).toEqual(value));
+  it.each(good)('accepts %s %s', (key, input, value) => expect(SETTINGS[key].parse(input)).toEqual(value));
 
   const bad: readonly (readonly [keyof Settings, string])[] = [
     ...['0', '-1', '1.5', '1000', '', 'three'].map((input) => ['size', input] as const),
@@ -90,14 +90,14 @@ describe('reading a value', () => {
     ...['always', '', 'No'].map((input) => ['restart', input] as const),
     ...['maybe', '2', ''].map((input) => ['growable', input] as const),
   ];
-  it.each(bad)('refuses %s %j as usage, saying what to give', async (key, input) => {
+  it.each(bad)('rejects %s %j, and describes the allowed values', async (key, input) => {
     const failure = await failureOf(() => SETTINGS[key].parse(input));
     expect(failure.code).toBe('usage');
     expect(failure.message).toContain(input);
     expect(failure.message).toMatch(/".*" is not valid: use /);
   });
 
-  it('says why a network must be user-defined, and what is wrong with an address in a network', async () => {
+  it('explains why a built-in network or a subnet with host bits is rejected', async () => {
     for (const input of ['host', 'none', 'bridge', 'default', 'container:x'])
       expect((await failureOf(() => SETTINGS.network.parse(input))).message).toContain(
         'user-defined network (members find each other by name',
@@ -109,7 +109,7 @@ describe('reading a value', () => {
     expect(SETTINGS.subnet.parse('10.77.0.16/28')).toBe('10.77.0.16/28');
   });
 
-  it('gives every setting a file key, a flag and words for what is allowed', () => {
+  it('has a file key, a flag and a description of the allowed values for every setting', () => {
     for (const key of SETTING_KEYS) {
       expect(fileKeyOf(key)).toMatch(/^[a-z][A-Za-z]+$/);
       expect(SETTINGS[key].flag).toMatch(/^[a-z][a-z-]+$/);
@@ -129,7 +129,7 @@ describe('reading a value', () => {
 });
 
 describe('a zoo.cfg setting', () => {
-  it('keeps what stands behind the first equals sign', () => {
+  it('keeps everything after the first equals sign', () => {
     expect(parseZooSetting('quorum.auth.kerberos.servicePrincipal=a=b')).toEqual([
       'quorum.auth.kerberos.servicePrincipal',
       'a=b',
@@ -138,7 +138,7 @@ describe('a zoo.cfg setting', () => {
   });
 
   it.each(['', '=x', 'novalue', 'a b=c', 'a=b\nserver.9=evil', 'a=b\rc', '-a=b', '#a=b', 'a=b\0'])(
-    'refuses %j',
+    'rejects %j',
     async (input) => {
       expect((await failureOf(() => parseZooSetting(input))).code).toBe('usage');
     },
@@ -161,8 +161,8 @@ describe('a zoo.cfg setting', () => {
     'DigestAuthenticationProvider.superDigest',
     'zookeeper.DigestAuthenticationProvider.superDigest',
     'peerType',
-  ])('refuses %s, which is not the user’s', async (key) => {
-    expect((await failureOf(() => parseZooSetting(`${key}=x`))).message).toContain(`Setting "${key}" cannot be given`);
+  ])('rejects %s, which zkd manages', async (key) => {
+    expect((await failureOf(() => parseZooSetting(`${key}=x`))).message).toContain(`Setting "${key}" is not allowed`);
   });
 
   it.each([
@@ -172,17 +172,17 @@ describe('a zoo.cfg setting', () => {
     'jaas.clientSecret',
     'credentials',
     'apiToken',
-  ])('refuses %s, whose value would be readable in labels', async (key) => {
+  ])('rejects %s, whose value would be readable in labels', async (key) => {
     const failure = await failureOf(() => parseZooSetting(`${key}=hunter2`));
     expect(failure).toMatchObject({
       code: 'usage',
-      message: expect.stringContaining(`Setting "${key}" cannot be given`) as string,
+      message: expect.stringContaining(`Setting "${key}" is not allowed`) as string,
     });
     expect(failure.message).toContain('must not contain secrets');
     expect(failure.message).not.toContain('hunter2');
   });
 
-  it('takes the path of a file that holds a password', () => {
+  it('accepts the path of a file that holds a password', () => {
     expect(parseZooSetting('my.credentialsPath=/run/c')).toEqual(['my.credentialsPath', '/run/c']);
     expect(parseZooSetting('ssl.keyStore.passwordPath=/run/p')).toEqual(['ssl.keyStore.passwordPath', '/run/p']);
   });
@@ -194,7 +194,7 @@ describe('a zoo.cfg setting', () => {
     'password:hunter2',
     '-password=hunter2',
     '=hunter2',
-  ])('never repeats the value of what it cannot read: %j', async (input) => {
+  ])('never repeats the value of invalid input: %j', async (input) => {
     const failure = await failureOf(() => parseZooSetting(input));
     expect(failure).toMatchObject({ code: 'usage', message: expect.stringContaining('use key=value') as string });
     expect(JSON.stringify([failure.message, failure.details, failure.suggestions])).not.toContain('hunter2');
@@ -213,20 +213,20 @@ describe('a zoo.cfg setting', () => {
   });
 });
 
-describe('settings against one another', () => {
-  it('wants memory above the heap', async () => {
+describe('combinations of settings', () => {
+  it('require a memory limit above the heap', async () => {
     const failure = await failureOf(() => checkSettings({ ...DEFAULT_SETTINGS, memoryBytes: 300 * MEBIBYTE }));
     expect(failure).toMatchObject({ code: 'usage', message: expect.stringContaining('at least 320m') as string });
     expect(() => checkSettings({ ...DEFAULT_SETTINGS, memoryBytes: 320 * MEBIBYTE })).not.toThrow();
   });
 
-  it('wants no subnet for a network that exists', async () => {
+  it('do not allow a subnet for an existing network', async () => {
     expect(
       (await failureOf(() => checkSettings({ ...DEFAULT_SETTINGS, network: 'n', subnet: '10.0.0.0/24' }))).code,
     ).toBe('usage');
   });
 
-  it('wants all ports below 65536', async () => {
+  it('require all ports to be below 65536', async () => {
     expect((await failureOf(() => checkSettings({ ...DEFAULT_SETTINGS, clientPort: 65_534 }))).message).toContain(
       '65536',
     );

@@ -14,8 +14,8 @@ const problemsOf = async (text: string): Promise<readonly string[]> => {
   return problems as string[];
 };
 
-describe('a good file', () => {
-  it('gives all settings it has', async () => {
+describe('a valid file', () => {
+  it('yields all its settings', async () => {
     const text = `name: dev
 size: 5
 observers: 1
@@ -56,12 +56,12 @@ ephemeral: false
     });
   });
 
-  it('counts as given only for the keys it has', async () => {
+  it('sets only the keys that it contains', async () => {
     expect(await parseSpecFile('size: 3', 'f')).toEqual({ settings: { size: 3 } });
     expect(await parseSpecFile('{}', 'f')).toEqual({ settings: {} });
   });
 
-  it('means what is written, not what YAML would make of it', async () => {
+  it('keeps the original text of values that YAML would convert', async () => {
     expect(await parseSpecFile('name: 007\nimage: 3.10\ncpus: 1.50\ngrowable: True\n', 'f')).toEqual({
       name: '007',
       settings: { image: '3.10', cpus: 1.5, growable: true },
@@ -80,7 +80,7 @@ ephemeral: false
     });
   });
 
-  it('has yes and on as variables have them, and anchors in fields for other tools', async () => {
+  it('accepts yes and off as booleans, and anchors in x- fields', async () => {
     const text = 'x-common: &common\n  snapCount: 5000\ngrowable: yes\nephemeral: Off\nset: *common\n';
     expect(await parseSpecFile(text, 'f')).toEqual({
       settings: { growable: true, ephemeral: false, set: { snapCount: '5000' } },
@@ -94,17 +94,17 @@ ephemeral: false
   });
 });
 
-describe('a wrong file', () => {
-  it.each(['', '\n', '# size: 3\n', '---\n'])('is one without settings: %j', async (text) => {
+describe('an invalid file', () => {
+  it.each(['', '\n', '# size: 3\n', '---\n'])('is reported if it has no settings: %j', async (text) => {
     expect(await problemsOf(text)).toEqual([expect.stringContaining('the file has no settings')]);
   });
 
-  it('has variables, except in fields for other tools', async () => {
-    expect(await problemsOf('image: ${IMAGE}\n')).toEqual([expect.stringContaining('${IMAGE} is not replaced here')]);
+  it('is reported if it has variables outside x- fields', async () => {
+    expect(await problemsOf('image: ${IMAGE}\n')).toEqual([expect.stringContaining('${IMAGE} is not expanded')]);
     expect(await parseSpecFile('x-common: {image: "${IMAGE}"}\nsize: 1\n', 'f')).toEqual({ settings: { size: 1 } });
   });
 
-  it('is named with the line of every wrong field, in the order of the lines', async () => {
+  it('is reported with every invalid field, sorted by line', async () => {
     expect(await problemsOf('# mine\nsize: 10\nimage: ""\nheap: 1t\nclientPort: 80\n')).toEqual([
       expect.stringMatching(/^line 2: "size": .*a whole number from 1 to 9/),
       expect.stringMatching(/^line 3: "image": .*an image reference/),
@@ -113,7 +113,7 @@ describe('a wrong file', () => {
     ]);
   });
 
-  it.each(SETTING_KEYS.filter((key) => key !== 'set'))('says what is allowed for %s', async (key) => {
+  it.each(SETTING_KEYS.filter((key) => key !== 'set'))('is reported with the allowed values of %s', async (key) => {
     const fileKey = fileKeyOf(key);
     for (const value of [key === 'tlsName' ? '["?"]' : '[1]', '{a: 1}', 'null', '"?"']) {
       const [problem, ...more] = await problemsOf(`name: zk\n${fileKey}: ${value}\n`);
@@ -122,30 +122,30 @@ describe('a wrong file', () => {
     }
   });
 
-  it('names unknown keys, also beside other mistakes, and lists the known ones', async () => {
+  it('is reported with its unknown keys and the list of known ones', async () => {
     const problems = await problemsOf('sise: 3\nsize: 0\nZZ: 1\n');
     expect(problems).toHaveLength(3);
-    expect(problems[0]).toMatch(/^line 1: "sise" is not known: give name, size, observers, .*ephemeral/);
+    expect(problems[0]).toMatch(/^line 1: "sise" is not a known field: use name, size, observers, .*ephemeral/);
     expect(problems[1]).toMatch(/^line 2: "size"/);
-    expect(problems[2]).toMatch(/^line 3: "ZZ" is not known/);
+    expect(problems[2]).toMatch(/^line 3: "ZZ" is not a known/);
   });
 
-  it('names a bad ensemble name', async () => {
+  it('is reported with its invalid ensemble name', async () => {
     expect(await problemsOf('\nname: My_Ensemble\n')).toEqual([expect.stringMatching(/^line 2: "name": .*1-32/)]);
   });
 
   it.each([
     ['set: [a=b]', /^line 1: "set": .*key=value/],
-    ['size: 3\nset:\n  a: 1\n  dataDir: /x', /^line [24]: "set.*cannot be given/],
+    ['size: 3\nset:\n  a: 1\n  dataDir: /x', /^line [24]: "set.*is not allowed/],
     ['set:\n  a: [1]', /^line 2: "set\.a"/],
     ['set:\n  a: "x\\ny"', /^line [12]: "set/],
-  ])('names what is wrong in set: %j', async (text, problem) =>
+  ])('is reported with the problem in set: %j', async (text, problem) =>
     expect(await problemsOf(text)).toEqual([expect.stringMatching(problem)]),
   );
 
-  it('names every wrong field under set, with its line and what is allowed', async () => {
+  it('is reported with every invalid field under set, its line and the allowed values', async () => {
     expect(await problemsOf('set:\n  a: 1\n  dataDir: x\n  b: [1]\n  c:\n  d: "x\\ny"\n  _e: 1\n')).toEqual([
-      'line 3: "set.dataDir" cannot be given: zkd sets it itself',
+      'line 3: "set.dataDir" is not allowed: zkd sets it itself',
       'line 4: "set.b": use one value, as in zoo.cfg',
       'line 5: "set.c": use one value, as in zoo.cfg',
       'line 6: "set.d" is not valid: use key=value on one line, as in zoo.cfg',
@@ -153,7 +153,7 @@ describe('a wrong file', () => {
     ]);
   });
 
-  it('names a field once, and the value as it was written', async () => {
+  it('is reported with each field once, and its value as it was written', async () => {
     expect(await problemsOf('name: -x\nsize: 010\nobservers: 0x1\ngrowable: maybe\nnetwork: host\n')).toEqual([
       expect.stringMatching(/^line 1: "name": "-x" is not valid: use 1-32 /),
       'line 2: "size": "010" is not valid: use a whole number from 1 to 9',
@@ -163,7 +163,7 @@ describe('a wrong file', () => {
     ]);
   });
 
-  it('never repeats a secret', async () => {
+  it('is reported without its secrets', async () => {
     for (const value of [
       'hunter2',
       '"hunter2\\nx"',
@@ -178,16 +178,16 @@ describe('a wrong file', () => {
       expect(problems[0]).not.toContain('hunter2');
     }
     expect(await problemsOf('set:\n  ssl.keyStore.password: x\n')).toEqual([
-      expect.stringMatching(/^line 2: "set\.ssl\.keyStore\.password" cannot be given: .*must not contain secrets/),
+      expect.stringMatching(/^line 2: "set\.ssl\.keyStore\.password" is not allowed: .*must not contain secrets/),
     ]);
   });
 
-  it.each(['- size: 3', 'size', '42'])('wants a mapping, not %j', async (text) => {
+  it.each(['- size: 3', 'size', '42'])('is reported if it is not a mapping: %j', async (text) => {
     expect(await problemsOf(text)).toEqual([expect.stringMatching(/^line 1: .*mapping/)]);
   });
 
   it.each(['size: 3\nname:\u00a0dev\n', 'size: 3\nset:\n\tsnapCount: 5\n', '```yaml\nsize: 3\nname: dev\n```\n'])(
-    'names only the character that is wrong in %j',
+    'is reported with only the offending character: %j',
     async (text) => {
       expect(await problemsOf(text)).toEqual([expect.stringMatching(/non-breaking space|Markdown/)]);
     },
@@ -199,11 +199,11 @@ describe('a wrong file', () => {
     ['set:\n  snapCount:5000\n', 'line 2: this is text, not a key'],
     ['name=dev\nsize=3\n', 'it is a .env or .properties file'],
     ['size = 3\n[set]\nsnapCount = 5\n', 'it is a TOML or INI file'],
-  ])('names the missing space or the other format of %j', async (text, problem) => {
+  ])('is reported with its missing space or its other format: %j', async (text, problem) => {
     expect(await problemsOf(text)).toEqual([expect.stringContaining(problem)]);
   });
 
-  it('names the line of a syntax error', async () => {
+  it('is reported with the line of its syntax error', async () => {
     const problems = await problemsOf('size: 3\nimage: "zookeeper\nheap: 1g\n');
     expect(problems[0]).toMatch(/^line [234]: /);
     expect((await problemsOf('size: 3\nsize: 5\n'))[0]).toMatch(/^line 2: the key occurs twice/);
@@ -213,7 +213,7 @@ describe('a wrong file', () => {
     expect((await problemsOf('size: *nowhere\n'))[0]).toMatch(/^line 1: /);
   });
 
-  it('is refused beyond its limits, at once', async () => {
+  it('is rejected immediately if it exceeds a limit', async () => {
     async function* endless() {
       for (;;) yield Buffer.alloc(10_000);
     }
@@ -224,10 +224,10 @@ describe('a wrong file', () => {
     expect(await problemsOf(`set: ${'{a: '.repeat(101)}`)).toEqual(['line 1: it is nested more than 100 levels deep']);
     expect(
       await problemsOf(`set: {a: &a x, ${Array.from({ length: 200 }, (_, index) => `k${index}: *a`).join()}}`),
-    ).toEqual(['line 1: its aliases stand for too much: write it out']);
+    ).toEqual([expect.stringMatching(/^line 1: its YAML aliases/)]);
   });
 
-  it('is usage where it cannot be read', async () => {
+  it('causes a usage error if it cannot be read', async () => {
     expect(await failureOf(readSpecFile('/nowhere/zkd.yaml'))).toMatchObject({
       code: 'usage',
       message: expect.stringContaining('/nowhere/zkd.yaml') as string,
@@ -236,7 +236,7 @@ describe('a wrong file', () => {
     expect((await failureOf(readSpecFile(''))).message).toMatch(/^File "" cannot be read: /);
   });
 
-  it('never fails in another way, whatever the text', async () => {
+  it('always causes a usage error with a line number', async () => {
     const bits = fc.constantFrom(
       'size',
       ': ',

@@ -16,8 +16,8 @@ const ENVIRONMENT: Environment = {
 };
 
 /**
- * What a POSIX shell makes of one line `export KEY='...'`, by its grammar: quotes and escaped quotes only, else
- * undefined.
+ * Evaluates a line `export KEY='...'` as a POSIX shell would. Returns undefined if the value has anything but quoted
+ * text and escaped quotes.
  */
 function evaluate(line: string): [string, string] | undefined {
   const match = /^export ([A-Z_]+)=((?:'[^']*'|\\')*)$/.exec(line);
@@ -26,15 +26,15 @@ function evaluate(line: string): [string, string] | undefined {
   return [key, quoted.replace(/'([^']*)'|\\'/g, (part, inside?: string) => (part === "\\'" ? "'" : (inside ?? '')))];
 }
 
-describe('the environment as text', () => {
-  it('for a shell is this', () => {
+describe('the formatted environment', () => {
+  it('has an export for each variable in the shell format', () => {
     expect(formatEnvironment(ENVIRONMENT, 'shell')).toBe(`export ZKD_CONNECT='127.0.0.1:2181,127.0.0.1:2182'
 export ZKD_CLUSTER='zk'
 export ZOOKEEPER_INTERNAL_CONNECT='zkd-zk-1:2181,zkd-zk-2:2182'
 export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'`);
   });
 
-  it('for a shell is safe to eval, whatever a value holds', () => {
+  it('is safe to eval with any value', () => {
     const nasty = fc.string({
       unit: fc.constantFrom("'", '"', '$', '`', '\\', '(', ')', ';', '&', '|', ' ', '!', '*', '#', '~', 'x'),
     });
@@ -49,7 +49,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'`);
     );
   });
 
-  it('for a shell comes out of a real one as it was', () => {
+  it('keeps its values when a real shell evaluates it', () => {
     const odd = `it's "$HOME" \`id\` \\ $(id) ; & | > * ? # ! ~ \n\t end`;
     const text = formatEnvironment({ ...ENVIRONMENT, ZKD_CONNECT: odd, HOSTS_ENTRY: "'" }, 'shell');
     const script = 'eval "$1"; printf "%s" "$ZKD_CONNECT|$HOSTS_ENTRY|$ZKD_CLUSTER"';
@@ -58,23 +58,24 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'`);
     }
   });
 
-  it('for GitHub has a line KEY=value each, unquoted', () => {
+  it('has unquoted KEY=value lines in the github format', () => {
     expect(formatEnvironment(ENVIRONMENT, 'github').split('\n')).toEqual(
       Object.entries(ENVIRONMENT).map(([key, value]) => `${key}=${String(value)}`),
     );
   });
 
-  it('as dotenv has a line per variable', () => {
+  it('has one line per variable in the dotenv format', () => {
     const lines = formatEnvironment(ENVIRONMENT, 'dotenv').split('\n');
     expect(lines.map((line) => line.split('=')[0])).toEqual(Object.keys(ENVIRONMENT));
     expect(lines[1]).toMatch(/^ZKD_CLUSTER="?zk"?$/);
   });
 
-  it('as JSON reads back', () => expect(JSON.parse(formatEnvironment(ENVIRONMENT, 'json'))).toEqual(ENVIRONMENT));
+  it('can be parsed again in the JSON format', () =>
+    expect(JSON.parse(formatEnvironment(ENVIRONMENT, 'json'))).toEqual(ENVIRONMENT));
 });
 
-describe('reading it', () => {
-  it('needs no running member, only an ensemble', async () => {
+describe('reading the environment', () => {
+  it('needs an ensemble, but no running member', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
     expect(await readEnvironment(world.engine, 'zk')).toEqual(ENVIRONMENT);
@@ -83,7 +84,7 @@ describe('reading it', () => {
     expect((await failureOf(readEnvironment(world.engine, 'other'))).code).toBe('not-found');
   });
 
-  it('tells the members’ own names in a container on their network, and that no hosts entry is needed', async () => {
+  it("returns the members' own names and no hosts entry in a container on their network", async () => {
     const world = createWorld();
     await world.runInContainer('job');
     await world.up({ explicitSettings: { size: 2, network: 'job' } });
@@ -94,7 +95,7 @@ describe('reading it', () => {
     });
   });
 
-  it('tells no address that leads nowhere: exit 6, with what to do', async () => {
+  it('rejects with a suggestion if the members are unreachable', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
     await world.runInContainer('bridge');
@@ -103,7 +104,7 @@ describe('reading it', () => {
     expect(failure.suggestions[0]).toEqual('docker network connect zkd-zk ci');
   });
 
-  it('tells 127.0.0.1 where members are published everywhere, and the engine’s host where that is elsewhere', async () => {
+  it('returns 127.0.0.1 for the bind address 0.0.0.0, and the host of a remote engine', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1, bind: '0.0.0.0' } });
     expect((await readEnvironment(world.engine, 'zk')).ZKD_CONNECT).toBe('127.0.0.1:2181');
@@ -120,10 +121,10 @@ describe('reading it', () => {
   });
 });
 
-describe('reading it while another ensemble has the port of a stopped one', () => {
+describe('reading the environment while another ensemble uses the port of a stopped member', () => {
   const OTHER = { name: 'other', explicitSettings: { size: 1, clientPort: 2181 } };
 
-  it('is exit 6, with how to run it again: the data behind the port is not its own', async () => {
+  it('rejects and suggests how to run the ensemble again', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.stop();
@@ -131,13 +132,13 @@ describe('reading it while another ensemble has the port of a stopped one', () =
     const failure = await failureOf(readEnvironment(world.engine, 'zk'));
     expect(failure).toMatchObject({
       code: 'zookeeper-unavailable',
-      message: 'Ensemble "zk" does not run, and container "zkd-other-1" has its port 2181 now',
+      message: 'Ensemble "zk" is not running, and container "zkd-other-1" now uses its port 2181',
       suggestions: ['zkd cluster up zk --client-port PORT'],
     });
     expect((await readEnvironment(world.engine, 'other')).ZKD_CONNECT).toBe('127.0.0.1:2181');
   });
 
-  it('tells the addresses of the other members only', async () => {
+  it('returns only the addresses of the other members', async () => {
     const world = createWorld();
     await world.up();
     await world.stop({ members: [1] });
@@ -145,7 +146,7 @@ describe('reading it while another ensemble has the port of a stopped one', () =
     expect((await readEnvironment(world.engine, 'zk')).ZKD_CONNECT).toBe('127.0.0.1:2182,127.0.0.1:2183');
   });
 
-  it('is exit 6 after a down that kept the data, too', async () => {
+  it('also rejects after a down that kept the data', async () => {
     const world = createWorld();
     await world.up();
     await world.down();

@@ -8,9 +8,9 @@ import { failureOf } from '../../../support/failure-of.js';
 useFakeHostPorts();
 
 describe('the ensembles of an engine', () => {
-  it('are none on an empty one', async () => expect(await listClusters(createWorld().engine)).toEqual([]));
+  it('are empty on a new engine', async () => expect(await listClusters(createWorld().engine)).toEqual([]));
 
-  it('are listed by name, running, partial or stopped, with kept ones', async () => {
+  it('are sorted by name with their states, including those with only volumes', async () => {
     const world = createWorld();
     await world.up({ name: 'whole', explicitSettings: { size: 3, clientPort: 2181 } });
     await world.up({ name: 'part', explicitSettings: { size: 1, observers: 1, clientPort: 3181 } });
@@ -36,7 +36,7 @@ describe('the ensembles of an engine', () => {
     ]);
   });
 
-  it('of another zkd are reported, and do not hide the others', async () => {
+  it('are reported as unreadable if a newer zkd created them, without hiding the others', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.engine.createVolume('v', { 'zkd.schema': '3', 'zkd.cluster': 'future', 'zkd.settings': '{}' });
@@ -47,7 +47,7 @@ describe('the ensembles of an engine', () => {
     expect(unreadable).toEqual(['future', 'later']);
   });
 
-  it('cost two calls of the engine, however many they are', async () => {
+  it('are listed with two engine calls, however many there are', async () => {
     const world = createWorld();
     for (const name of ['a', 'b', 'c']) await world.up({ name, explicitSettings: { size: 1, clientPort: 'auto' } });
     world.engine.calls.length = 0;
@@ -57,7 +57,7 @@ describe('the ensembles of an engine', () => {
 });
 
 describe('the members of an ensemble', () => {
-  it('are its containers as the engine sees them; the servers are not asked', async () => {
+  it('are listed from the engine, without querying the servers', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2, observers: 1 } });
     await world.engine.killContainer('zkd-zk-2', 'KILL');
@@ -81,7 +81,7 @@ describe('the members of an ensemble', () => {
     expect(world.zooKeeper.queries).toEqual([]);
   });
 
-  it('are none after down, and not found where there is no ensemble', async () => {
+  it('are empty after down, and not-found if the ensemble does not exist', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.down();
@@ -91,7 +91,7 @@ describe('the members of an ensemble', () => {
 });
 
 describe('the states of members', () => {
-  it('are those of its containers by id, each member once, by one listing', async () => {
+  it('are read with one listing, and contain each member once', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1, observers: 1, clientPort: 2181 } });
     await world.up({ name: 'other', explicitSettings: { size: 3, clientPort: 3181 } });

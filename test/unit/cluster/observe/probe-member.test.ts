@@ -11,19 +11,19 @@ const CONF = 'serverId=1\nserver.1=a:2888:3888:participant;a:2181\nserver.2=b:28
 const silent = (reason: ProbeFailure): ZkdError =>
   new ZkdError('zookeeper-unavailable', reason, { details: { reason } });
 
-/** Probes a member that answers this, word by word. */
+/** Probes a member that gives these responses, by four-letter word. */
 function probe(answers: Readonly<Record<string, string | Error>>, signal?: AbortSignal): Promise<MemberHealth> {
-  const ask: FourLetterProbe = async (_, word) => {
+  const query: FourLetterProbe = async (_, word) => {
     const answer = answers[word] ?? silent('closed');
     if (answer instanceof Error) throw answer;
     return answer;
   };
   const target = { id: 1, role: 'participant', address: { host: '127.0.0.1', port: 2181 } } as const;
-  return probeMember(target, { probe: ask, timeoutMs: 100, ...(signal ? { signal } : {}) });
+  return probeMember(target, { probe: query, timeoutMs: 100, ...(signal ? { signal } : {}) });
 }
 
 describe('probing a member', () => {
-  it('reads all three answers into one', async () => {
+  it('combines the responses to srvr, mntr and conf', async () => {
     expect(await probe({ srvr: SRVR, mntr: MNTR, conf: CONF })).toMatchObject({
       id: 1,
       role: 'participant',
@@ -36,7 +36,7 @@ describe('probing a member', () => {
   });
 
   it.each(['port-closed', 'closed', 'silent', 'not-serving', 'not-whitelisted'] as const)(
-    'keeps %s as its silence',
+    'reports %s as the probe failure',
     async (reason) => {
       expect(await probe({ srvr: silent(reason), mntr: silent(reason), conf: silent(reason) })).toMatchObject({
         probeFailure: reason,
@@ -55,7 +55,7 @@ describe('probing a member', () => {
     expect([...(health.servers?.keys() ?? [])]).toEqual([1, 2]);
   });
 
-  it('does without mntr and conf', async () => {
+  it('works without mntr and conf', async () => {
     expect(await probe({ srvr: SRVR })).toMatchObject({
       probeFailure: null,
       status: { mode: 'leader' },
@@ -64,11 +64,11 @@ describe('probing a member', () => {
     });
   });
 
-  it('takes a standalone server’s id for none', async () => {
+  it('ignores the id of a standalone server', async () => {
     expect(await probe({ srvr: SRVR, conf: 'serverId=0\n' })).toMatchObject({ servers: null, serverId: null });
   });
 
-  it('does not take an interruption, or any other failure, for silence', async () => {
+  it('rethrows an interruption and any other error that is not a probe failure', async () => {
     await expect(probe({ srvr: new ZkdError('interrupted', 'Interrupted by SIGINT') })).rejects.toThrow('Interrupted');
     await expect(probe({ srvr: SRVR, mntr: new TypeError('a bug') })).rejects.toThrow('a bug');
   });

@@ -28,8 +28,8 @@ const inside = (...networks: ContainerNetwork[]): ContainerDetails => {
 };
 const HOST_NETWORK: ContainerNetwork = { name: 'host', id: '', address: '' };
 
-/** As one line: how, and where. */
-function told(reach: Reachability): string {
+/** Returns the kind and the host as one string. */
+function summarize(reach: Reachability): string {
   return reach.kind === 'internal' ? 'internal' : `${reach.kind} ${reach.host}`;
 }
 
@@ -92,10 +92,10 @@ describe('members are reached', () => {
     ['at that host, from a container of a remote engine', FAR, inside(on('bridge')), '10.0.0.5', 'published far'],
     ['not on the loopback of a remote engine', FAR, undefined, '127.0.0.1', 'none 127.0.0.1'],
   ])('%s', (_, endpoint, ownContainer, bind, expected) => {
-    expect(told(reachabilityOf({ endpoint, ownContainer }, { network: 'zkd-zk', bind }))).toBe(expected);
+    expect(summarize(reachabilityOf({ endpoint, ownContainer }, { network: 'zkd-zk', bind }))).toBe(expected);
   });
 
-  it('or it is said why not, and what to do', () => {
+  it('or the reason and the fix are reported', () => {
     const off = reachabilityOf(
       { endpoint: LOCAL, ownContainer: inside(on('bridge')) },
       { network: 'zkd-zk', bind: '127.0.0.1' },
@@ -111,32 +111,32 @@ describe('members are reached', () => {
   });
 });
 
-describe('the network of the engine’s host', () => {
+describe('the host network of the engine', () => {
   it.each<[string, ClientLocation, boolean]>([
-    ['is a process’s on that host', { endpoint: LOCAL, ownContainer: undefined }, true],
-    ['is a container’s that was given it', { endpoint: LOCAL, ownContainer: inside(HOST_NETWORK) }, true],
-    ['is not another container’s', { endpoint: LOCAL, ownContainer: inside(on('bridge')) }, false],
-    ['is not another machine’s', { endpoint: FAR, ownContainer: undefined }, false],
-  ])('%s', (_, vantage, expected) => expect(sharesHostNetwork(vantage)).toBe(expected));
+    ['is shared by a process on that host', { endpoint: LOCAL, ownContainer: undefined }, true],
+    ['is shared by a container with --network host', { endpoint: LOCAL, ownContainer: inside(HOST_NETWORK) }, true],
+    ['is not shared by another container', { endpoint: LOCAL, ownContainer: inside(on('bridge')) }, false],
+    ['is not shared by another machine', { endpoint: FAR, ownContainer: undefined }, false],
+  ])('%s', (_, location, expected) => expect(sharesHostNetwork(location)).toBe(expected));
 });
 
-describe('what is said before anything is made', () => {
-  const say = (vantage: ClientLocation): string[] => {
-    const reach = reachabilityOf(vantage, { network: 'zkd-zk', bind: '127.0.0.1' });
+describe('the suggestion for a new ensemble that would be unreachable', () => {
+  const suggest = (location: ClientLocation): string[] => {
+    const reach = reachabilityOf(location, { network: 'zkd-zk', bind: '127.0.0.1' });
     if (reach.kind !== 'none') throw new Error('reached');
-    const { code, suggestions } = unreachableNewEnsembleError('zk', reach, vantage);
+    const { code, suggestions } = unreachableNewEnsembleError('zk', reach, location);
     expect(code).toBe('usage');
     return suggestions.map(String);
   };
 
-  it('is a network zkd’s container is on already', () => {
-    expect(say({ endpoint: LOCAL, ownContainer: inside(on('bridge'), on('job')) })[0]).toBe(
+  it("is a network that zkd's container is already on", () => {
+    expect(suggest({ endpoint: LOCAL, ownContainer: inside(on('bridge'), on('job')) })[0]).toBe(
       'zkd cluster up zk --network job',
     );
   });
 
-  it('is a new one where it is on none that answers names', () => {
-    expect(say({ endpoint: LOCAL, ownContainer: inside(on('bridge')) }).slice(0, 3)).toEqual([
+  it('is a new network if the container is on none with DNS', () => {
+    expect(suggest({ endpoint: LOCAL, ownContainer: inside(on('bridge')) }).slice(0, 3)).toEqual([
       'docker network create zk-net',
       'docker network connect zk-net ci',
       'zkd cluster up zk --network zk-net',
@@ -144,6 +144,6 @@ describe('what is said before anything is made', () => {
   });
 
   it('is --bind on a remote engine', () => {
-    expect(say({ endpoint: FAR, ownContainer: undefined })).toEqual(['--bind ADDRESS']);
+    expect(suggest({ endpoint: FAR, ownContainer: undefined })).toEqual(['--bind ADDRESS']);
   });
 });

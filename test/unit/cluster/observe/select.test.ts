@@ -6,13 +6,13 @@ import { failureOf } from '../../../support/failure-of.js';
 
 useFakeHostPorts();
 
-/** Selects on an engine with these ensembles; answers the name, and whether the engine was asked. */
+/** Selects on an engine with these ensembles. Returns the name, and whether the engine was queried. */
 async function select(names: readonly string[], selection: Partial<Selection> = {}) {
   const world = createWorld();
   for (const name of names) await world.up({ name, explicitSettings: { size: 1 }, wait: false });
-  let isAsked = false;
+  let wasQueried = false;
   const engine = async () => {
-    isAsked = true;
+    wasQueried = true;
     return world.engine;
   };
   const name = await selectCluster(engine, {
@@ -23,16 +23,19 @@ async function select(names: readonly string[], selection: Partial<Selection> = 
     requiresExplicitName: false,
     ...selection,
   });
-  return { name, isAsked };
+  return { name, wasQueried };
 }
 
-describe('a name that was said', () => {
-  it('counts without asking the engine', async () => {
-    expect(await select(['zk'], { argument: 'dev' })).toEqual({ name: 'dev', isAsked: false });
-    expect(await select(['zk'], { flag: 'dev', requiresExplicitName: true })).toEqual({ name: 'dev', isAsked: false });
+describe('an explicit name', () => {
+  it('is used without querying the engine', async () => {
+    expect(await select(['zk'], { argument: 'dev' })).toEqual({ name: 'dev', wasQueried: false });
+    expect(await select(['zk'], { flag: 'dev', requiresExplicitName: true })).toEqual({
+      name: 'dev',
+      wasQueried: false,
+    });
   });
 
-  it('as an argument beats a variable, but not a typed flag', async () => {
+  it('as an argument overrides the variable, but conflicts with the flag', async () => {
     expect(explicitName({ argument: 'a', flag: 'b', isFlagExplicit: false })).toBe('a');
     expect((await failureOf(() => explicitName({ argument: 'a', flag: 'b', isFlagExplicit: true }))).code).toBe(
       'usage',
@@ -40,7 +43,7 @@ describe('a name that was said', () => {
     expect(explicitName({ argument: 'a', flag: 'a', isFlagExplicit: true })).toBe('a');
   });
 
-  it('must be a name', async () => {
+  it('must be valid', async () => {
     expect((await failureOf(() => explicitName({ argument: 'No', flag: undefined, isFlagExplicit: false }))).code).toBe(
       'usage',
     );
@@ -50,8 +53,8 @@ describe('a name that was said', () => {
   });
 });
 
-describe('no name', () => {
-  it('means the one ensemble there is, even one whose volumes only are left', async () => {
+describe('selecting without a name', () => {
+  it('returns the only ensemble, even if only its volumes are left', async () => {
     expect((await select(['dev'])).name).toBe('dev');
     const world = createWorld();
     await world.up({ name: 'dev', explicitSettings: { size: 1 } });
@@ -66,14 +69,14 @@ describe('no name', () => {
     expect(await selectCluster(async () => world.engine, none)).toBe('dev');
   });
 
-  it('is usage where there are none or several, listing them', async () => {
+  it('rejects and lists the ensembles if there are none or several', async () => {
     expect(await failureOf(select([]))).toMatchObject({ code: 'usage', details: { clusters: [] } });
     const failure = await failureOf(select(['b', 'a', 'zk']));
     expect(failure).toMatchObject({ code: 'usage', details: { clusters: ['a', 'b', 'zk'] } });
     expect(failure.message).toContain('a, b, zk');
   });
 
-  it('asks a person where there are several, and only then', async () => {
+  it('prompts only if there are several', async () => {
     const prompt = async (names: readonly string[]): Promise<string> => names[1] ?? '';
     expect((await select(['a', 'b'], { prompt })).name).toBe('b');
     expect((await select(['a'], { prompt: () => Promise.reject(new Error('asked')) })).name).toBe('a');
@@ -81,8 +84,8 @@ describe('no name', () => {
   });
 });
 
-describe('no name for a command that takes something away', () => {
-  it('takes nothing but the default one by guessing, off a terminal', async () => {
+describe('selecting without a name for a destructive command', () => {
+  it('selects only the default ensemble if there is no terminal', async () => {
     expect((await select(['zk', 'a'], { requiresExplicitName: true })).name).toBe('zk');
     expect(await failureOf(select(['dev'], { requiresExplicitName: true }))).toMatchObject({
       code: 'usage',
@@ -91,7 +94,7 @@ describe('no name for a command that takes something away', () => {
     expect((await failureOf(select(['a', 'b'], { requiresExplicitName: true }))).code).toBe('usage');
   });
 
-  it('takes the default one where there is none: that is nothing to do', async () => {
+  it('selects the default name if there are no ensembles', async () => {
     expect((await select([], { requiresExplicitName: true })).name).toBe('zk');
   });
 });

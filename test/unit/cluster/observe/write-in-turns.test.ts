@@ -32,7 +32,7 @@ it.each<[(keyof typeof TRIPS)[], number[]]>([
     ['silent', 'silent', 'silent'],
     [1, 1, 2],
   ],
-])('writes at once only if that cannot overload a disk: %j', async (members, expected) => {
+])('writes concurrently only if that cannot overload a disk: %j', async (members, expected) => {
   const simultaneous: number[] = [];
   let pending = 0;
   await writeInTurns(members, async (member) => {
