@@ -1,7 +1,7 @@
 /**
- * HAProxy in the containers of a fake engine, as zkd's program inside (`inside.pl`) finds it: slots that
- * commands change, a configuration that is checked, a master that counts its reloads. Answers in HAProxy's formats. Its
- * slots come from the file it was started with.
+ * Simulates HAProxy and `inside.pl` in the containers of a fake engine: slots that commands change, a configuration
+ * check, and a master that counts its reloads. It responds in HAProxy's formats, and takes its initial slots from the
+ * configuration file.
  */
 import { CONFIGURATION_FILE, FOLDER, MEMORY_FILE } from '../../src/balancer/model/names.js';
 import { formatSections, parseSections } from '../../src/balancer/haproxy/sections.js';
@@ -27,19 +27,19 @@ const FREE: FakeSlot = { address: '127.0.0.1', port: '9', weight: '1', isUsed: f
 const OWNER = { uid: 99, gid: 99, mode: 0o600 };
 
 export class FakeHaproxy {
-  /** What `haproxy -c` says to a configuration; nothing where it is fine. */
+  /** Returns the error of `haproxy -c` for a configuration, or undefined if it is valid. */
   onCheck: (configuration: string) => string | undefined = () => undefined;
   /** Whether a worker with this configuration starts. */
   onReload: (configuration: string) => boolean = () => true;
-  /** Called before each mode; for what others do meanwhile. */
+  /** Called before each run of the script, to simulate concurrent changes. */
   onMode: ((container: FakeContainer, mode: string) => void) | undefined;
-  /** Names of containers whose HAProxy does not answer. */
+  /** Names of the containers whose HAProxy does not respond. */
   readonly silent = new Set<string>();
   /** `address:port` of servers whose check fails. */
   readonly down = new Set<string>();
-  /** Addresses of host names; null where no name server answers. */
+  /** The addresses of host names; null if the lookup times out. */
   readonly hosts = new Map<string, string | null>();
-  /** Modes in their order, without looks. */
+  /** The modes of the script that have changed something, in order. */
   readonly changes: string[] = [];
   readonly #masters = new Map<string, FakeMaster>();
 
@@ -49,7 +49,7 @@ export class FakeHaproxy {
       options.command[0] === 'perl' ? this.#run(container, options) : (others?.(container, options) ?? {});
   }
 
-  /** As `show servers state` would tell, free slots left out: `s1 10.0.0.1:80 1`. */
+  /** Returns the used slots as `show servers state` would report them: `s1 10.0.0.1:80 1`. */
   servers(container: FakeContainer): string[] {
     return this.#master(container).slots.flatMap(({ isUsed, address, port, weight }, index) =>
       isUsed ? [`s${index + 1} ${address}:${port} ${weight}`] : [],
@@ -113,7 +113,7 @@ export class FakeHaproxy {
     return formatSections({ ...files, proc, state, ...this.#failures(slots) });
   }
 
-  /** Only if all have failed. */
+  /** Returns the statistics of the health checks, but only if all of them have failed. */
   #failures(slots: readonly FakeSlot[]): Readonly<Record<string, string>> {
     const used = slots.filter(({ isUsed }) => isUsed).map(({ address, port }) => `${address}:${port}`);
     if (!used.every((server) => this.down.has(server))) return {};
@@ -132,7 +132,7 @@ export class FakeHaproxy {
       .join('');
   }
 
-  /** A container that was started again has another one. */
+  /** Returns the container's master. A restarted container gets a new one. */
   #master(container: FakeContainer): FakeMaster {
     const known = this.#masters.get(container.id);
     if (known?.startedAt === container.startedAt) return known;

@@ -13,7 +13,7 @@ const PROJECT = fileURLToPath(new URL('../../docs/examples/shop', import.meta.ur
 const ASK = `node -e 'fetch("http://127.0.0.1:8080/").then((answer) => answer.text()).then(console.log)'`;
 const LOAD = `node -e 'setInterval(() => fetch("http://127.0.0.1:8080/", { method: "POST" }).then(({ status }) => console.log(status), () => console.log("failed")), 25)'`;
 
-it('serves, deploys without a failed request, and comes back with its engine', async () => {
+it('the example project serves, deploys without a failed request, and recovers from a restart of its engine', async () => {
   for (const one of [image, 'zkd/haproxy:2.6']) await hosts.load('host1', one);
   // There is no image registry here, and the image of zkd has Node.
   await succeed(`docker tag ${image} zkd && docker tag ${image} node:20 && docker tag zkd/haproxy:2.6 haproxy:2.6`);

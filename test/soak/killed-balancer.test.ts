@@ -1,4 +1,4 @@
-/** `lb up` on a real engine, killed at each of its steps; test/unit/balancer has every call, on a fake one. */
+/** Kills `lb up` at each of its steps on a real engine. test/unit/balancer covers every call, on a fake engine. */
 import { expect, it } from 'vitest';
 import { at, useBalancedServices, type UpDocument } from '../support/stories/balanced-services.js';
 import { freePort } from '../support/free-port.js';
@@ -12,7 +12,7 @@ it.each([
   ['starts', /^POST \/containers\/\w+\/start$/],
   ['asks', /^POST \/containers\/\w+\/exec$/],
 ])(
-  'a balancer is whole after the next zkd, killed when it %s the container, the first or its replacement',
+  'the next run completes a balancer after zkd was killed when it %s the first container or its replacement',
   async (_, call) => {
     const server = at(await here.serve('killed', 1), 0);
     const name = here.balancerName();

@@ -1,4 +1,4 @@
-/** Every example about balancers in the help works as it stands, but for the ports, on a real ensemble. */
+/** Runs every example of the `lb` commands on a real ensemble, unchanged except for the ports. */
 // @module-tag gcc
 // @module-tag openssl
 import { beforeAll, expect, it } from 'vitest';
@@ -8,7 +8,7 @@ import { freePort } from '../support/free-port.js';
 import { commandsWithExamples, examplesOf, useTyping } from '../support/stories/help-examples.js';
 import { docker } from '../support/story.js';
 
-// What is taken away comes last.
+// The examples that remove balancers run last.
 const ORDER = ['lb:up', 'lb:ls', 'lb:sync', 'lb:rm'];
 
 const here = useBalancedServices();
@@ -19,7 +19,7 @@ beforeAll(async () => {
   for (const service of ['web', 'db']) await here.serve(service, 1);
 });
 
-it('each of them works', async () => {
+it('every example of the lb commands works', async () => {
   expect(commandsWithExamples(/^lb:/).sort()).toEqual(ORDER.toSorted());
   let isTaken = false;
   for (const id of ORDER) {

@@ -1,4 +1,7 @@
-/** A balancer whose registry is away for longer than a session lasts. Briefly: test/commands/lb/ls-rm-sync.test.ts. */
+/**
+ * Tests a balancer whose registry is unavailable for longer than the session timeout. The short form is in
+ * test/commands/lb/ls-rm-sync.test.ts.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { useBalancedServices } from '../support/stories/balanced-services.js';
@@ -8,7 +11,7 @@ import { expectFailure, run, succeed } from '../support/story.js';
 
 const here = useBalancedServices();
 
-it('a registry that cannot be reached leaves the servers, which are followed again afterwards', async () => {
+it('a balancer keeps its servers while the registry is unreachable, and follows it again afterwards', async () => {
   const name = here.balancerName();
   const port = await freePort();
   const servers = await here.serve('away', 2);
@@ -20,7 +23,7 @@ it('a registry that cannot be reached leaves the servers, which are followed aga
     { exitCode: 6, code: 'zookeeper-unavailable', says: [] },
     here.only,
   );
-  // Longer than its session may be without a sign of life.
+  // Wait for longer than the session timeout.
   await sleep(5000);
   await here.awaitServers(name, servers);
   const load = startLoad(port);
@@ -28,7 +31,7 @@ it('a registry that cannot be reached leaves the servers, which are followed aga
   expect((await run(['lb', 'ls'], here.only)).exitCode).toBe(0);
   await succeed(['cluster', 'start', here.cluster.name], here.only);
   const third = await here.start('away');
-  // By a zkd, since the test's own session may be of the time before.
+  // Register with zkd, because the test's own session may have expired.
   await succeed(['containers', 'register', third.name, '--service', 'away', '--port', '80', '--persistent'], here.only);
   await here.awaitServers(name, [...servers, third]);
   await load.hears([third.name]);

@@ -1,4 +1,4 @@
-/** An engine that is killed under an agent, its ensemble and its containers, and comes back without some of them. */
+/** Kills the engine under an agent, its ensemble and its containers. Some containers do not start again. */
 import { createInterface } from 'node:readline';
 import { expect, it } from 'vitest';
 import type { Registration } from '../../src/registry/index.js';
@@ -11,7 +11,7 @@ import { endOf, startZkd } from '../support/zkd.js';
 const engine = usePrivateEngine();
 const ensembles = useEnsembles();
 
-it('the registry is right again by itself', async () => {
+it('the registry becomes correct again by itself after the engine was killed', async () => {
   const name = ensembles.name();
   await up(name, '--image', IMAGE, '--heap', '64m', '--size', '1');
   const image = await httpServerImage();
@@ -37,20 +37,21 @@ it('the registry is right again by itself', async () => {
   );
 
   const registered = async (): Promise<string[]> => {
-    // While the ensemble is away there is nothing to be seen.
+    // The list is empty while the ensemble is unavailable.
     const { document } = await run(['containers', 'ls', '--cluster', name]);
     const { containers = [] } = document as { readonly containers?: readonly Registration[] };
     return containers
       .map(({ container, usable }) => `${container?.name ?? '-'}${usable ? '' : ' (not usable)'}`)
       .sort();
   };
-  // Each look is a process beside the private engine.
+  // Poll slowly, because each poll starts a process that competes with the private engine.
   const shows = (...wanted: string[]) => expect.poll(registered, { timeout: 60_000, interval: 1000 }).toEqual(wanted);
 
   await shows('dies', 'stays');
   await engine.kill();
   await retryUntil(async () => (events.includes('engine') ? true : undefined), { timeoutMs: 20_000, intervalMs: 50 });
-  // Without live-restore it stops what outlived it, and starts again what its policy says; addresses are dealt anew.
+  // Without live-restore, the engine stops the surviving containers, restarts them by their policy, and assigns new
+  // addresses.
   await engine.start();
   await up(name);
   await shows('stays');

@@ -1,4 +1,6 @@
-/** Rollouts under load, with the application of the example: it warms up, has no health check, and ends at once. */
+/**
+ * Tests rollouts under load with the example application, which warms up, has no health check, and exits immediately.
+ */
 // @module-tag apt
 import { fileURLToPath } from 'node:url';
 import { beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
@@ -139,7 +141,7 @@ it('a rollout of settings and an undo keep the image whose tag has moved', async
   expect(await imageId()).toBe(first);
 });
 
-it('none fails if the new image does not work, zkd is killed, or two run at once', async () => {
+it('no request fails if the new image does not work, zkd is killed, or two rollouts run at once', async () => {
   const load = await serve();
   for (const [version, why] of [
     ['silent', 'fails the health check'],
@@ -159,7 +161,7 @@ it('none fails if the new image does not work, zkd is killed, or two run at once
     `${service}: rolled out ${imageOf(1)}`,
   ]);
   await expectAll(1);
-  // The way back, in the middle of a replacement.
+  // Return to the previous image in the middle of a replacement.
   await here.endAt(/\/stop/, rollout(0), 'SIGKILL');
   await succeed(rollout(1), here.only);
   await expectAll(1);

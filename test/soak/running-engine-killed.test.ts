@@ -1,6 +1,6 @@
 /**
- * The engine dies under an ensemble and comes back: nothing is lost, and `up` makes all well. One that dies in the
- * middle of `up`, or loses its power: engine-killed.test.ts.
+ * Kills the engine under a running ensemble, and checks that no data is lost and `up` repairs it. A kill in the middle
+ * of `up` and a power loss are tested in engine-killed.test.ts.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { usePrivateEngine } from '../support/machines/private-engine.js';
@@ -42,7 +42,7 @@ describe('an engine that is killed under a running ensemble', () => {
     );
   }
 
-  it('is said with 5 while it is down; up makes all well when it is back', async () => {
+  it('causes exit code 5 while it is down, and up repairs the ensemble when it is back', async () => {
     await engine.kill();
     for (const command of ['up', 'status', 'down']) {
       const failure = expectJsonFailure(await zkd(['cluster', command, name, '--json']), {
@@ -54,8 +54,8 @@ describe('an engine that is killed under a running ensemble', () => {
       expect(failure.suggestions.length, command).toBeGreaterThan(0);
     }
     await engine.start();
-    // Without live-restore, 20.10 stops what outlived it, and takes that for somebody's wish: unless-stopped does not
-    // bring it back.
+    // Without live-restore, Docker 20.10 stops the surviving containers and treats that as a deliberate stop, so
+    // unless-stopped does not restart them.
     const { plan, cluster: seen } = await up(name);
     expect(plan.filter((step) => !/^start member [123]: exited with code 143$/.test(step))).toEqual([]);
     await expectNothingLost(seen);

@@ -1,4 +1,4 @@
-/** The agents in the manual of ensembles on a swarm: one on each host registers its containers. */
+/** Tests the agents from the swarm manual: one on each host registers that host's containers. */
 import { expect, it } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
@@ -8,7 +8,7 @@ import { useZkdImage } from '../support/machines/zkd-image.js';
 const hosts = useSwarmHosts(MANUAL_HOSTS);
 const image = useZkdImage();
 
-it('register the containers of all hosts', async () => {
+it('the agents register the containers of all hosts', async () => {
   const { ensemble, agents, stack } = await readSwarmManual();
   for (const host of ['host1', 'host2', 'host4']) {
     await hosts.load(host, image);

@@ -25,7 +25,7 @@ const lines = (text: string): unknown[] =>
     .map((line) => JSON.parse(line) as unknown);
 
 describe('containers agent', () => {
-  it('says what it does until it is stopped, and then nothing is registered', async () => {
+  it('logs its changes until it is stopped, and then removes its records', async () => {
     const signal = signalsFromNow();
     let during: unknown;
     const { stdout, stderr, exitCode, sessionStates } = await world.run('agent', [], {
@@ -45,7 +45,7 @@ describe('containers agent', () => {
     expect(world.znodes.tree.stat(`/docker/api/${id.slice(0, 12)}-8080`)).toBeNull();
   });
 
-  it('writes its log as documents with --json, warnings too', async () => {
+  it('prints its log as documents with --json, including warnings', async () => {
     await world.engine.createNetwork({ name: 'back' });
     await world.engine.connectNetwork('back', id);
     const signal = signalsFromNow();
@@ -78,7 +78,7 @@ describe('containers agent', () => {
     ]);
   });
 
-  it('looks once where that is all that is wanted', async () => {
+  it('makes a single pass with --once', async () => {
     const first = await world.json('agent', ['--once']);
     expect(first).toMatchObject({
       exitCode: 0,
@@ -97,7 +97,7 @@ describe('containers agent', () => {
     );
   });
 
-  it('tells what cannot be registered', async () => {
+  it('reports containers that cannot be registered', async () => {
     const { stderr, exitCode } = await world.run('agent', ['--once', '--advertise', 'published']);
     expect([exitCode, stderr]).toEqual([
       9,
@@ -118,7 +118,7 @@ describe('containers agent', () => {
     [['--advertise', 'host'], '--host-address'],
     [['--host-address', 'a b'], 'Address "a b" is not valid'],
     [['--tag', ''], 'A tag must not be empty'],
-  ])('refuses %j', async (argv, says) => {
+  ])('rejects %j', async (argv, says) => {
     expect(await world.run('agent', argv)).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining(says) as string,

@@ -1,4 +1,4 @@
-/** Drains, the settings of a successor, and the configuration of instances that come and go. */
+/** Tests drains, the settings of a replacement, and the delivery of configuration to changing instances. */
 import { beforeEach, expect, it } from 'vitest';
 import { RegistrationGate } from '../../../src/configuration/delivery/registration-gate.js';
 import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/registry/index.js';
@@ -38,7 +38,7 @@ const config = (verb: string, ...argv: string[]) =>
   );
 const run = (...argv: string[]) => world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', ...argv]);
 
-it('a drain outlasts the record, and ends with undrain', async () => {
+it('a drain survives the removal of the record, and ends with undrain', async () => {
   await start('one', { 'zkd.payload': 'spring' });
   await registered();
   const session = await openFakeSession(world.znodes);
@@ -60,7 +60,7 @@ it('a drain outlasts the record, and ends with undrain', async () => {
   expect(await world.run('drain', ['other'])).toMatchObject({ exitCode: 3 });
 });
 
-it('knows the containers and networks of compose', async () => {
+it('the containers and networks of compose projects are recognized', async () => {
   const create = (project: string) =>
     world.engine.createNetwork({ name: `${project}_front`, labels: { 'com.docker.compose.project': project } });
   await create('shop');
@@ -72,7 +72,7 @@ it('knows the containers and networks of compose', async () => {
   await expect(fullNetworkName(world.engine, 'front')).rejects.toMatchObject({ code: 'usage' });
 });
 
-it('a successor has what the user gave, and nothing of the old image', async () => {
+it("a replacement has the user's settings, and nothing from the old image", async () => {
   world.engine.addImage('api:1', { env: { VERSION: '1', MODE: 'live' }, labels: { built: 'monday' } });
   await run('--env', 'MODE=live', '--env', 'OWN=1', 'api:1');
   const [old] = await world.engine.listContainers({});
@@ -109,7 +109,7 @@ it('a new instance is registered when it has its file, or when the delivery has 
   expect(await registered()).toContain('web/waiting');
 });
 
-it('a file is due in living instances, also in one that is not healthy yet, which holds up no other', async () => {
+it('a file is delivered to running instances, and one that is not healthy yet does not block the others', async () => {
   const sync = () => config('sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');
   await config('set', 'shop/color', 'blue');
   const old = await start('old');

@@ -14,7 +14,7 @@ async function start(name: string, labels: Record<string, string> = { 'zkd.servi
 }
 
 describe('containers diff', () => {
-  it('finds nothing where the registry says what is', async () => {
+  it('finds no drift if the registry is up to date', async () => {
     await start('api-1');
     await start('silent', {});
     await world.run('agent', ['--once']);
@@ -23,7 +23,7 @@ describe('containers diff', () => {
     expect(await world.json('diff', [])).toMatchObject({ exitCode: 0, document: { drift: [] } });
   });
 
-  it('tells each difference, and ends with 10', async () => {
+  it('reports each difference, and exits with 10', async () => {
     const gone = await start('api-gone');
     const ill = await start('api-ill');
     const moved = await start('api-moved');
@@ -54,7 +54,7 @@ describe('containers diff', () => {
     expect(human.stdout).toContain(`unregistered api/${idOf(late)} (api-new): runs, but is not registered\n`);
   });
 
-  it('tells records that cannot be used, and leaves alone what is no record', async () => {
+  it('reports unusable records, and ignores nodes that are not records', async () => {
     world.znodes.put('/docker/web/odd', { data: JSON.stringify({ host: '10.0.0.9/admin', port: 80 }) });
     world.znodes.put('/docker/web/notes', { data: 'hello' });
     const { document, exitCode } = await world.json('diff', []);
@@ -65,13 +65,13 @@ describe('containers diff', () => {
     expect((await world.run('diff', [])).stdout).toContain('web/odd: has a record that cannot be used\n');
   });
 
-  it('takes one that was registered by hand under another name for registered', async () => {
+  it('counts a container that was registered manually under another id as registered', async () => {
     await start('api-1');
     await world.run('register', ['api-1', '--service', 'api', '--port', '8080', '--id', 'one', '--persistent']);
     expect((await world.json('diff', [])).document).toEqual({ drift: [] });
   });
 
-  it('tells what cannot be registered, and minds the flags', async () => {
+  it('reports containers that cannot be registered, and respects the flags', async () => {
     await start('api-1');
     const published = await world.run('diff', ['--advertise', 'published']);
     expect(published).toMatchObject({

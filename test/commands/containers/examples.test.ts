@@ -1,7 +1,4 @@
-/**
- * Every example of every command about registered containers is typed here as it stands, on a registry that has what it
- * names.
- */
+/** Runs every example of the `containers` commands unchanged, on a registry that has the instances it names. */
 import { expect, it } from 'vitest';
 import { loadCommands } from '../../support/commands.js';
 import { stepByStep } from '../../support/run-command.js';
@@ -32,7 +29,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   }
   const [typed = ''] = (text.split('<%= config.bin %> ')[1] ?? '').split(/ [|>] |\)/);
   const argv = [...typed.split(' ').slice(2), ...(id === 'drain' || id === 'rollout' ? ['--quiet'] : [])];
-  // A record that is held goes with its container.
+  // A `register` that holds its record exits with its container.
   const isHeld = id === 'register' && !argv.includes('--persistent');
   if (id === 'agent' && !argv.includes('--once')) {
     const signal = signalsFromNow();

@@ -8,7 +8,7 @@ beforeEach(async () => {
 });
 
 describe('containers ls', () => {
-  it('shows what is registered beside what became of it', async () => {
+  it('shows each record with the state of its container', async () => {
     await world.serve('web', 'web-1');
     const ended = await world.serve('web', 'web-2');
     await world.engine.stopContainer(ended, { timeoutMs: 0 });
@@ -34,7 +34,7 @@ describe('containers ls', () => {
     expect((await world.run('ls', ['web', '-o', 'name'])).stdout).toBe('web/web-1\nweb/web-2\n');
   });
 
-  it('answers the documented fields', async () => {
+  it('prints the documented fields', async () => {
     const id = await world.serve('web', 'web-1', { tags: ['blue'], metadata: { zone: 'a' } });
     const { document } = await world.json('ls', []);
     expect(document).toEqual({
@@ -63,7 +63,7 @@ describe('containers ls', () => {
     expect((await world.json('ls', ['none'])).document).toEqual({ containers: [] });
   });
 
-  it('is of use without an engine, and says so', async () => {
+  it('works without an engine, and warns about that', async () => {
     await world.serve('web', 'web-1');
     world.engine.failNext('listContainers', new ZkdError('engine-unavailable', 'No engine answers'));
     const { stdout, stderr, exitCode } = await world.run('ls', []);
@@ -71,12 +71,12 @@ describe('containers ls', () => {
     expect(stderr).toContain('the state of the containers is unknown: No engine answers');
   });
 
-  it('does not take two engines for none', async () => {
+  it('rejects flags that select two engines', async () => {
     const { exitCode, stderr } = await world.run('ls', ['--docker-host', 'tcp://a:1', '--context', 'b']);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Two engines are named') as string]);
   });
 
-  it('ends with 9 where a service may not be looked into, and shows the rest', async () => {
+  it('exits with 9 if a service may not be read, and shows the others', async () => {
     await world.serve('web', 'web-1');
     const acl = [{ scheme: 'digest', id: 'bob:x', permissions: ['read' as const] }];
     world.znodes.put('/docker/closed', { acl });
@@ -85,7 +85,7 @@ describe('containers ls', () => {
     expect(stderr).toContain('"/docker/closed" is not shown');
   });
 
-  it('warns of two payloads in one service', async () => {
+  it('warns about mixed payloads in one service', async () => {
     await world.serve('web', 'web-1');
     await world.serve('web', 'web-2', { payload: 'spring' });
     expect((await world.run('ls', [])).stderr).toContain(
@@ -95,7 +95,7 @@ describe('containers ls', () => {
 });
 
 describe('containers inspect', () => {
-  it('shows one, or says which there are', async () => {
+  it('shows an instance, or lists the existing ones if it is not found', async () => {
     await world.serve('web', 'web-1');
     const { stdout } = await world.run('inspect', ['web/web-1']);
     expect(stdout).toContain('Path        /docker/web/web-1\n');
@@ -119,7 +119,7 @@ describe('containers inspect', () => {
 });
 
 describe('containers resolve', () => {
-  it('gives one after the other to one process after the other, and none that is unwell', async () => {
+  it('cycles through the instances across processes, and skips unhealthy ones', async () => {
     for (const name of ['web-1', 'web-2', 'web-3']) await world.serve('web', name);
     world.engine.setHealth('web-3', 'starting');
     const ids: unknown[] = [];
@@ -132,7 +132,7 @@ describe('containers resolve', () => {
     });
   });
 
-  it('keeps to a key', async () => {
+  it('returns the same instance for the same key', async () => {
     for (const name of ['web-1', 'web-2', 'web-3']) await world.serve('web', name);
     const once = await world.run('resolve', ['web', '--strategy', 'hash', '--key', 'alice']);
     expect((await world.run('resolve', ['web', '--strategy', 'hash', '--key', 'alice'])).stdout).toBe(once.stdout);
@@ -140,7 +140,7 @@ describe('containers resolve', () => {
     expect((await world.run('resolve', ['web', '--key', 'alice'])).exitCode).toBe(2);
   });
 
-  it('says that there is none, and why', async () => {
+  it('reports why there is no usable instance', async () => {
     await world.serve('web', 'web-1');
     world.engine.setHealth('web-1', 'unhealthy');
     const { exitCode, stdout, stderr } = await world.run('resolve', ['web']);
@@ -154,7 +154,7 @@ describe('containers resolve', () => {
     ['an address with a path', 'evil', '10.0.0.9/admin/delete?all='],
     ['an address that is an option', 'evil', '-oProxyCommand=id'],
     ['a name with a line break', 'evil%0A  server x 10.0.0.9', '10.0.0.9'],
-  ])('never gives %s, which the other commands call invalid', async (_, node, host) => {
+  ])('never returns %s, which the other commands report as invalid', async (_, node, host) => {
     world.znodes.put(`/docker/web/${node}`, { data: JSON.stringify({ host, port: 80 }) });
     world.znodes.put('/docker/web/good', { data: JSON.stringify({ host: '10.0.0.1', port: '80' }) });
     expect((await world.run('resolve', ['web', '--all'])).stdout).toBe('10.0.0.1:80\n');
@@ -167,7 +167,7 @@ describe('containers resolve', () => {
     });
   });
 
-  it('writes an IPv6 address as connect strings do', async () => {
+  it('prints an IPv6 address in brackets', async () => {
     await world.serve('web', 'web-1', { address: 'fd00::1' });
     expect((await world.run('resolve', ['web'])).stdout).toBe('[fd00::1]:80\n');
   });

@@ -14,7 +14,7 @@ beforeEach(async () => {
 
 const WEB = ['app-1', '--service', 'web', '--port', '80'];
 
-/** Does it once the command has printed its path. */
+/** Returns options that call `act` once the command has printed the record's path. */
 function onceShown(act: () => unknown): Pick<RunOptions, 'onOutput'> {
   let isDone = false;
   return {
@@ -27,7 +27,7 @@ function onceShown(act: () => unknown): Pick<RunOptions, 'onOutput'> {
 }
 
 describe('containers register', () => {
-  it('writes a record that is found, and leaves it with --persistent', async () => {
+  it('writes a record that other commands find, and keeps it with --persistent', async () => {
     const argv = [
       ...WEB,
       '--persistent',
@@ -56,7 +56,7 @@ describe('containers register', () => {
         },
       ],
     });
-    // Again is the same.
+    // Repeating the command has the same result.
     expect((await world.json('register', argv)).exitCode).toBe(0);
     expect((await world.json('resolve', ['web'])).document).toMatchObject({ address: document['address'], port: 80 });
   });
@@ -78,7 +78,7 @@ describe('containers register', () => {
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
   });
 
-  it('ends when somebody else makes its record anew, and leaves that alone', async () => {
+  it('exits if another client recreates its record, and leaves the new record alone', async () => {
     const { exitCode, stderr } = await world.run(
       'register',
       [...WEB, '--id', 'one'],
@@ -93,7 +93,7 @@ describe('containers register', () => {
     expect(world.znodes.tree.stat('/docker/web/one')?.ephemeralOwner).toBeNull();
   });
 
-  it('ends with the container, and the record with it', async () => {
+  it('exits and removes the record when the container exits', async () => {
     const { exitCode, stderr } = await world.run(
       'register',
       [...WEB, '--id', 'one'],
@@ -103,7 +103,7 @@ describe('containers register', () => {
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
   });
 
-  it('takes the place of a record of the same container, and of no other', async () => {
+  it('replaces a record of the same container, but not one of another container', async () => {
     await world.run('register', [...WEB, '--id', 'one', '--persistent']);
     const other = await world.engine.createContainer({ name: 'app-2', image: 'web:1', network: 'app' });
     await world.engine.startContainer(other);
@@ -116,7 +116,7 @@ describe('containers register', () => {
     expect((await world.json('ls', [])).document).toMatchObject({ containers: [{ name: 'app-1', tags: ['new'] }] });
   });
 
-  it('is for containers that are there and run', async () => {
+  it('requires an existing, running container', async () => {
     expect((await world.run('register', ['none', '--service', 'web', '--port', '80'])).exitCode).toBe(3);
     await world.engine.stopContainer(id, { timeoutMs: 0 });
     expect(await world.run('register', WEB)).toMatchObject({
@@ -130,12 +130,12 @@ describe('containers register', () => {
     [['--port', '80', '--weight', '-1'], 'Weight'],
     [['--port', '80', '--metadata', 'zone'], 'Metadata "zone" is not valid'],
     [[], 'port'],
-  ])('refuses %j', async (argv, says) => {
+  ])('rejects %j', async (argv, says) => {
     const { exitCode, stderr } = await world.run('register', ['app-1', '--service', 'web', ...argv]);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says) as string]);
   });
 
-  it('warns of what the Spring payload does to others', async () => {
+  it('warns that some clients cannot read the Spring payload', async () => {
     const { stderr } = await world.run('register', [...WEB, '--payload', 'spring', '--persistent']);
     expect(stderr).toContain('Curator clients without Spring Cloud cannot read the records of "web"');
     expect((await world.json('ls', [])).document).toMatchObject({ containers: [{ format: 'spring' }] });
@@ -143,7 +143,7 @@ describe('containers register', () => {
 });
 
 describe('containers deregister', () => {
-  it('takes away all records of a container, or one', async () => {
+  it('removes all records of a container, or a single one', async () => {
     for (const service of ['web', 'api'])
       await world.run('register', ['app-1', '--service', service, '--port', '80', '--id', 'x', '--persistent']);
     expect((await world.json('deregister', ['web/x'])).document).toEqual({ removed: ['/docker/web/x'], dryRun: false });
@@ -155,7 +155,7 @@ describe('containers deregister', () => {
     });
   });
 
-  it('does not say that nothing is registered if it may not look', async () => {
+  it('reports missing permission instead of claiming that nothing is registered', async () => {
     const acl = [{ scheme: 'digest', id: 'bob:x', permissions: ['create' as const] }];
     world.znodes.put('/docker/closed', { acl });
     expect(await world.run('deregister', ['app-1'])).toMatchObject({
@@ -172,7 +172,7 @@ describe('containers deregister', () => {
     expect((await world.run('deregister', ['app-1'])).exitCode).toBe(0);
   });
 
-  it('knows the container by name when it is gone', async () => {
+  it('finds the records by name after the container was removed', async () => {
     await world.run('register', [...WEB, '--id', 'x', '--persistent']);
     await world.engine.removeContainer(id, { force: true });
     expect((await world.run('deregister', ['app-1'])).exitCode).toBe(0);

@@ -1,4 +1,4 @@
-/** How a rollout replaces each container: the order, the checks, and what is carried over. */
+/** Tests how a rollout replaces each container: the order, the checks, and what is copied. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { FakeContainer } from '../../fakes/fake-engine.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
@@ -99,7 +99,7 @@ describe('a stop-first replacement', () => {
     expect(world.engine.calls).toContainEqual({ method: 'stopContainer', args: [id, { timeoutMs: 120_000 }] });
   });
 
-  it('stops nothing without an agent', async () => {
+  it('stops nothing if no agent is running', async () => {
     await run(...VOLUME);
     const result = await rollout();
     expect(result).toMatchObject({ exitCode: 7, stderr: expect.stringContaining('was not stopped') as string });
@@ -147,7 +147,7 @@ describe('a rollout whose earlier replacement has failed', () => {
   it.each([
     ['exited with code 3', () => world.engine.exit('web-1', 3)],
     ['is unhealthy', () => world.engine.setHealth('web-1', 'unhealthy')],
-  ])('keeps the other containers, also when it is repeated: it %s', async (cause, fail) => {
+  ])('keeps the other containers, even when it is repeated: the replacement %s', async (cause, fail) => {
     await serve('--replicas', '3');
     onStartOf('web-2.next', fail);
     for (const { exitCode, stderr } of [await rollout(), await rollout()]) {
@@ -166,7 +166,7 @@ describe('a rollout whose earlier replacement has failed', () => {
     expect((await rollout()).stderr).toContain('the engine has restarted it');
   });
 
-  it('restores the old container if the new one exits while that stops', async () => {
+  it('restores the old container if the new one exits while the old one is stopping', async () => {
     await serve();
     world.engine.onStop = () => {
       world.engine.exit('web-1.next', 1);
@@ -176,7 +176,7 @@ describe('a rollout whose earlier replacement has failed', () => {
     expect(await states()).toEqual(['web-1 web:1 running']);
   });
 
-  it('fails if that happens after the last removal', async () => {
+  it('fails if the new container exits after the last removal', async () => {
     await serve();
     const rename = world.engine.renameContainer.bind(world.engine);
     world.engine.renameContainer = (id, name) => rename(id, name).then(() => world.engine.exit(id, 1));

@@ -1,4 +1,4 @@
-/** Which containers belong to the ensemble and root of a command. All ensembles share one fake registry here. */
+/** Tests which containers belong to the ensemble and root of a command. All ensembles share one fake registry here. */
 import { beforeEach, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
@@ -87,7 +87,7 @@ it("an earlier release's container belongs to another root only if it is registe
   expect((await rollout(...STAGING, '--root', '/other')).document['plan']).toEqual(['replace old']);
 });
 
-it('a rollout keeps to its root', async () => {
+it('a rollout changes only the containers of its root', async () => {
   await run('usual', ...STAGING);
   await run('special', ...STAGING, '--root', '/special');
   expect((await rollout(...STAGING)).document['plan']).toEqual(['replace usual']);
@@ -97,7 +97,7 @@ it('a rollout keeps to its root', async () => {
   expect((await rollout(...STAGING, '--root', '/third')).document['plan']).toEqual(['replace usual']);
 });
 
-it('for external ensembles, the address decides, and otherwise an unambiguous registry', async () => {
+it('containers of an external ensemble are selected by its address, or else by unambiguous records', async () => {
   const outside = ['--connect', 'outside:2181'];
   await run('one', '--connect', 'first:2181', '--network', 'app');
   expect(await rollout(...outside)).toMatchObject({ exitCode: 3 });

@@ -67,7 +67,7 @@ describe('a rollout of settings', () => {
     });
   });
 
-  it('never takes another image that has got the same tag', async () => {
+  it('never uses a different image that now has the same tag', async () => {
     await run('web:1');
     world.engine.addImage('web:1');
     expect(await rollout('--env A=1')).toMatchObject({ exitCode: 5 });
@@ -143,12 +143,12 @@ describe('a replica that was drained during a rollout', () => {
     await rollout('--env A=new');
   });
 
-  it('is not the model of a new replica', async () => {
+  it('is not the template of a new replica', async () => {
     await rollout('--replicas 3');
     expect(await states()).toEqual(['web-1 old running', 'web-2 new running', 'web-3 new running']);
   });
 
-  it('goes back with the others after it has caught up', async () => {
+  it('is reverted with the others after it has caught up', async () => {
     await world.run('undrain', ['web-1']);
     await rollout('--env A=new');
     await rollout('--undo');
@@ -156,7 +156,7 @@ describe('a replica that was drained during a rollout', () => {
   });
 });
 
-it('a stopped container is not started beside the writer of its volume', async () => {
+it('a stopped container is not started while another container writes to its volume', async () => {
   for (const name of ['old', 'db']) await run(`--name ${name} --volume data:/data --env A=1 web:1`);
   await world.engine.stopContainer('old', { timeoutMs: 0 });
   await rollout('--env A=2');

@@ -30,7 +30,7 @@ const actions = (document: Record<string, unknown>) =>
 const INSIDE = 'zkd-zk-1:12181,zkd-zk-2:12182,zkd-zk-3:12183';
 
 describe('containers run', () => {
-  it('starts a container beside the ensemble, which knows where that is and says what it serves', async () => {
+  it("starts a container on the ensemble's network, with the connection string and service labels", async () => {
     const { document, exitCode } = await json(['web:1']);
     expect(exitCode).toBe(0);
     expect(document).toEqual({
@@ -68,7 +68,7 @@ describe('containers run', () => {
     expect(world.engine.container('web-1').state).toBe('running');
   });
 
-  it('says to a person what it did, and what comes next', async () => {
+  it('prints what it did, and suggests the next command', async () => {
     expect(await run(['--replicas', '2', 'web:1'])).toMatchObject({
       exitCode: 0,
       stdout: 'web-1: created (on ensemble "zk")\nweb-2: created (on ensemble "zk")\n',
@@ -76,7 +76,7 @@ describe('containers run', () => {
     });
   });
 
-  it('takes what docker run takes', async () => {
+  it('accepts the options of docker run', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-run-'));
     onTestFinished(() => rm(folder, { recursive: true }));
     const file = join(folder, 'vars');
@@ -171,7 +171,7 @@ describe('containers run', () => {
     expect(labels['zkd.run']).not.toContain('typed');
   });
 
-  it('takes the same from variables, one a line', async () => {
+  it('accepts the same options from environment variables, one value per line', async () => {
     const env = {
       ZKD_SERVICE: 'api',
       ZKD_PORT: '8080',
@@ -200,7 +200,7 @@ describe('containers run', () => {
     });
   });
 
-  it('takes variables from files and variables in the encodings of Windows, and names another one', async () => {
+  it('reads variable files in the encodings of Windows, and reports an unsupported encoding', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-run-'));
     onTestFinished(() => rm(folder, { recursive: true }));
     const utf16 = join(folder, 'utf16.env');
@@ -269,7 +269,7 @@ describe('containers run', () => {
     [['Not An Image'], 'Image "Not An Image" is not valid'],
     [[], 'image'],
     [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], 'Two ensembles are named'],
-  ])('refuses %j before anything is asked', async (argv, says) => {
+  ])('rejects %j before it calls the engine', async (argv, says) => {
     const asked = world.engine.calls.length;
     const { exitCode, stdout, stderr } = await run(argv);
     expect([exitCode, stdout, stderr]).toEqual([2, '', expect.stringContaining(says) as string]);
@@ -277,7 +277,7 @@ describe('containers run', () => {
     expect(stderr).not.toContain('secret');
   });
 
-  it('needs a name for the containers of a service that has an odd one', async () => {
+  it("requires --name if the service's name is not a valid container name", async () => {
     const argv = ['--service', 'läden', '--port', '80', 'web:1'];
     const { exitCode, stderr } = await runCommand('containers:run', argv, world);
     expect([exitCode, stderr]).toEqual([
@@ -290,7 +290,7 @@ describe('containers run', () => {
 });
 
 describe('the ensemble of containers run', () => {
-  it('may be any ZooKeeper, on a network that is named', async () => {
+  it('may be any ZooKeeper if a network is passed', async () => {
     expect(await run(['--connect', 'zk1,zk2:2182/app', 'web:1'])).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('--network') as string,
@@ -306,7 +306,7 @@ describe('the ensemble of containers run', () => {
   });
 
   it.each(['127.0.0.1:2181', 'zk:1,localhost:2', '[::1]:2181'])(
-    'is warned of where it means something else in a container: %s',
+    'causes a warning if its address is loopback: %s',
     async (connect) => {
       await world.engine.createNetwork({ name: 'app' });
       const { stderr } = await run(['--connect', connect, '--network', 'app', 'web:1']);
@@ -314,7 +314,7 @@ describe('the ensemble of containers run', () => {
     },
   );
 
-  it('has to be there, and its network too', async () => {
+  it('has to exist, and so does its network', async () => {
     expect(await run(['--cluster', 'none', 'web:1'])).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining('"none" does not exist') as string,
@@ -338,8 +338,8 @@ describe('the ensemble of containers run', () => {
   });
 });
 
-describe('containers run once more', () => {
-  it('makes what is missing, starts what is stopped, and leaves the rest', async () => {
+describe('a repeated containers run', () => {
+  it('creates missing containers, starts stopped ones, and leaves the others alone', async () => {
     await run(['--replicas', '2', 'web:1']);
     await world.engine.stopContainer('web-1', { timeoutMs: 0 });
     const again = await json(['--replicas', '3', 'web:1']);
@@ -352,7 +352,7 @@ describe('containers run once more', () => {
     ]);
   });
 
-  it('starts one that another zkd had made when it was killed', async () => {
+  it('starts a container that a killed run had created', async () => {
     const start = world.engine.startContainer.bind(world.engine);
     world.engine.startContainer = async () => Promise.reject(new ZkdError('failure', 'killed'));
     const remove = world.engine.removeContainer.bind(world.engine);
@@ -363,7 +363,7 @@ describe('containers run once more', () => {
     expect(actions((await json(['web:1'])).document)).toEqual(['web-1 started']);
   });
 
-  it('does not mind the order of what has none', async () => {
+  it('ignores the order of unordered settings', async () => {
     const one = [
       '--env',
       'A=1',
@@ -404,7 +404,7 @@ describe('containers run once more', () => {
     expect((await json([...two, 'web:1'])).document).toMatchObject({ changed: false });
   });
 
-  it('says so where the ensemble has other servers by now', async () => {
+  it("warns if the ensemble's servers have changed", async () => {
     await run(['web:1']);
     await world.engine.stopContainer('web-1', { timeoutMs: 0 });
     await world.down({ volumes: true });
@@ -414,7 +414,7 @@ describe('containers run once more', () => {
     expect(stderr).toContain('Warning: old connection string in web-1; the ensemble is at zkd-zk-1:12181 now');
   });
 
-  it('leaves those beyond the replicas, and says so', async () => {
+  it('leaves surplus replicas alone, and warns about them', async () => {
     await run(['--replicas', '3', 'web:1']);
     await world.engine.createContainer({ name: 'web-4', image: 'web:1' });
     const { exitCode, stderr } = await run(['web:1']);
@@ -443,7 +443,7 @@ describe('containers run once more', () => {
       ['--restart', 'unless-stopped', '--user', '5', '--cpus', '1', '--health-cmd', 'x'],
       ['--cpus', '--user', '--restart', '--health-cmd'],
     ],
-  ])('is a conflict with other settings: %j', async (argv, differs) => {
+  ])('reports a conflict with different settings: %j', async (argv, differs) => {
     await run(['--env', 'A=1', 'web:1']);
     const before = world.engine.container('web-1').id;
     const same = argv.includes('--env') ? argv : ['--env', 'A=1', ...argv];
@@ -459,7 +459,7 @@ describe('containers run once more', () => {
     expect(world.engine.container('web-1').id).toBe(before);
   });
 
-  it('is a conflict with another image or command', async () => {
+  it('reports a conflict with a different image or command', async () => {
     world.engine.addImage('web:2');
     await run(['web:1']);
     expect(await run(['web:2', '--', 'serve'])).toMatchObject({
@@ -469,7 +469,7 @@ describe('containers run once more', () => {
   });
 
   it.each([undefined, 'not JSON', '7'])(
-    'is a conflict with a container that is from elsewhere (%s), and makes nothing',
+    'reports a conflict with a container that it did not create (%s), and creates nothing',
     async (label) => {
       const labels = label === undefined ? {} : { 'zkd.run': label };
       await world.engine.createContainer({ name: 'web-2', image: 'web:1', labels });
@@ -483,7 +483,7 @@ describe('containers run once more', () => {
     },
   );
 
-  it('joins in where another zkd makes the same at the same time', async () => {
+  it('shares the containers with a concurrent run of the same command', async () => {
     const both = await Promise.all([json(['--replicas', '3', 'web:1']), json(['--replicas', '3', 'web:1'])]);
     expect(both.map(({ exitCode, document }) => [exitCode, document['error']])).toEqual([
       [0, undefined],
@@ -495,7 +495,7 @@ describe('containers run once more', () => {
     expect(one).toBe(two);
   });
 
-  it('waits for the engine to show what another zkd is making', async () => {
+  it('waits until the engine lists a container that another run is creating', async () => {
     await run(['web:1']);
     const { engine } = world;
     const find = engine.findContainer.bind(engine);
@@ -508,7 +508,7 @@ describe('containers run once more', () => {
     expect(looks).toBe(4);
   });
 
-  it('sees at the last moment that the name is taken by something else', async () => {
+  it('reports a conflict if another container takes the name at the last moment', async () => {
     const create = world.engine.createContainer.bind(world.engine);
     world.engine.createContainer = async (spec) => {
       world.engine.createContainer = create;
@@ -522,8 +522,8 @@ describe('containers run once more', () => {
   });
 });
 
-describe('a start that fails', () => {
-  it('leaves nothing, and has the code of its cause', async () => {
+describe('a failed start', () => {
+  it('leaves no container behind, and has the exit code of its cause', async () => {
     world.engine.occupyPort(8080);
     const { document, exitCode } = await json(['--publish', '8080:80', 'web:1']);
     expect([exitCode, document]).toMatchObject([
@@ -533,7 +533,7 @@ describe('a start that fails', () => {
     expect(await world.engine.findContainer('web-1')).toBeUndefined();
   });
 
-  it('is told apart from what was started', async () => {
+  it('is reported separately from the containers that did start', async () => {
     world.engine.onStart = ({ name }) => {
       if (name === 'web-2') throw new ZkdError('failure', 'Cannot start container: no such program');
     };
@@ -563,7 +563,7 @@ describe('a start that fails', () => {
     ]);
   });
 
-  it('says what it cannot remove', async () => {
+  it('reports a container that cannot be removed', async () => {
     world.engine.occupyPort(8080);
     world.engine.failNext('removeContainer', new ZkdError('failure', 'device busy'));
     const { document, exitCode } = await json(['--publish', '8080:80', 'web:1']);
@@ -578,7 +578,7 @@ describe('a start that fails', () => {
     ]);
   });
 
-  it('does not take away a container that was there before', async () => {
+  it('does not remove a container that existed before', async () => {
     await run(['--publish', '8080:80', 'web:1']);
     await world.engine.stopContainer('web-1', { timeoutMs: 0 });
     world.engine.occupyPort(8080);
@@ -586,7 +586,7 @@ describe('a start that fails', () => {
     expect((await world.engine.findContainer('web-1'))?.state).toBe('exited');
   });
 
-  it('is none where the network was recreated meanwhile', async () => {
+  it('is retried if the network was recreated in the meantime', async () => {
     await world.engine.createNetwork({ name: 'app' });
     const argv = ['--connect', 'zk:1', '--network', 'app', 'web:1'];
     await run(argv);
@@ -598,7 +598,7 @@ describe('a start that fails', () => {
 });
 
 describe('the image', () => {
-  it('is pulled where it is not there, and only then', async () => {
+  it('is pulled only if it is missing, or with --pull always', async () => {
     world.engine.onPull = () => ({});
     const first = await run(['web:9']);
     expect([first.exitCode, first.stderr]).toEqual([0, 'Pulling image web:9 ...\nnext: zkd containers ls web\n']);
@@ -608,7 +608,7 @@ describe('the image', () => {
     expect(always.stderr).toContain('Pulling');
   });
 
-  it('that cannot be had is exit 5, and nothing is made', async () => {
+  it('causes exit code 5 if it is unavailable, and nothing is created', async () => {
     for (const flags of [[], ['--pull', 'never']]) {
       const { document, exitCode } = await json([...flags, 'web:9']);
       expect([exitCode, document]).toMatchObject([
@@ -620,15 +620,15 @@ describe('the image', () => {
   });
 });
 
-describe('containers run that is interrupted', () => {
-  it('while it pulls has made nothing', async () => {
+describe('an interrupted containers run', () => {
+  it('has created nothing if it was still pulling', async () => {
     const send = signalsFromNow();
     world.engine.onPull = () => new Promise(() => send('SIGINT'));
     expect(await run(['web:9'])).toMatchObject({ exitCode: 130 });
     expect(await world.engine.findContainer('web-1')).toBeUndefined();
   });
 
-  it('while it waits leaves what it has started', async () => {
+  it('leaves its containers running if it was already waiting', async () => {
     const send = signalsFromNow();
     world.engine.onStart = () => void setTimeout(() => send('SIGINT'), 100);
     expect(await run(['--wait', 'web:1'])).toMatchObject({ exitCode: 130 });
@@ -637,7 +637,7 @@ describe('containers run that is interrupted', () => {
 });
 
 describe('containers run --wait', () => {
-  /** As an agent would. */
+  /** Registers a container as an agent would. */
   function register(name: string, more: object = {}): void {
     const { id, image } = world.engine.container(name);
     const data = formatRecord({
@@ -657,7 +657,7 @@ describe('containers run --wait', () => {
     world.znodes.put(`/docker/web/${name}`, { data });
   }
 
-  it('ends when all are registered', async () => {
+  it('returns when all containers are registered', async () => {
     world.engine.onStart = ({ name }) => void setTimeout(() => register(name), name === 'web-2' ? 300 : 20);
     const began = Date.now();
     const { document, exitCode, sessionStates } = await json(['--replicas', '2', '--wait', 'web:1']);
@@ -667,12 +667,12 @@ describe('containers run --wait', () => {
     expect((await json(['--replicas', '2', '--wait', 'web:1'])).document).toMatchObject({ changed: false });
   });
 
-  it('takes one that is to have no load for registered', async () => {
+  it('counts an instance with a weight of 0 as registered', async () => {
     world.engine.onStart = ({ name }) => register(name, { weight: 0 });
     expect(await run(['--weight', '0', '--wait', 'web:1'])).toMatchObject({ exitCode: 0 });
   });
 
-  it('tells what each of them lacks when the time is over', async () => {
+  it('reports the cause for each container after the timeout', async () => {
     world.engine.onStart = ({ name }) => {
       if (name !== 'web-4') register(name);
       if (name === 'web-2') world.engine.setHealth(name, 'unhealthy');
@@ -695,12 +695,12 @@ describe('containers run --wait', () => {
     });
   });
 
-  it('says that the engine has not run a health check yet', async () => {
+  it('reports that the engine has not run a health check yet', async () => {
     const check = ['--health-cmd', 'true', '--wait', '--timeout', '100ms'];
     expect((await run([...check, 'web:1'])).stderr).toContain('web-1: its health check has not run yet\n');
   });
 
-  it('looks below --root, and at records that can be used', async () => {
+  it('reads the records below --root, and requires usable ones', async () => {
     world.engine.onStart = ({ name }) => {
       const service = 'web';
       const id = world.engine.container(name).id;
@@ -713,7 +713,7 @@ describe('containers run --wait', () => {
     expect(stderr).toContain('web-1: ');
   });
 
-  it('does not wait for one that has ended, and shows its last words', async () => {
+  it('does not wait for a container that has exited, and shows the end of its log', async () => {
     world.engine.onStart = ({ name }) => {
       world.engine.log(name, 'cannot find its settings', 'stderr');
       world.engine.exit(name, 3);
@@ -724,13 +724,13 @@ describe('containers run --wait', () => {
     expect(stderr).toContain('web-1: is exited (exit code 3)\n    | cannot find its settings');
   });
 
-  it('begins nothing where ZooKeeper cannot be reached', async () => {
+  it('starts nothing if ZooKeeper is unreachable', async () => {
     world.znodes.unreachable = 'nobody answers';
     expect(await run(['--wait', 'web:1'])).toMatchObject({ exitCode: 6 });
     expect(await world.engine.findContainer('web-1')).toBeUndefined();
   });
 
-  it('opens no session without it', async () => {
+  it('is the only reason to open a session', async () => {
     expect((await run(['web:1'])).sessions).toEqual([]);
   });
 });

@@ -25,7 +25,7 @@ beforeEach(async () => {
 });
 
 describe('containers watch', () => {
-  it('tells what comes, changes and goes, until it is interrupted', async () => {
+  it('reports added, changed and removed instances until it is interrupted', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(
       () => world.znodes.put('/docker/api/a', { data: OTHER }),
@@ -44,7 +44,7 @@ describe('containers watch', () => {
     );
   });
 
-  it('prints the documents of the contract with --json, of one service where it is named', async () => {
+  it('prints one document per event with --json, and only for the selected service', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(
       () => {
@@ -69,7 +69,7 @@ describe('containers watch', () => {
     expect(JSON.parse(failure ?? '')).toMatchObject({ error: { code: 'terminated' } });
   });
 
-  it('ends when nobody reads any more', async () => {
+  it('exits when the reader closes stdout', async () => {
     const steps = stepByStep(() => world.znodes.put('/docker/api/a', { data: OTHER }));
     expect(await world.run('watch', [], { ...steps, readerLeavesAfter: 0 })).toMatchObject({ exitCode: 0, stdout: '' });
   });

@@ -66,7 +66,7 @@ describe('lb up --certificate', () => {
     });
   });
 
-  it('shows the private key to nobody', async () => {
+  it('never reveals the private key', async () => {
     const outputs = [await world.run('up', ['web', ...flagsOf('shop')]), await world.run('ls', ['--output', 'wide'])];
     const pasted = await readFile(inside('shop', 'key.pem'), 'utf8');
     const wrong = await world.run('up', ['web', '--certificate', pasted]);
@@ -85,7 +85,7 @@ describe('lb up --certificate', () => {
       expect(text).not.toContain(secret);
   });
 
-  it('warns of one that has expired, also later', async () => {
+  it('warns about an expired certificate, in later runs too', async () => {
     const { cert, key } = makeExpiredCertificate(folder, 'shop.example');
     await writeFile(inside('both.pem'), (await readFile(cert, 'utf8')) + (await readFile(key, 'utf8')));
     const words = 'the certificate expired on 2020-01-02';
@@ -95,7 +95,7 @@ describe('lb up --certificate', () => {
     expect((await world.run('ls', [])).stdout).toContain(words);
   });
 
-  it('changes nothing where the certificate cannot be used', async () => {
+  it('changes nothing if the certificate cannot be used', async () => {
     for (const args of [
       ['--certificate', inside('nosuch.pem')],
       ['--certificate', inside('shop', 'cert.pem')],

@@ -1,4 +1,4 @@
-/** Every example of every command about balancers is typed here as it stands, on a registry that has what it names. */
+/** Runs every example of the `lb` commands unchanged, on a registry that has the services it names. */
 // @module-tag openssl
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

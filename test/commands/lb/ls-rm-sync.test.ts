@@ -16,7 +16,7 @@ beforeEach(async () => {
 const server = async (name: string): Promise<string> =>
   `${(await world.engine.findContainer(name))?.networks[0]?.address ?? ''}:80`;
 
-/** As after a restart of both. The records still tell the old addresses. */
+/** Swaps the addresses of two containers, as a restart may. Their records keep the old addresses. */
 function swapAddresses(...names: [string, string]): void {
   const [one, other] = names.map((name) => world.engine.container(name).networks.get('app'));
   if (one && other) [one.address, other.address] = [other.address, one.address];
@@ -41,13 +41,13 @@ describe('lb ls', () => {
     });
   });
 
-  it('leaves out one that is removed while it is looked at', async () => {
+  it('omits a balancer that is removed while it is being read', async () => {
     const gone = new ZkdError('not-found', 'No such container', { details: { reason: 'no-such-container' } });
     world.engine.failNext('readFile', gone);
     expect((await world.json('ls', [])).document).toEqual({ balancers: [] });
   });
 
-  it('works where HAProxy is dead, and says so', async () => {
+  it("reports why HAProxy's state is unknown", async () => {
     world.haproxy.silent.add('zkd-lb-web');
     expect((await world.json('ls', [])).document).toMatchObject({
       balancers: [{ up: null, total: null, problem: 'HAProxy does not answer' }],
@@ -57,7 +57,7 @@ describe('lb ls', () => {
     expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the container is exited') as string]);
   });
 
-  it('leaves out what it cannot read, and is empty without any', async () => {
+  it('omits balancers that it cannot read, and is empty if there are none', async () => {
     await world.engine.createContainer({
       name: 'later',
       image: 'web:1',
@@ -71,7 +71,7 @@ describe('lb ls', () => {
 });
 
 describe('lb sync', () => {
-  it('brings every balancer of the registry in step, by the socket, and tells what changed', async () => {
+  it('updates every balancer of the registry through its socket, and reports the changes', async () => {
     await world.run('up', ['web', '--name', 'second']);
     await world.serve('web', 'web-3');
     world.forget('web', 'web-1');
@@ -88,7 +88,7 @@ describe('lb sync', () => {
     });
   });
 
-  it('reloads where there are more servers than slots, and keeps who was there', async () => {
+  it('reloads if there are more servers than slots, and keeps the existing servers', async () => {
     await world.run('up', ['web', '--name', 'small', '--slots', '2']);
     const before = world.servers('small');
     await world.serve('web', 'web-3');
@@ -98,7 +98,7 @@ describe('lb sync', () => {
     expect(world.haproxy.changes).toEqual(['reload', 'runtime']);
   });
 
-  it('holds all servers where all records vanish, across processes, and lets them go when the hold is over', async () => {
+  it('holds all servers across processes if all records disappear, and removes them after the hold time', async () => {
     await world.run('up', ['web', '--hold', '300ms']);
     world.forget('web');
     const held = await world.run('sync', []);
@@ -111,7 +111,7 @@ describe('lb sync', () => {
     expect(world.servers()).toEqual([]);
   });
 
-  it('sends nothing to a container of another service that has the address of a server now', async () => {
+  it('removes a server whose address now belongs to a container of another service', async () => {
     await world.serve('other', 'other-1');
     const address = await server('web-1');
     swapAddresses('web-1', 'other-1');
@@ -127,7 +127,7 @@ describe('lb sync', () => {
     expect(world.servers()).toEqual([expect.stringContaining(await server('web-2'))]);
   });
 
-  it('starts over where another zkd was faster, and gives up on one that never ends', async () => {
+  it('starts over after a concurrent change, and gives up if the changes do not stop', async () => {
     await world.serve('web', 'web-3');
     const before = world.container().files.get('/zkd/haproxy.cfg')?.content?.toString() ?? '';
     let times = 1;
@@ -156,7 +156,7 @@ describe('lb sync', () => {
     ]);
   });
 
-  it('changes nothing of one whose new configuration HAProxy does not take, does the others, and ends with 9', async () => {
+  it('leaves a balancer unchanged if HAProxy rejects its configuration, updates the others, and exits with 9', async () => {
     await world.run('up', ['web', '--name', 'second', '--slots', '2']);
     await world.serve('web', 'web-3');
     const before = world.servers('second');
@@ -173,7 +173,7 @@ describe('lb sync', () => {
     );
   });
 
-  it('leaves the servers alone where the registry does not answer, or may not be read', async () => {
+  it('leaves the servers unchanged if the registry is unavailable or may not be read', async () => {
     const before = world.servers();
     const acl = [{ scheme: 'digest', id: 'bob:x', permissions: ['read' as const] }];
     world.znodes.remove('/docker/web');
@@ -194,12 +194,12 @@ describe('lb sync', () => {
     expect(world.servers()).toHaveLength(2);
   });
 
-  it('does not do without one that was named', async () => {
+  it('fails if a named balancer does not exist', async () => {
     expect((await world.run('sync', ['api'])).exitCode).toBe(3);
     expect((await world.run('sync', ['web'])).exitCode).toBe(0);
   });
 
-  it('says which one does not run', async () => {
+  it('reports a balancer that is not running', async () => {
     await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
     const { exitCode, document } = await world.json('sync', []);
     expect([exitCode, document]).toMatchObject([
@@ -208,7 +208,7 @@ describe('lb sync', () => {
     ]);
   });
 
-  it('looks host names up where HAProxy is, and leaves out what leads nowhere', async () => {
+  it("looks up host names in HAProxy's container, and omits unknown hosts", async () => {
     world.haproxy.hosts.set('db.local', '10.9.9.9');
     await world.serve('web', 'named', { address: 'db.local' });
     await world.serve('web', 'lost', { address: 'nowhere.local' });
@@ -217,7 +217,7 @@ describe('lb sync', () => {
     expect(stderr).toContain('"nowhere.local:80" is registered, but the balancer cannot use this address');
   });
 
-  it('keeps the server of a host name for which no name server answers, and adds the others', async () => {
+  it('keeps the server of a host name whose lookup times out, and adds the others', async () => {
     world.haproxy.hosts.set('db.local', '10.9.9.9');
     await world.serve('web', 'named', { address: 'db.local' });
     await world.run('sync', []);
@@ -226,14 +226,14 @@ describe('lb sync', () => {
     await world.serve('web', 'unknown', { address: 'new.local' });
     await world.serve('web', 'other', { address: '10.9.9.8' });
     expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: added 10.9.9.8:80 (on ${CONNECT})\n`);
-    // Another container starts with it, too.
+    // A replacement container starts with the last known address, too.
     await world.run('up', ['web', '--publish', '8081']);
     expect(world.servers().join()).toContain('10.9.9.9:80');
     world.haproxy.hosts.delete('db.local');
     expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: removed 10.9.9.9:80 (on ${CONNECT})\n`);
   });
 
-  it('keeps all servers whatever text a record has for an address', async () => {
+  it('keeps all servers, whatever text a record has as its address', async () => {
     world.haproxy.hosts.set('db.local', '10.9.9.9');
     await world.serve('web', 'named', { address: 'db.local' });
     await world.run('sync', []);
@@ -249,7 +249,7 @@ describe('lb sync', () => {
 });
 
 describe('lb sync --watch', () => {
-  /** Runs it, and each of the steps once what stands before it was printed; then Ctrl-C. */
+  /** Runs `lb sync --watch`, and runs each step once the output matches its pattern. */
   async function watch(steps: readonly (readonly [RegExp, () => unknown])[], argv: readonly string[] = []) {
     const left = [...steps];
     return world.run('sync', ['--watch', ...argv], {
@@ -266,7 +266,7 @@ describe('lb sync --watch', () => {
     send = signalsFromNow();
   });
   const stop = (): void => void setTimeout(() => send('SIGINT'), 20);
-  /** No command in this container ends before what is answered here was called. */
+  /** Blocks all commands in this container until the returned function is called. */
   function holdUp(name: string): () => void {
     const { engine } = world;
     const answer = engine.onExec;
@@ -279,7 +279,7 @@ describe('lb sync --watch', () => {
     return release;
   }
 
-  it('follows the registry until Ctrl-C, new balancers included', async () => {
+  it('follows the registry until Ctrl-C, including for new balancers', async () => {
     const { stdout, exitCode } = await watch([
       [/Watching: 1 balancer/, () => world.serve('web', 'web-3')],
       [/zkd-lb-web: added/, () => world.run('up', ['web', '--name', 'second']).then(() => world.serve('web', 'web-4'))],
@@ -290,7 +290,7 @@ describe('lb sync --watch', () => {
     expect(world.servers()).toHaveLength(4);
   });
 
-  it('lives through a broken balancer and a lost engine, and says so once', async () => {
+  it('survives a broken balancer and an unavailable engine, and reports each once', async () => {
     const { stderr, stdout, exitCode } = await watch([
       [
         /Watching/,
@@ -314,7 +314,7 @@ describe('lb sync --watch', () => {
     expect(stderr).toContain('the engine: No engine answers');
   });
 
-  it('keeps nobody waiting for a balancer that does not answer, and brings that one in step when it does', async () => {
+  it('does not let an unresponsive balancer delay the others, and updates it when it responds', async () => {
     await world.run('up', ['web', '--name', 'second']);
     const release = holdUp('second');
     const { stdout } = await watch([
@@ -328,12 +328,12 @@ describe('lb sync --watch', () => {
     expect(world.servers('second')).toHaveLength(4);
   });
 
-  it('ends at Ctrl-C, whoever does not answer', async () => {
+  it('exits at Ctrl-C, even if a balancer does not respond', async () => {
     holdUp('zkd-lb-web');
     expect((await watch([[/Watching/, stop]])).exitCode).toBe(130);
   });
 
-  it('notices without the registry that another container has the address of a server', async () => {
+  it('notices from an engine event that another container has the address of a server', async () => {
     await world.serve('other', 'other-1');
     const address = await server('web-1');
     const restart = (): void => {
@@ -347,7 +347,7 @@ describe('lb sync --watch', () => {
     expect(stdout).toBe(`zkd-lb-web: removed ${address}\n`);
   });
 
-  it('does not hold what the engine was told to stop, though it is all there is', async () => {
+  it('does not hold servers whose containers were stopped, even if no others are left', async () => {
     const { stdout } = await watch([
       [
         /Watching/,
@@ -363,7 +363,7 @@ describe('lb sync --watch', () => {
     expect(world.servers()).toEqual([]);
   });
 
-  it('lets what is held go as soon as the engine tells that it is to end', async () => {
+  it('removes a held server as soon as its container gets its stop signal', async () => {
     const { stdout } = await watch([
       [/Watching/, () => setTimeout(() => world.forget('web'), 100)],
       [/held/, () => setTimeout(() => world.engine.emitEvent('web-1', 'kill', { signal: '15' }), 100)],
@@ -373,7 +373,7 @@ describe('lb sync --watch', () => {
     expect(world.servers()).toEqual([expect.stringContaining(await server('web-2')) as string]);
   });
 
-  it('holds what vanishes while its containers run, and says so once', async () => {
+  it('holds servers whose records disappear while their containers run, and reports that once', async () => {
     const { stdout } = await watch([
       [/Watching/, () => setTimeout(() => world.forget('web'), 100)],
       [/held/, () => setTimeout(stop, 100)],
@@ -382,7 +382,7 @@ describe('lb sync --watch', () => {
     expect(world.servers()).toHaveLength(2);
   });
 
-  it('follows those only that were named', async () => {
+  it('follows only the named balancers', async () => {
     await world.run('up', ['web', '--name', 'second']);
     await watch(
       [
@@ -396,7 +396,7 @@ describe('lb sync --watch', () => {
 });
 
 describe('lb rm', () => {
-  it('removes one that runs only with --force', async () => {
+  it('removes a running balancer only with --force', async () => {
     const { exitCode, stderr } = await world.run('rm', ['web']);
     expect([exitCode, stderr]).toEqual([12, expect.stringContaining('zkd lb rm zkd-lb-web --force') as string]);
     expect((await world.json('rm', ['web', '--force'])).document).toEqual({
@@ -408,14 +408,14 @@ describe('lb rm', () => {
     expect((await world.run('rm', ['web', '--force'])).exitCode).toBe(3);
   });
 
-  it('removes a stopped one, and what a killed replacement left', async () => {
+  it('removes a stopped balancer, and the container that a killed replacement left behind', async () => {
     await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
     await world.engine.createContainer({ ...world.container().spec, name: 'zkd-lb-web-new' });
     expect((await world.run('rm', ['zkd-lb-web'])).stdout).toBe(`zkd-lb-web: removed (on ${CONNECT})\n`);
     expect(await world.engine.listContainers({ 'zkd.role': 'balancer' })).toEqual([]);
   });
 
-  it('does not guess among several of one service', async () => {
+  it('rejects the name of a service that has several balancers', async () => {
     await world.run('up', ['web', '--name', 'second']);
     const { exitCode, stderr } = await world.run('rm', ['web', '--force']);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('name one of them: second, zkd-lb-web') as string]);

@@ -15,7 +15,7 @@ const addressOf = async (name: string): Promise<string> =>
 const called = (method: string): number => world.engine.calls.filter((call) => call.method === method).length;
 
 describe('lb up', () => {
-  it('starts HAProxy with what is registered, closed to everybody but whom it is published for', async () => {
+  it('starts a restricted HAProxy container with the registered instances', async () => {
     await world.serve('web', 'web-1', { weight: 3 });
     await world.serve('other', 'other-1');
     const { stdout, stderr, exitCode } = await world.run('up', ['web', '--publish', '8080']);
@@ -43,7 +43,7 @@ describe('lb up', () => {
     expect(stderr).toContain('The same command with --image REFERENCE');
   });
 
-  it('answers the documented fields', async () => {
+  it('prints the documented fields', async () => {
     await world.serve('web', 'web-1');
     const { document } = await world.json('up', [
       'web',
@@ -101,7 +101,7 @@ describe('lb up', () => {
     });
   });
 
-  it('does nothing the second time, whoever asks for less', async () => {
+  it('changes nothing the second time, even with fewer flags', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web', '--publish', '8080', '--mode', 'tcp', '--slots', '3']);
     const worker = world.haproxy.worker(world.container());
@@ -115,7 +115,7 @@ describe('lb up', () => {
     expect(world.haproxy.worker(world.container())).toBe(worker);
   });
 
-  it('comes up without an instance, and says so', async () => {
+  it('starts without any instance, and warns about that', async () => {
     const { stderr, exitCode } = await world.run('up', ['web']);
     expect([exitCode, stderr]).toEqual([
       0,
@@ -123,7 +123,7 @@ describe('lb up', () => {
     ]);
   });
 
-  it('brings a change of the servers by the socket, one of the mode by a reload', async () => {
+  it('changes servers through the socket, and the mode by a reload', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web']);
     await world.serve('web', 'web-2');
@@ -143,7 +143,7 @@ describe('lb up', () => {
     });
   });
 
-  it('replaces the container for another address, and leaves one', async () => {
+  it('replaces the container for a new published address, and leaves only one container', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web', '--publish', '8080', '--check-path', '/health']);
     const before = world.container().id;
@@ -156,7 +156,7 @@ describe('lb up', () => {
     expect(await names()).toEqual(['zkd-lb-web']);
   });
 
-  it('keeps the old container where the new one cannot be had', async () => {
+  it('keeps the old container if the new one cannot start', async () => {
     await world.run('up', ['web', '--publish', '8080']);
     const before = world.container().id;
     world.engine.occupyPort(8081, '127.0.0.1');
@@ -165,7 +165,7 @@ describe('lb up', () => {
     expect([world.container().id, world.container().state, await names()]).toEqual([before, 'running', ['zkd-lb-web']]);
   });
 
-  it('takes the old container back where the new one, on the same port, does not answer', async () => {
+  it('keeps the old container running if a new one for the same port does not respond', async () => {
     await world.run('up', ['web', '--publish', '8080']);
     const before = world.container().id;
     await world.engine.createNetwork({ name: 'other' });
@@ -179,7 +179,7 @@ describe('lb up', () => {
     ]);
   });
 
-  it('finishes a replacement that was killed, before and after the old one went', async () => {
+  it('finishes a replacement that was killed before or after the old container was removed', async () => {
     await world.run('up', ['web', '--publish', '8080']);
     const { spec } = world.container();
     await world.engine.createContainer({ ...spec, name: 'zkd-lb-web-new' });
@@ -192,7 +192,7 @@ describe('lb up', () => {
     });
   });
 
-  it('goes on where one was killed between making the container and writing into it', async () => {
+  it('finishes a run that was killed between creating the container and writing its files', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web']);
     const { spec } = world.container();
@@ -204,7 +204,7 @@ describe('lb up', () => {
     });
   });
 
-  it('starts one that was stopped, with what is registered now', async () => {
+  it('starts a stopped balancer with the currently registered instances', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web']);
     await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
@@ -214,7 +214,7 @@ describe('lb up', () => {
     expect(world.servers()).toEqual([`s1 ${await addressOf('web-2')}:80 1`]);
   });
 
-  it('keeps what is held where it is started again, and where it is replaced', async () => {
+  it('keeps held servers across a restart and a replacement', async () => {
     for (const name of ['web-1', 'web-2']) await world.serve('web', name);
     await world.run('up', ['web']);
     const both = world.servers();
@@ -233,13 +233,13 @@ describe('lb up', () => {
       document: { balancer: { total: 2, held: 2 } },
     });
     expect(world.servers()).toEqual(both);
-    // Its time goes on from when they went.
+    // The hold time counts from when the records disappeared.
     expect((await world.json('up', ['web', '--hold', '0s'])).document).toMatchObject({
       balancer: { total: 0, held: 0 },
     });
   });
 
-  it('takes turns with another one: no setting is lost, and nothing is made twice', async () => {
+  it('serializes concurrent runs, so that no setting is lost and nothing is created twice', async () => {
     await world.serve('web', 'web-1');
     const several = [
       ['--check-path', '/up'],
@@ -257,7 +257,7 @@ describe('lb up', () => {
     expect(ends.map(({ stderr }) => stderr).join('')).toContain('Waiting for another zkd lb up');
   });
 
-  it('says what the health checks received where all of them fail', async () => {
+  it('reports the results of the health checks if all of them fail', async () => {
     for (const name of ['web-1', 'web-2']) await world.serve('web', name);
     const servers = [`${await addressOf('web-1')}:80`, `${await addressOf('web-2')}:80`];
     for (const server of servers) world.haproxy.down.add(server);
@@ -268,18 +268,18 @@ describe('lb up', () => {
     expect((await world.json('up', ['web'])).document).toMatchObject({ balancer: { failedChecks: [] } });
   });
 
-  it('says that slots do not become fewer, and that nobody answers', async () => {
+  it('warns that the number of slots cannot shrink', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web', '--slots', '20']);
     expect((await world.run('up', ['web', '--slots', '5'])).stderr).toContain('the balancer keeps its 20 slots');
   });
 
-  it('follows an ensemble of the engine by its name, on its network', async () => {
+  it('exits with 3 if the selected ensemble does not exist', async () => {
     const { exitCode, stderr } = await world.run('up', ['web', '--cluster', 'nosuch']);
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('nosuch') as string]);
   });
 
-  describe('refuses, and leaves nothing behind:', () => {
+  describe('fails and leaves nothing behind for', () => {
     it.each(['host', 'none', 'container:x'])('the network %s', async (network) => {
       expect(await world.run('up', ['web', '--network', network])).toMatchObject({
         exitCode: 2,
@@ -292,7 +292,7 @@ describe('lb up', () => {
       expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--network') as string]);
     });
 
-    it("somebody else's container of that name", async () => {
+    it('an unrelated container with the same name', async () => {
       await world.engine.createContainer({ name: 'zkd-lb-web', image: 'web:1' });
       const { exitCode, stderr } = await world.run('up', ['web']);
       expect([exitCode, stderr]).toEqual([4, expect.stringContaining('is not a balancer of zkd') as string]);
@@ -320,7 +320,7 @@ describe('lb up', () => {
       expect(await names()).toEqual(['zkd-lb-web']);
     });
 
-    it('a port that is taken', async () => {
+    it('a port that is in use', async () => {
       world.engine.occupyPort(8080, '127.0.0.1');
       const { document, exitCode } = await world.json('up', ['web', '--publish', '8080']);
       expect([exitCode, document]).toMatchObject([
@@ -330,7 +330,7 @@ describe('lb up', () => {
       expect(await names()).toEqual([]);
     });
 
-    it('an image that is not to be had, and one without perl', async () => {
+    it('an unavailable image, or one without Perl', async () => {
       expect((await world.run('up', ['web', '--image', 'nosuch:1'])).exitCode).toBe(5);
       world.engine.onExec = () => ({
         exitCode: 126,
@@ -341,7 +341,7 @@ describe('lb up', () => {
       expect(await names()).toEqual([]);
     });
 
-    it('a HAProxy that does not answer in time, with its last words', async () => {
+    it('an HAProxy that does not respond in time, whose log it quotes', async () => {
       world.haproxy.silent.add('zkd-lb-web');
       world.engine.onStart = ({ name }) => world.engine.log(name, '[ALERT] cannot bind');
       const { exitCode, stderr } = await world.run('up', ['web', '--timeout', '200ms']);
@@ -349,7 +349,7 @@ describe('lb up', () => {
       expect(await names()).toEqual([]);
     });
 
-    it('a HAProxy that ends as soon as it starts', async () => {
+    it('an HAProxy that exits right after starting', async () => {
       world.engine.onStart = ({ name }) => {
         if (name === 'zkd-lb-web') world.engine.exit(name, 1);
       };
@@ -377,14 +377,14 @@ describe('lb up', () => {
     });
   });
 
-  it('removes what it has made when it is interrupted', async () => {
+  it('removes what it has created when it is interrupted', async () => {
     const send = signalsFromNow();
     world.engine.onStart = () => send('SIGINT');
     expect((await world.run('up', ['web'])).exitCode).toBe(130);
     expect(await names()).toEqual([]);
   });
 
-  it('takes the image of ours where the default one is not to be had, and says so', async () => {
+  it("falls back to zkd's own image if the default one is unavailable, and warns about that", async () => {
     const bare = await createBalancerWorld({ image: 'zkd/haproxy:2.6', labels: { 'zkd.haproxy.version': '2.6.12' } });
     const { exitCode, stderr } = await bare.run('up', ['web']);
     expect([exitCode, stderr]).toEqual([

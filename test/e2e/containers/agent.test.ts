@@ -1,4 +1,4 @@
-/** The agent on a real engine and ensemble: what it registers, and what it lives through. */
+/** Tests the agent on a real engine and ensemble: what it registers, and which outages it survives. */
 // @module-tag gcc
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -25,8 +25,8 @@ const story = (topic: string): RegistryScenario =>
   registryScenario({ ensembles, cluster, session: () => session, topic });
 const label = (service: string): string[] => ['--label', `zkd.service=${service}`];
 
-describe('what an agent registers', () => {
-  it('is what runs and is healthy, as long as it does and is', async () => {
+describe('an agent', () => {
+  it('registers a container for as long as it is running and healthy', async () => {
     const { serve, agent, list, shows } = story('health');
     const name = await serve('a', ...label('web'), '--health-start-period', '1s', '--env', 'GRACE_MS=60000');
     const keeper = await agent();
@@ -43,7 +43,8 @@ describe('what an agent registers', () => {
     await shows();
     await docker('network', 'connect', `zkd-${cluster.name}`, name);
     await shows(name);
-    // It is gone as soon as the container is told to stop, long before it has; another signal is none to stop.
+    // The record is removed as soon as the container gets its stop signal, before it exits. Other signals have no
+    // effect.
     await docker('kill', '--signal', 'WINCH', name);
     const stopping = docker('stop', '--time', '60', name);
     await shows();
@@ -62,7 +63,7 @@ describe('what an agent registers', () => {
     expect(await list()).toEqual([]);
   });
 
-  it('is each container as it says, and where it is', async () => {
+  it('registers each container according to its labels and networks', async () => {
     const { root, serve, agent, list, shows } = story('shapes');
     const two = await serve(
       'two',
@@ -114,7 +115,7 @@ describe('what an agent registers', () => {
     expect(of('host')).toMatchObject([{ address: '127.0.0.1', port: 28471 }]);
     expect(of('we/b é%')).toMatchObject([{ tags: ['a', 'b,c'], weight: 3, metadata: { zone: 'x' } }]);
     expect((await zkd(['containers', 'resolve', 'we/b é%', '--root', root], only)).stdout).toMatch(/^[\d.]+:80$/);
-    // There may be others' containers on this engine, of which as much is to be said.
+    // The engine may have containers of other tests, which can have problems too.
     const isOurs = ({ container }: { readonly container?: string | null }): boolean =>
       container?.startsWith(cluster.name) === true;
     const problems = (): string[] =>
@@ -131,7 +132,7 @@ describe('what an agent registers', () => {
     await keeper.end();
   });
 
-  it('stands beside what others have written, and junk', async () => {
+  it('leaves invalid nodes and the records of other programs alone', async () => {
     const { root, serve, agent, list } = story('junk');
     const name = await serve('a', ...label('junk'));
     for (const path of [root, `${root}/junk`, `${root}/junk/binary`, `${root}/empty`])
@@ -142,7 +143,7 @@ describe('what an agent registers', () => {
     );
     const keeper = await agent('--resync', '1s');
     await keeper.tells('registered');
-    // That it is there again shows that all was looked at once more.
+    // The recreated record shows that a resync has run.
     const own = (await list()).find(({ container }) => container);
     await session.delete(`${root}/junk/${own?.id ?? ''}`);
     const isBack = async () => (await list()).some(({ container }) => container) || undefined;
@@ -159,8 +160,8 @@ describe('what an agent registers', () => {
   });
 });
 
-describe('an agent lives through', () => {
-  itInSoak('the end of its session', async () => {
+describe('an agent survives', () => {
+  itInSoak('the expiry of its session', async () => {
     const { serve, agent, list, shows } = story('expiry');
     const name = await serve('a', ...label('web'));
     const keeper = await agent('--session-timeout', '4s');
@@ -185,10 +186,10 @@ describe('an agent lives through', () => {
     const keeper = await agent('--session-timeout', '4s');
     await shows(stays, goes);
     const member = cluster.members[0]?.container ?? '';
-    // Its record is to go at the very moment when there is nobody to tell.
+    // The record has to be removed just when ZooKeeper becomes unavailable.
     await Promise.all([docker('stop', member), docker('rm', '--force', '--volumes', goes)]);
     const comes = await serve('c', ...label('web'));
-    // Longer than its session may be without a sign of life.
+    // Wait for longer than the session timeout.
     await sleep(5000);
     expect(keeper.lines.filter(({ event }) => event === 'connection')).toHaveLength(1);
     await docker('start', member);
@@ -198,7 +199,7 @@ describe('an agent lives through', () => {
     await keeper.end();
   });
 
-  it('an engine that is away for a while', async () => {
+  it('a temporary outage of the engine', async () => {
     const { serve, agent, list, shows } = story('engine');
     let isAway = false;
     const door = await openDoor((socket) => (isAway ? socket.destroy() : toEngine(socket)));
@@ -216,38 +217,35 @@ describe('an agent lives through', () => {
     expect((await list()).map(({ container }) => container?.name)).toContain(stays);
     isAway = false;
     await shows(stays, comes);
-    // It is said when all was looked at; records may be right before.
+    // The recovery is logged after the full listing, but the records may be correct before that.
     const said = (): string[] => keeper.lines.filter(({ event }) => event === 'engine').map(({ level }) => level);
     await expect.poll(said).toEqual(['warning', 'info']);
     keeper.signal('SIGTERM');
     await keeper.end();
   });
 
-  itInSoak(
-    'its own end: the next one goes on, without a gap where records are kept, and nothing is there twice',
-    async () => {
-      const { serve, agent, shows } = story('lead');
-      const name = await serve('a', ...label('web'));
-      const first = await agent('--on-exit', 'keep', '--session-timeout', '8s');
-      await shows(name);
-      first.signal('SIGTERM');
-      expect((await first.end()).exitCode).toBe(143);
-      const isOver = sleep(9000);
-      await shows(name);
-      const second = await agent('--session-timeout', '4s');
-      await second.tells('registered');
-      expect(second.lines.map(({ event }) => event)).not.toContain('standing-by');
-      const third = await agent('--session-timeout', '4s');
-      await third.tells('standing-by');
-      second.signal('SIGKILL');
-      await third.tells('leading');
-      await third.tells('registered');
-      await shows(name);
-      // The session of the first one has ended meanwhile, and takes nothing along.
-      await isOver;
-      await shows(name);
-      third.signal('SIGTERM');
-      await third.end();
-    },
-  );
+  itInSoak('its own replacement: the next agent takes over kept records without a gap or a duplicate', async () => {
+    const { serve, agent, shows } = story('lead');
+    const name = await serve('a', ...label('web'));
+    const first = await agent('--on-exit', 'keep', '--session-timeout', '8s');
+    await shows(name);
+    first.signal('SIGTERM');
+    expect((await first.end()).exitCode).toBe(143);
+    const isOver = sleep(9000);
+    await shows(name);
+    const second = await agent('--session-timeout', '4s');
+    await second.tells('registered');
+    expect(second.lines.map(({ event }) => event)).not.toContain('standing-by');
+    const third = await agent('--session-timeout', '4s');
+    await third.tells('standing-by');
+    second.signal('SIGKILL');
+    await third.tells('leading');
+    await third.tells('registered');
+    await shows(name);
+    // The first agent's session has expired by now, which must not remove the record.
+    await isOver;
+    await shows(name);
+    third.signal('SIGTERM');
+    await third.end();
+  });
 });

@@ -1,6 +1,6 @@
 /**
- * What is registered, by zkd's own records and by others', on a real ensemble and engine: found, joined with its
- * containers, balanced.
+ * Tests how the records of zkd and of other programs are listed, matched with containers and resolved, on a real
+ * ensemble and engine.
  */
 // @module-tag gcc
 // @module-tag curator
@@ -39,7 +39,7 @@ interface App {
   readonly address: string;
 }
 
-/** Starts a container that does nothing on the ensemble's network; it is well while it has the file /tmp/well. */
+/** Starts an idle container on the ensemble's network. A health check can test for the file /tmp/well. */
 async function startApp(suffix: string, ...flags: string[]): Promise<App> {
   const name = `${cluster.name}-${suffix}`;
   const network = `zkd-${cluster.name}`;
@@ -81,7 +81,7 @@ async function register(service: string, { id, name, address }: App, given: Part
   await put(`/docker/${service}/${record.id}`, formatRecord(record));
 }
 
-/** An ephemeral node of the test's session, with what is above it. */
+/** Creates an ephemeral node in the test's session, with its parents. */
 async function put(path: string, data: string): Promise<void> {
   const [, root = '', service = ''] = path.split('/');
   for (const parent of [`/${root}`, `/${root}/${service}`]) {
@@ -93,8 +93,8 @@ async function put(path: string, data: string): Promise<void> {
 const list = async (service: string): Promise<readonly Registration[]> =>
   (await succeed<{ containers: readonly Registration[] }>(['containers', 'ls', service], only)).containers;
 
-describe('a container with a record of ours', () => {
-  it('is shown as the engine has it, until it is stale', async () => {
+describe('a container with a record of zkd', () => {
+  it('is shown with its state on the engine, until it is stale', async () => {
     const app = await startApp(
       'own',
       '--health-cmd',
@@ -146,7 +146,7 @@ describe('a container with a record of ours', () => {
     expect((await java.uris('java')).sort()).toEqual(['http://10.1.2.3:80', 'http://[2001:db8::1]:80']);
   });
 
-  it('takes turns with others of its service, one process after the other', async () => {
+  it('is resolved in turn with the other instances, across processes', async () => {
     const apps = [await startApp('turn-1'), await startApp('turn-2')];
     for (const app of apps) await register('turn', app);
     const given: string[] = [];
@@ -178,8 +178,8 @@ describe('a container that an agent registers', () => {
   });
 });
 
-describe('a container that is registered by hand', () => {
-  /** Starts to hold the record of a container; answers when it is there. */
+describe('a container that is registered manually', () => {
+  /** Starts `containers register` for a container, and resolves when the record exists. */
   async function hold(service: string, app: App) {
     const before = (await list(service))[0]?.session;
     const child = startZkd(
@@ -193,7 +193,7 @@ describe('a container that is registered by hand', () => {
     return { child, registration };
   }
 
-  it('is there for zkd and for Java services until it ends', async () => {
+  it('is visible to zkd and to Java services until it exits', async () => {
     const app = await startApp('hand');
     const { child, registration } = await hold('hand', app);
     expect(registration).toMatchObject({ address: app.address, usable: true, container: { name: app.name } });
@@ -203,7 +203,7 @@ describe('a container that is registered by hand', () => {
     expect(await list('hand')).toEqual([]);
   });
 
-  it('is registered anew, and once, by the next zkd where one was killed', async () => {
+  it('is registered again, without a duplicate, after the first zkd was killed', async () => {
     const app = await startApp('killed');
     const first = await hold('killed', app);
     first.child.kill('SIGKILL');
@@ -211,7 +211,7 @@ describe('a container that is registered by hand', () => {
     const isOver = sleep(6000);
     const second = await hold('killed', app);
     expect(second.registration?.id).toBe(first.registration?.id);
-    // The session of the first one ends meanwhile, and takes nothing of the second with it.
+    // The first session expires in the meantime, which must not remove the second record.
     await isOver;
     expect(await list('killed')).toMatchObject([{ session: second.registration?.session, usable: true }]);
     second.child.kill('SIGINT');
@@ -220,8 +220,8 @@ describe('a container that is registered by hand', () => {
   });
 });
 
-describe('what others have registered', () => {
-  it('is listed: a Java service for as long as it runs', async () => {
+describe('containers ls', () => {
+  it('lists a Java service for as long as it is running', async () => {
     const app = await startApp('java');
     await java.register('api', 'api-1', app.address, 8080);
     expect(await list('api')).toMatchObject([
@@ -231,7 +231,7 @@ describe('what others have registered', () => {
     expect(await list('api')).toEqual([]);
   });
 
-  it("is listed: registrator's and nerve's records, and what is none", async () => {
+  it('lists the records of registrator and nerve, and invalid ones', async () => {
     const app = await startApp('others');
     const node = `${app.address}:9000`;
     const registrator = {
@@ -255,7 +255,8 @@ describe('what others have registered', () => {
   });
 });
 
-// Those of `containers run` are in run.test.ts, those of `rollout` in lb/deploy.test.ts. What is taken away comes last.
+// The examples of `containers run` are in run.test.ts, and those of `rollout` in lb/deploy.test.ts. The examples that
+// remove records run last.
 const examples = commandsWithExamples(/^containers:(?!run|rollout)/)
   .sort((a, b) => Number(a === 'containers:deregister') - Number(b === 'containers:deregister'))
   .flatMap(examplesOf);
@@ -268,7 +269,7 @@ describe('the examples in the help', () => {
   });
 
   it.each(examples)('%s', async (line) => {
-    // Each has what it names: an instance of the container that is called as it is.
+    // Each example needs an instance whose id is the container's name.
     await succeed(
       ['containers', 'register', app.name, '--service', 'web', '--port', '80', '--id', app.name, '--persistent'],
       only,
@@ -281,15 +282,15 @@ describe('the examples in the help', () => {
     }
     const { exitCode, stdout, said } = await typing.type(typed);
     expect(said).not.toContain('Error:');
-    // A drain outlasts the record.
+    // The drain would survive the record, and affect the next examples.
     if (line.includes(' drain ')) await succeed(['containers', 'undrain', app.name], only);
     if (line.includes('--once')) {
-      // Containers of others on this engine may be such that they cannot be registered.
+      // Containers of other tests on this engine may be impossible to register.
       const { problems } = JSON.parse(stdout) as { readonly problems: readonly { readonly container: string }[] };
       expect(problems.filter(({ container }) => container.startsWith(cluster.name))).toEqual([]);
       expect(exitCode, said).toBe(problems.length > 0 ? 9 : 0);
     } else {
-      // What is left of other tests may be drift.
+      // Leftovers of other tests may count as drift.
       expect(line.includes('containers diff') ? [0, 10] : [0], said).toContain(exitCode);
     }
   });

@@ -1,4 +1,6 @@
-/** Containers that v3 has drained, begun to replace, or started for a leader. Samples: test/released. */
+/**
+ * Tests containers that v3 has drained, started to replace, or started for a leader. The samples are in test/released.
+ */
 import { beforeAll, expect, it } from 'vitest';
 import type { Registration } from '../../../src/registry/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';

@@ -40,7 +40,7 @@ beforeAll(async () => {
   });
 });
 
-/** A name for containers and volumes of a test, which are taken away after the file. */
+/** Returns a name for a test's containers and volumes, which are removed at the end of the file. */
 const named = (suffix: string): string => `${cluster.name}-${suffix}`;
 
 const command = (service: string, ...more: string[]): string[] => [
@@ -52,7 +52,7 @@ const command = (service: string, ...more: string[]): string[] => [
   '80',
   ...more,
 ];
-/** What stands after "--" is the container's, `--json` too. */
+/** Inserts `--json` early, because everything after "--" is the container's command. */
 const asJson = ([topic = '', verb = '', ...rest]: readonly string[]): string[] => [topic, verb, '--json', ...rest];
 async function document(args: readonly string[], options = only): Promise<RunResult> {
   const { exitCode, stdout, stderr } = await zkd(asJson(args), options);
@@ -66,7 +66,7 @@ const exists = async (name: string): Promise<boolean> =>
   (await docker('ps', '--all', '--quiet', '--filter', `name=^${name}$`)) !== '';
 
 describe('containers run', () => {
-  it('starts replicas that serve, once, each on ports of its own where they are published', async () => {
+  it('starts replicas that serve on their own published ports, and does not start them twice', async () => {
     const service = named('web');
     const flags = ['--publish', '80', '--publish', '0.0.0.0::80'];
     const first = await start(service, '--replicas', '2', ...flags, image);
@@ -80,7 +80,7 @@ describe('containers run', () => {
       );
       const answer = await fetch(`http://${address}:80/`);
       expect(await answer.text()).toBe(`${id.slice(0, 12)}\n`);
-      // On the loopback only, unless it is told otherwise.
+      // A port is published only on loopback, unless the flag has an address.
       const published = (await docker('port', name, '80')).split('\n').filter((binding) => !binding.startsWith('['));
       expect(published.map((binding) => binding.split(':')[0]).sort()).toEqual(['0.0.0.0', '127.0.0.1']);
       for (const binding of published) {
@@ -101,11 +101,11 @@ describe('containers run', () => {
     await docker('stop', '--time', '0', `${service}-2`);
     expect(actions(await start(service, '--replicas', '3', ...flags, image))).toEqual(['kept', 'started', 'created']);
     expect(await inspect(`${service}-1`, '{{.State.StartedAt}}')).toBe(before);
-    // They are no members of the ensemble.
+    // The containers are not members of the ensemble.
     expect((await succeed<{ members: readonly unknown[] }>(['cluster', 'ps'], only)).members).toHaveLength(1);
   });
 
-  it('takes variables, a command and a user, and volumes that outlive it', async () => {
+  it('passes variables, a command, a user, and volumes that outlive the container', async () => {
     const service = named('tools');
     const folder = await mkdtemp(join(tmpdir(), 'zkd-run.'));
     ensembles.later(() => rm(folder, { recursive: true }));
@@ -136,7 +136,7 @@ describe('containers run', () => {
     expect(await sh('echo "$ZOOKEEPER_CONNECT|$ZK_URL|$MODE|$OWN|$FROM_FILE"')).toBe(
       `${cluster.internalConnect}|${cluster.internalConnect}|live|of zkd|quoted "as it is"`,
     );
-    // What it was told leads to the ensemble.
+    // The connection string in the container leads to the ensemble.
     const asking = 'exec 3<>"/dev/tcp/${ZOOKEEPER_CONNECT%:*}/${ZOOKEEPER_CONNECT#*:}"; echo srvr >&3; head -1 <&3';
     expect(await docker('exec', service, 'bash', '-c', asking)).toContain('Zookeeper version');
     expect(await sh('id -u; cat /host/there; touch /host/x 2>/dev/null || echo ", read only"')).toBe(
@@ -152,12 +152,12 @@ describe('containers run', () => {
     await docker('rm', '--force', '--volumes', service);
     await document(args, { env });
     expect(await sh('cat /data/file')).toBe('kept');
-    // Its health checks would go on beside the other tests.
+    // Otherwise its health checks would keep running during the other tests.
     await docker('rm', '--force', '--volumes', service);
   });
 
-  // Of two that are made at the same time one runs then, and the other is there at most.
-  it('that is killed when it has started one is made good by the next one', async () => {
+  // The two containers are created concurrently, so at the kill one is running and the other may only exist.
+  it('finishes a run that was killed after it had started one container', async () => {
     const service = named('killed');
     const engine = await openCountingEngine();
     const args = command(service, '--replicas', '2', image);
@@ -178,7 +178,7 @@ describe('containers run', () => {
     expect((await document(args)).changed).toBe(false);
   });
 
-  it('makes all of them once where two are at it at once', async () => {
+  it('creates each container once if two runs are concurrent', async () => {
     const service = named('twice');
     const both = await Promise.all([
       start(service, '--replicas', '2', image),
@@ -190,8 +190,8 @@ describe('containers run', () => {
   });
 });
 
-describe('what stands in the way', () => {
-  it('is left as it is: a container from elsewhere, one with other settings', async () => {
+describe('containers run with an obstacle', () => {
+  it('leaves an unrelated container, or one with different settings, unchanged', async () => {
     const service = named('conflict');
     const foreign = await docker('run', '--detach', '--name', `${service}-2`, image);
     await expectFailure(
@@ -213,7 +213,7 @@ describe('what stands in the way', () => {
     expect(await inspect(`${service}-2`, '{{.Id}}')).toBe(foreign);
   });
 
-  it('is a port that somebody has, named; nothing is left', async () => {
+  it('reports a port that is in use, and leaves nothing behind', async () => {
     const service = named('port');
     const port = await freePort();
     const listener = await listenElsewhere(port);
@@ -232,7 +232,7 @@ describe('what stands in the way', () => {
     expect(await (await fetch(`http://127.0.0.1:${port}/`)).text()).toBe('me\n');
   });
 
-  it('is a user that does not exist, an image nobody has, a path that is not there; nothing is left', async () => {
+  it('reports an unknown user, image or host path, and leaves nothing behind', async () => {
     const service = named('bad');
     await expectFailure(
       command(service, '--replicas', '2', '--user', 'nobody-of-that-name', image),
@@ -265,11 +265,11 @@ describe('what stands in the way', () => {
       containers: [{ name: `${service}-1`, action: 'kept' }],
       failed: [{ name: `${service}-2` }],
     });
-    // It was there before.
+    // The container existed before, so it is not removed.
     expect(await exists(`${service}-2`)).toBe(true);
   });
 
-  it('is not a network that was recreated', async () => {
+  it('starts a container whose network was recreated', async () => {
     const service = named('anew');
     const network = `${service}-net`;
     ensembles.later(() => docker('network', 'rm', network));
@@ -299,7 +299,7 @@ describe('what stands in the way', () => {
 });
 
 describe('containers run --wait', () => {
-  it('ends when an agent has registered all as they asked to be', async () => {
+  it('returns when an agent has registered all containers with their settings', async () => {
     const service = named('agent');
     const agent = startZkd(['containers', 'agent'], only);
     try {
@@ -327,7 +327,7 @@ describe('containers run --wait', () => {
     }
   });
 
-  itInSoak('tells what each of them lacks', async () => {
+  itInSoak('reports why each container is not registered', async () => {
     const service = named('lacking');
     const checked = await httpServerImage('checked');
     const health = ['--health-interval', '500ms', '--health-retries', '1', '--health-cmd'];
@@ -357,7 +357,7 @@ describe('the examples in the help', () => {
 
   it.each(examples)('%s', async (text) => {
     name = named(`example-${examples.indexOf(text)}`);
-    // What is there on this machine in place of what there is on others.
+    // Replace the examples' images and ports with those that are available here.
     const line = text
       .replace('nginx:1.28', image)
       .replace('python:3.13 -- python -m http.server', `${IMAGE} -- sleep 600`)
@@ -370,7 +370,7 @@ describe('the examples in the help', () => {
   });
 });
 
-/** As an agent would. */
+/** Registers the container as soon as it is running, as an agent would. */
 async function registerOnceThere(name: string, service: string): Promise<void> {
   const register = ['containers', 'register', name, '--service', service, '--port', '80', '--persistent'];
   const isRegistered = async () => ((await zkd(register, only)).exitCode === 0 ? true : undefined);

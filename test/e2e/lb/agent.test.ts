@@ -1,4 +1,4 @@
-/** The agent and a balancer together, under load: containers come, go and die, and nobody who asks is let down. */
+/** Tests the agent and a balancer together under load, while containers start, stop and are killed. */
 // @module-tag gcc
 import { expect, it } from 'vitest';
 import { at, useBalancedServices, type StartedServer } from '../../support/stories/balanced-services.js';
@@ -9,7 +9,7 @@ import { registryScenario } from '../../support/stories/registry-scenario.js';
 
 const here = useBalancedServices();
 
-it('one server becomes five, and two, and no request fails; one that is killed takes along what it had begun, and no more', async () => {
+it('no request fails while a service scales from one server to five to two, and a killed server loses only its in-flight requests', async () => {
   const story = registryScenario({
     ensembles: here.ensembles,
     cluster: here.cluster,
@@ -20,11 +20,9 @@ it('one server becomes five, and two, and no request fails; one that is killed t
   const port = await freePort();
   const agent = await story.agent('--session-timeout', '10s');
   await agent.tells('leading');
-  /**
-   * Starts one that says itself what it is, and serves on when it is told to stop until it is told that it is enough.
-   */
+  /** Starts a labelled server that keeps serving after its stop signal, until the test lets it exit. */
   const serve = async (suffix: string): Promise<StartedServer> => {
-    // The service is called as nobody else's: an agent registers whatever runs on its engine.
+    // The service needs a unique name, because an agent registers every container on its engine.
     const container = await story.serve(
       suffix,
       '--label',
@@ -66,7 +64,7 @@ it('one server becomes five, and two, and no request fails; one that is killed t
   await during.round();
   await docker('kill', dies.name);
   await here.awaitServers(name, [stays]);
-  // What was under way in it is lost with it.
+  // The requests that were in flight in the killed server are lost.
   expect((await during.stop()).failures.length).toBeLessThanOrEqual(32);
   const after = startLoad(port);
   await after.round();

@@ -32,7 +32,7 @@ beforeAll(async () => {
   trusted = await Promise.all(['first', 'renewed'].map((name) => readFile(join(folder, name, 'cert.pem'))));
 });
 
-/** Asks on a connection of its own; answers which certificate the balancer has. */
+/** Sends a request on a new connection, and returns which certificate the balancer presents. */
 async function ask(port: number, headers = {}): Promise<'first' | 'renewed'> {
   const sent = get({ host: '127.0.0.1', port, ca: trusted, agent: false, headers });
   const [response] = (await once(sent, 'response')) as [NodeJS.ReadableStream & { readonly socket: TLSSocket }];
@@ -43,7 +43,7 @@ async function ask(port: number, headers = {}): Promise<'first' | 'renewed'> {
   return inPem(trusted[0]) ? 'first' : 'renewed';
 }
 
-it('a renewed certificate replaces the first one without a failed request, and stays whoever comes next', async () => {
+it('a renewed certificate replaces the first one without a failed request, and later commands keep it', async () => {
   await here.serve('secure', 2);
   const name = here.balancerName();
   const port = await freePort();
@@ -56,7 +56,7 @@ it('a renewed certificate replaces the first one without a failed request, and s
   expect(await here.up('secure', name, ...flagsOf('renewed'))).toMatchObject({ plan: ['reload HAProxy'] });
   await load.round();
   expect(await ask(port)).toBe('renewed');
-  // These have no file.
+  // These commands are not passed the certificate.
   expect(await succeed(['lb', 'sync', name], here.only)).toMatchObject({ balancers: [{ changed: false }] });
   expect(await here.up('secure', name)).toMatchObject({ changed: false });
   expect((await load.stop()).failures).toEqual([]);
@@ -71,7 +71,7 @@ it('a renewed certificate replaces the first one without a failed request, and s
   for (const command of [['inspect'], ['logs'], ['top']]) expect(await docker(...command, name)).not.toContain(line);
 });
 
-it('servers are told that their clients use HTTPS; with --mode tcp they get what is in the TLS connection', async () => {
+it('servers get the scheme https, and with --mode tcp the decrypted stream', async () => {
   const seen: IncomingHttpHeaders[] = [];
   const server = createServer(({ headers }, response) => {
     seen.push(headers);

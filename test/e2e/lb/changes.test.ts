@@ -1,6 +1,6 @@
 /**
- * How changes reach a real HAProxy, while 32 clients with keep-alive ask: by its socket, by reloads, and not at all.
- * While the registry cannot be reached: test/soak/lb-without-registry.test.ts.
+ * Tests how changes reach a real HAProxy while 32 keep-alive clients send requests: through its socket, by a reload, or
+ * not at all. An unreachable registry is tested in test/soak/lb-without-registry.test.ts.
  */
 // @module-tag gcc
 import { once } from 'node:events';
@@ -26,7 +26,7 @@ interface SyncDocument {
 const sync = (name: string): Promise<SyncDocument> => succeed<SyncDocument>(['lb', 'sync', name], here.only);
 
 describe('a change of the servers', () => {
-  it('reaches HAProxy by its socket: no other worker, no failed request', async () => {
+  it('reaches HAProxy through its socket, without a new worker or a failed request', async () => {
     const name = here.balancerName();
     const port = await freePort();
     const servers = await here.serve('runtime', 2);
@@ -65,7 +65,7 @@ describe('a change of the servers', () => {
     expect((await sync(name)).balancers).toMatchObject([{ changed: false }]);
   });
 
-  it('is a reload where there are more than slots, which no client notices', async () => {
+  it('causes a reload if there are more servers than slots, without a failed request', async () => {
     const name = here.balancerName();
     const port = await freePort();
     const servers = await here.serve('shape', 2);
@@ -79,8 +79,8 @@ describe('a change of the servers', () => {
     expect(now.worker).not.toBe(worker);
     expect(now.servers).toHaveLength(3);
     await load.hears([...servers, third].map((server) => server.name));
-    // Other shapes, while the workers from before still have clients. One with many slots takes long to start, and
-    // HAProxy 3 lists it before it answers.
+    // Reload again while the old workers still have clients. A worker with many slots takes long to start, and HAProxy
+    // 3 lists it before it responds.
     const checks = [
       ['--check-path', '/slow?ms=1'],
       ['--check-path', 'none'],
@@ -97,10 +97,10 @@ describe('a change of the servers', () => {
   });
 });
 
-it('HAProxy is read in full while its master reloads, which drops the connections to its socket', async () => {
+it("HAProxy's state is read completely while its master reloads and drops the connections to its socket", async () => {
   const name = here.balancerName();
   await here.up('reloading', name);
-  // In one command, because the engine is too slow to meet the moment of a reload often.
+  // This is a single command, because calls through the engine are too slow to coincide with a reload often.
   const looks = `(for _ in {1..12}; do kill -USR2 1; sleep 0.3; done) & reloads=$!
     for _ in 1 2 3; do
       while kill -0 $reloads 2>/dev/null; do
@@ -113,7 +113,7 @@ it('HAProxy is read in full while its master reloads, which drops the connection
   expect(new Set(outcomes.trim().split('\n'))).toEqual(new Set(['whole']));
 });
 
-itInSoak('host names that no name server answers for keep the servers they had, and delay no other one', async () => {
+itInSoak('host names whose lookups time out keep their servers, and do not delay the others', async () => {
   const name = here.balancerName();
   const first = await here.start('named');
   const second = await here.start('named');
@@ -123,15 +123,15 @@ itInSoak('host names that no name server answers for keep the servers they had, 
   const nobody = first.address.replace(/\d+$/, '250');
   const write = 'open(my $file, ">", "/etc/resolv.conf") or die; print $file "nameserver $ARGV[0]\\n"';
   await docker('exec', '--user', '0', name, 'perl', '-e', write, nobody);
-  // More than are looked up at the same time.
+  // These are more names than are looked up concurrently.
   for (let count = 1; count <= 40; count += 1)
     await here.register('named', { ...first, name: `a-${count}`, address: `nobody-${count}` });
   await here.register('named', second);
   expect((await sync(name)).balancers).toMatchObject([{ servers: { added: [second.key], removed: [] } }]);
 });
 
-describe('a configuration that HAProxy does not take', () => {
-  it('is refused beforehand, or taken back: the servers serve on', async () => {
+describe('a configuration that HAProxy rejects', () => {
+  it('fails the check or is rolled back, and the servers keep serving', async () => {
     const name = here.balancerName();
     const port = await freePort();
     const server = at(await here.serve('broken', 1), 0);
@@ -147,7 +147,7 @@ describe('a configuration that HAProxy does not take', () => {
       words: expect.stringContaining("unknown keyword 'bund'") as string,
     });
     expect((await here.haproxy(name)).worker).toBe(before.running?.master.worker);
-    // Fine to read, but the port is taken inside: that shows when a worker starts only.
+    // This configuration is valid, but its port is in use in the container, which shows only when a worker starts.
     const taking =
       'my $taken = IO::Socket::INET->new(Listen => 1, LocalPort => 9999) or die; $| = 1; print "taken"; sleep';
     const taker = execa('docker', ['exec', name, 'perl', '-MIO::Socket::INET', '-e', taking], { reject: false });
@@ -160,7 +160,7 @@ describe('a configuration that HAProxy does not take', () => {
     const after = await readHaproxyState(engine, name);
     expect(after.configuration).toBe(before.configuration);
     expect(after.running).toMatchObject({ master: { failed: 0, isFresh: true, reloads: 2 } });
-    // Who saw another state than there is changes nothing.
+    // A change that is based on an outdated state is not applied.
     expect(
       await applyHaproxyChange(engine, name, { ...before, memory: 'other\n' }, { ...wanted, configuration: taken }),
     ).toEqual({
@@ -174,7 +174,7 @@ describe('a configuration that HAProxy does not take', () => {
   });
 });
 
-describe('the lines of a user', () => {
+describe('custom lines', () => {
   it('are checked by HAProxy first: a mistake names the line, and changes nothing', async () => {
     const name = here.balancerName();
     const port = await freePort();
@@ -213,7 +213,7 @@ describe('the lines of a user', () => {
 });
 
 itInSoak(
-  'a registry that loses its records all at once: the servers are held, by several processes, and then go',
+  'if the registry loses all records at once, the servers are held across processes, and then removed',
   async () => {
     const name = here.balancerName();
     const port = await freePort();
@@ -225,14 +225,14 @@ itInSoak(
       expect((await sync(name)).balancers).toMatchObject([{ changed: false, servers: { held: keys } }]);
     }
     const seenAt = Date.now();
-    // HAProxy's own checks judge them meanwhile.
+    // HAProxy's own health checks still apply to held servers.
     await docker('kill', at(servers, 0).name);
     const load = startLoad(port);
     await load.round();
     const isSeen = async () => (await here.haproxy(name)).slots.filter(({ isUp }) => isUp).length === 1 || undefined;
     expect(await retryUntil(isSeen, { timeoutMs: 60_000, intervalMs: 200 })).toBe(true);
     expect((await load.stop()).failures.filter((failure) => !failure.startsWith('POST'))).toEqual([]);
-    // The time counts from when they went.
+    // The hold time counts from when the records disappeared.
     await sleep(Math.max(0, seenAt + 1000 - Date.now()));
     const { plan } = await here.up('held', name, '--hold', '1s');
     expect(plan.toSorted()).toEqual([...keys.map((key) => `remove server ${key}`), 'save settings']);

@@ -1,4 +1,4 @@
-/** What servers behind a balancer learn of their clients, and which client gets which server. */
+/** Tests what servers behind a balancer learn about their clients, and which client gets which server. */
 // @module-tag bridge
 // @module-tag gcc
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ import { bridgeAddress } from '../../support/machines/bridge-address.js';
 
 const here = useBalancedServices();
 
-it('a server is told the address and the scheme of its client, and checked by the host name that it expects', async () => {
+it('a server gets the address and scheme of its client, and is checked with the host name that it expects', async () => {
   const seen: IncomingHttpHeaders[] = [];
   const server = createServer(({ headers }, response) => {
     seen.push(headers);
@@ -36,7 +36,7 @@ it('a server is told the address and the scheme of its client, and checked by th
   expect(asked?.['x-forwarded-for']).toMatch(/^[\d.]+$/);
 });
 
-it('a request that takes longer than --request-timeout ends with 504', async () => {
+it('a request that takes longer than --request-timeout fails with 504', async () => {
   const server = createServer(() => undefined).listen(0, bridgeAddress());
   here.ensembles.later(async () => void server.close());
   await once(server, 'listening');
@@ -48,7 +48,7 @@ it('a request that takes longer than --request-timeout ends with 504', async () 
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(504);
 });
 
-it('a health check that fails says what it received, for each server', async () => {
+it('the result of a failed health check is reported for each server', async () => {
   const server = createServer((_, response) => void response.writeHead(404).end()).listen(0, bridgeAddress());
   const silent = createTcpServer((socket) => void socket.on('error', () => undefined)).listen(0, bridgeAddress());
   for (const one of [server, silent]) here.ensembles.later(async () => void one.close());
@@ -110,7 +110,7 @@ it('a client with a cookie stays with its server, also after a restart of the ba
   expect(new Set(others.map(({ server }) => server)).size).toBeGreaterThan(1);
 });
 
-it('a TCP client stays with its server by its address, and servers with another weight can join', async () => {
+it('a TCP client stays with its server by its address, and servers with a different weight can be added', async () => {
   await here.serve('steady', 2);
   const name = here.balancerName();
   const port = await freePort();

@@ -1,4 +1,4 @@
-/** What a drain does to a real balancer. Restarts under load are in test/soak/restart-drain.test.ts. */
+/** Tests the effect of a drain on a real balancer. Restarts under load are in test/soak/restart-drain.test.ts. */
 // @module-tag gcc
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -44,7 +44,7 @@ it('connections from before a reload do not reach a drained container, and the o
   expect(await statusWithLargeCookie()).toBe(400);
   await here.up('drained', balancer, '--haproxy-config', join(folder, 'large.cfg'));
 
-  // As if its agent had ended.
+  // Remove the record, as if its agent had exited.
   await here.forget('drained', other);
   await succeed(['containers', 'drain', drained.name], here.only);
   expect((await here.haproxy(balancer)).servers).toEqual([other.key]);

@@ -1,7 +1,4 @@
-/**
- * The life of a balancer on a real engine: made, asked again, restarted, killed in the middle, in the way of others,
- * taken away.
- */
+/** Tests the lifecycle of a balancer on a real engine: creation, repetition, restarts, kills, conflicts and removal. */
 // @module-tag gcc
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { BalancerSummary } from '../../../src/balancer/index.js';
@@ -33,7 +30,7 @@ describe('a balancer', () => {
   let port: number;
   let servers: StartedServer[];
   const namesOf = (served: readonly StartedServer[]): string[] => served.map((server) => server.name).sort();
-  /** Each server has its turn. */
+  /** Sends one request for each server, and returns the names of those that responded. */
   const answers = async (): Promise<string[]> => {
     const heard: string[] = [];
     for (let turn = 0; turn < servers.length; turn += 1) heard.push(await ask(port));
@@ -56,7 +53,7 @@ describe('a balancer', () => {
     });
   });
 
-  it('serves, closed to all but whom it is published for; again changes nothing', async () => {
+  it('serves only on its published address, without privileges, and a second lb up changes nothing', async () => {
     expect(await answers()).toEqual(namesOf(servers));
     expect(await docker('port', name)).toBe(`8080/tcp -> 127.0.0.1:${port}`);
     expect(await inspect(name, '.HostConfig')).toMatchObject({
@@ -72,13 +69,13 @@ describe('a balancer', () => {
     expect((await here.haproxy(name)).worker).toBe(worker);
   });
 
-  it('comes up after a restart with the last known servers, while no zkd is at work', async () => {
+  it('has its last known servers after a restart, without any zkd process', async () => {
     servers.push(...(await here.serve('life', 1)));
     await succeed(['lb', 'sync', name], here.only);
     await docker('restart', '--time', '1', name);
     await here.awaitServers(name, servers);
     expect(await answers()).toEqual(namesOf(servers));
-    // A worker that dies takes its master along, which the engine starts again: with the same servers.
+    // The master exits if its worker dies, and the engine restarts it with the same servers.
     const { worker } = await here.haproxy(name);
     await docker('exec', name, 'sh', '-c', `kill -9 ${worker}`);
     await here.awaitServers(name, servers);
@@ -86,7 +83,7 @@ describe('a balancer', () => {
     await here.awaitServers(name, servers);
   });
 
-  it('looks for its servers at their new addresses after a restart of all, in any order and without zkd', async () => {
+  it('finds its servers at their new addresses after all containers restart, in any order and without zkd', async () => {
     const balanced = here.balancerName();
     const at = await freePort();
     const [server] = (await here.serve('moved', 1)) as [StartedServer];
@@ -102,15 +99,15 @@ describe('a balancer', () => {
     await expect.poll(answer, { timeout: 30_000 }).toContain('503 Service Unavailable');
     await docker('start', server.name);
     await expect.poll(answer, { timeout: 30_000 }).toBe(server.name);
-    // The record still tells the old address.
+    // The record still contains the old address.
     await succeed(['lb', 'sync', balanced], here.only);
-    // A connection from before the reload may still get its last answer from the worker of that time.
+    // A connection from before the reload may still get its last response from the old worker.
     await expect.poll(answer, { timeout: 30_000 }).toBe(server.name);
     expect(await here.haproxy(balanced)).toMatchObject({ servers: [expect.not.stringContaining(server.key)] });
     await succeed(['lb', 'rm', balanced, '--force'], here.only);
   });
 
-  it('is replaced for another address, and stays where that one is taken', async () => {
+  it('is replaced for a new published address, and is kept if that address is in use', async () => {
     const before = port;
     port = await freePort();
     expect(await here.up('life', name, '--publish', String(port))).toMatchObject({
@@ -132,24 +129,21 @@ describe('a balancer', () => {
     expect(await answers()).toEqual(namesOf(servers));
   });
 
-  // That this is so at every point is proven on the fake engine, and at more of them on a real one by the long tests.
-  itInSoak(
-    'is finished by the next zkd where one was killed, and leaves nothing where one was interrupted',
-    async () => {
-      const args = ['lb', 'up', 'life', '--image', HAPROXY, '--publish', String(await freePort()), '--name'];
-      expect(await here.endAt(/^POST .*\/start$/, [...args, name], 'SIGKILL')).toBe(137);
-      await here.up('life', name, '--publish', String(port));
-      expect(await answers()).toEqual(namesOf(servers));
-      const other = here.balancerName();
-      expect(await here.endAt(/^POST \/containers\/create$/, [...args, other], 'SIGINT')).toBe(130);
-      const left = (await docker('ps', '--all', '--format', '{{.Names}}'))
-        .split('\n')
-        .filter((one) => one.startsWith(`${here.cluster.name}-lb-`));
-      expect(left).toEqual([name]);
-    },
-  );
+  // The tests on the fake engine cover a kill at every call, and the soak tests cover more of them on a real engine.
+  itInSoak('is completed by the next run after a kill, and leaves nothing behind after an interruption', async () => {
+    const args = ['lb', 'up', 'life', '--image', HAPROXY, '--publish', String(await freePort()), '--name'];
+    expect(await here.endAt(/^POST .*\/start$/, [...args, name], 'SIGKILL')).toBe(137);
+    await here.up('life', name, '--publish', String(port));
+    expect(await answers()).toEqual(namesOf(servers));
+    const other = here.balancerName();
+    expect(await here.endAt(/^POST \/containers\/create$/, [...args, other], 'SIGINT')).toBe(130);
+    const left = (await docker('ps', '--all', '--format', '{{.Names}}'))
+      .split('\n')
+      .filter((one) => one.startsWith(`${here.cluster.name}-lb-`));
+    expect(left).toEqual([name]);
+  });
 
-  it('is started again where it was stopped, and goes by force only while it runs', async () => {
+  it('is started again if it was stopped, and is removed only with --force while it is running', async () => {
     await docker('stop', '--time', '1', name);
     expect(await list(name)).toMatchObject({ state: 'exited', up: null, problem: 'the container is exited' });
     expect(await here.up('life', name)).toMatchObject({
@@ -163,7 +157,7 @@ describe('a balancer', () => {
   });
 });
 
-it('a balancer is made for a service without an instance, with an odd name, and for connections too', async () => {
+it('a balancer works for a service with no instance and an unusual name, and in TCP mode', async () => {
   const port = await freePort();
   const service = 'ödd name/with: %everything "quoted"';
   const up = ['lb', 'up', service, '--publish', String(port), '--image', HAPROXY];
@@ -182,7 +176,7 @@ it('a balancer is made for a service without an instance, with an odd name, and 
   expect(await ask(port)).toBe(server.name);
 });
 
-itInSoak('a server that is killed is bridged by the checks, and nobody notices when its record goes', async () => {
+itInSoak('health checks take a killed server out of use, and no request fails when its record is removed', async () => {
   const name = here.balancerName();
   const port = await freePort();
   const servers = await here.serve('bridge', 3);
@@ -193,7 +187,7 @@ itInSoak('a server that is killed is bridged by the checks, and nobody notices w
   await docker('kill', at(names, 0));
   const isSeen = async (): Promise<true | undefined> => ((await list(name))?.up === 2 ? true : undefined);
   expect(await retryUntil(isSeen, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
-  // What a killed server had taken and not answered: no balancer can repeat a POST then.
+  // POST requests that the killed server had accepted fail, because no balancer may retry them.
   const bridged = (await load.stop()).failures;
   expect(bridged.filter((failure) => failure.startsWith('GET'))).toEqual([]);
   expect(bridged.length).toBeLessThanOrEqual(3);

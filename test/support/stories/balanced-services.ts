@@ -1,7 +1,4 @@
-/**
- * Services of real containers behind real balancers, for stories: servers, their records, and what HAProxy says of
- * itself.
- */
+/** Helpers for tests with real containers behind real balancers: servers, their records, and HAProxy's state. */
 import { beforeAll } from 'vitest';
 import type { UpResult } from '../../../src/balancer/index.js';
 import { readHaproxyState } from '../../../src/balancer/haproxy/inside.js';
@@ -16,7 +13,7 @@ import { httpServerImage } from '../http-server.js';
 import { docker, succeed, useEnsembles, type Cluster } from '../story.js';
 import { endOf, startZkd, type ZkdOptions } from '../zkd.js';
 
-/** The image of all balancers; test/soak/latest-haproxy.test.ts has the same stories on another one. */
+/** The image of all balancers. test/soak/latest-haproxy.test.ts repeats the tests with another one. */
 export const HAPROXY = process.env['ZKD_TEST_HAPROXY'] ?? 'zkd/haproxy:2.6';
 
 export interface StartedServer {
@@ -29,10 +26,10 @@ export interface StartedServer {
 
 export type UpDocument = Omit<UpResult, 'servers'>;
 
-/** No two files of a process have the same names. */
+/** A counter that keeps names unique across the test files of a process. */
 let count = 0;
 
-/** One ensemble of one member for all of a test file, and what stands around it. */
+/** Provides a test file with an ensemble of one member, and with helpers for its services and balancers. */
 export function useBalancedServices() {
   const ensembles = useEnsembles();
   let cluster: Cluster;
@@ -52,11 +49,11 @@ export function useBalancedServices() {
     get session(): ZooKeeperSession {
       return session;
     },
-    /** For every zkd of a test. */
+    /** The options that select this ensemble, for every zkd command of a test. */
     get only(): ZkdOptions {
       return { env: { ZKD_CLUSTER: cluster.name } };
     },
-    /** A service and a container name nobody else has; the container goes at the end. */
+    /** Returns a unique name for a service or a balancer. A container with this name is removed at the end. */
     balancerName: (): string => `${cluster.name}-lb-${(count += 1)}`,
     /** Starts HTTP servers, and registers each. */
     async serve(service: string, serverCount: number): Promise<StartedServer[]> {
@@ -76,7 +73,7 @@ export function useBalancedServices() {
       );
       return { id, name, address, key: `${address}:80` };
     },
-    /** Persistent: it stays while the ensemble is down. */
+    /** Writes a persistent record, which survives an outage of the ensemble. */
     async register(
       service: string,
       { id, name, address }: Pick<StartedServer, 'id' | 'name' | 'address'>,
@@ -104,9 +101,7 @@ export function useBalancedServices() {
       session.delete(`/docker/${service}/${name}`),
     up: (service: string, name: string, ...args: string[]): Promise<UpDocument> =>
       succeed<UpDocument>(['lb', 'up', service, '--name', name, '--image', HAPROXY, ...args], here.only),
-    /**
-     * Follows the registry beside the test, from when this resolves on; `stop` is Ctrl-C, and answers the exit code.
-     */
+    /** Starts `lb sync --watch`, and resolves once it is watching. `stop` sends Ctrl-C, and returns the exit code. */
     async watch(name: string, ...args: string[]) {
       const child = startZkd(['lb', 'sync', name, '--watch', ...args], here.only);
       ensembles.later(async () => child.kill('SIGKILL'));
@@ -123,11 +118,14 @@ export function useBalancedServices() {
         },
       };
     },
-    /** Runs zkd and sends it a signal when the engine has done this for it, before zkd knows; answers its exit code. */
+    /**
+     * Runs zkd, and sends it a signal after the engine has executed `call` but before zkd gets the response. Returns
+     * the exit code.
+     */
     async endAt(call: RegExp, args: readonly string[], signal: NodeJS.Signals): Promise<number> {
       const engine = await openCountingEngine();
       try {
-        // The next one waits for the end of its session.
+        // The next run has to wait until this run's session expires.
         const env = { ...here.only.env, DOCKER_HOST: engine.url, ZKD_SESSION_TIMEOUT: '4s' };
         const child = startZkd([...args, '--json'], { env });
         let isHit = false;
@@ -142,7 +140,7 @@ export function useBalancedServices() {
         await engine.close();
       }
     },
-    /** What HAProxy has, and which worker takes connections. */
+    /** Returns HAProxy's servers and its current worker. */
     async haproxy(name: string) {
       const { running } = await readHaproxyState(ensembles.engine, name);
       return {
@@ -153,18 +151,18 @@ export function useBalancedServices() {
         slots: running?.slots ?? [],
       };
     },
-    /** Waits until HAProxy has exactly these. */
+    /** Waits until HAProxy has exactly these servers. */
     async awaitServers(name: string, expected: readonly StartedServer[]): Promise<void> {
       const keys = expected.map(({ key }) => key).sort();
       const has = async (): Promise<true | undefined> => {
-        // While its container is started again it is not to be talked to.
+        // HAProxy cannot be queried while its container restarts.
         const servers = await here.haproxy(name).then(
           (found) => found.servers,
           () => [],
         );
         return JSON.stringify(servers) === JSON.stringify(keys) ? true : undefined;
       };
-      // Each look is a process in the container.
+      // Each poll starts a process in the container.
       if (await retryUntil(has, { timeoutMs: 60_000, intervalMs: 200 })) return;
       throw new Error(`${name} has ${(await here.haproxy(name)).servers.join(', ')} and not ${keys.join(', ')}`);
     },
@@ -172,7 +170,7 @@ export function useBalancedServices() {
   return here;
 }
 
-/** The one at this place; there has to be one. */
+/** Returns the item at this index, and throws if there is none. */
 export function at<T>(list: readonly T[], index: number): T {
   const found = list[index];
   if (found === undefined) throw new Error(`there is none at ${index}`);

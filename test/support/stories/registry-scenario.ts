@@ -1,4 +1,4 @@
-/** What stories about registered containers share: servers in containers, agents that run, and what is registered. */
+/** Helpers for tests of registered containers: servers in containers, running agents, and the registry's content. */
 import { createInterface } from 'node:readline';
 import { ZkdError } from '../../../src/errors.js';
 import { listRegistrations, viewEngine, type Registration } from '../../../src/registry/index.js';
@@ -27,15 +27,15 @@ export interface RunningAgent {
   end(): Promise<ZkdResult>;
 }
 
-/** One story, with a registry of its own. Other containers of the engine may be in there too: they are not shown. */
+/** A scenario with its own registry. Other containers of the engine may be registered too, but are not listed. */
 export interface RegistryScenario {
   readonly root: string;
-  /** Starts an HTTP server; answers the container's name. */
+  /** Starts an HTTP server, and returns the container's name. */
   readonly serve: (suffix: string, ...flags: string[]) => Promise<string>;
   readonly agent: (...flags: string[]) => Promise<RunningAgent>;
-  /** What is registered of this story's containers, and what is nobody's. */
+  /** Lists the registrations of this scenario's containers, and those without a container. */
   readonly list: () => Promise<readonly Registration[]>;
-  /** Waits until exactly these containers are registered and usable; answers how long that took, in milliseconds. */
+  /** Waits until exactly these containers are registered and usable, and returns how many milliseconds that took. */
   readonly shows: (...containers: string[]) => Promise<number>;
 }
 
@@ -44,13 +44,13 @@ const TIMEOUT_MS = 60_000;
 export interface RegistryScenarioOptions {
   readonly ensembles: Ensembles;
   readonly cluster: Cluster;
-  /** To look with: a process each time would be most of a story's time. */
+  /** The session for polling. Starting a process for each poll would take most of a test's time. */
   readonly session: () => ZooKeeperSession;
-  /** In names, and where the registry is. */
+  /** A word for the containers' names and the registry's root. */
   readonly topic: string;
 }
 
-/** A story on the ensemble's network, registered in the ensemble. */
+/** Creates a scenario whose containers run on the ensemble's network, and are registered in that ensemble. */
 export function registryScenario({
   ensembles,
   cluster: { name: cluster, connect },
@@ -71,7 +71,7 @@ export function registryScenario({
     async serve(suffix, ...flags) {
       const container = `${prefix}-${suffix}`;
       const network = flags.includes('--network') ? [] : ['--network', `zkd-${cluster}`];
-      // Each health check is a process in the container: a story that is not about them does without.
+      // Each health check starts a process in the container, so only the tests that need one get it.
       const image = await httpServerImage(flags.some((flag) => flag.startsWith('--health')) ? 'checked' : 'plain');
       await docker('run', '--detach', '--name', container, ...network, ...flags, image);
       return container;
@@ -98,7 +98,7 @@ export function registryScenario({
       let seen: unknown;
       const expected = JSON.stringify(containers.toSorted());
       const isSo = async (): Promise<true | undefined> => {
-        // Who looks may be a moment behind the ensemble, too.
+        // The polling session may also need a moment to reconnect.
         const registrations = await list().catch((error: unknown) => {
           if (error instanceof ZkdError && error.code === 'zookeeper-unavailable') return undefined;
           throw error;

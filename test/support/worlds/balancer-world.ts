@@ -1,4 +1,4 @@
-/** Commands about balancers, on a registry, an engine and HAProxies in memory. */
+/** Runs `lb` commands on an in-memory registry, engine and HAProxy. */
 import type { FakeContainer } from '../../fakes/fake-engine.js';
 import { FakeHaproxy } from '../../fakes/fake-haproxy.js';
 import { createRegistryWorld, type RegistryWorld } from './registry-world.js';
@@ -8,9 +8,9 @@ import { CONNECT } from './znode-world.js';
 
 export interface BalancerWorld extends RegistryWorld {
   readonly haproxy: FakeHaproxy;
-  /** Takes the record of an instance away, or of all of a service. */
+  /** Removes the record of an instance, or all records of a service. */
   forget(service: string, id?: string): void;
-  /** What HAProxy of this container has: `s1 10.0.0.1:80 1`. */
+  /** Returns the servers of this container's HAProxy: `s1 10.0.0.1:80 1`. */
   servers(container?: string): string[];
   container(name?: string): FakeContainer;
 }
@@ -22,7 +22,7 @@ interface Images {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** There is a network `app`, where services are, and `lb up` is told so by a variable. */
+/** Creates a world whose services are on the network `app`, which a variable passes to `lb up`. */
 export async function createBalancerWorld({ image = HAPROXY_IMAGE, labels = {} }: Images = {}): Promise<BalancerWorld> {
   const registry = await createRegistryWorld();
   const { engine, znodes } = registry;

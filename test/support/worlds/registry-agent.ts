@@ -15,7 +15,7 @@ const RULES: AgentRules = {
   onExit: 'deregister',
 };
 
-/** It runs until the end of the test. */
+/** Starts an agent that runs until the end of the test. */
 export function startAgent({ engine, znodes }: RegistryWorld): void {
   const stop = new AbortController();
   const open = () => openFakeSession(znodes);

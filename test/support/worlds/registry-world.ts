@@ -1,4 +1,4 @@
-/** Commands about registered containers, on a registry and an engine in memory. */
+/** Runs `containers` commands on an in-memory registry and engine. */
 import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
 import { isReadOnlyCall } from '../../fakes/intercepted-engine.js';
@@ -12,7 +12,7 @@ export interface RegistryWorld {
   readonly engine: FakeEngine;
   /** Starts a container on the network `app`, and registers it. */
   serve(service: string, name: string, record?: Partial<ZkdRecord>): Promise<string>;
-  /** Registers a container that is there, as an agent would. */
+  /** Registers an existing container, as an agent would. */
   register(service: string, name: string, record?: Partial<ZkdRecord>): Promise<void>;
   /** Runs `zkd containers <id> <argv> --connect ...`. */
   run(id: string, argv: readonly string[], options?: RunOptions): Promise<RunResult>;

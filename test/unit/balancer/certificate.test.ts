@@ -20,7 +20,7 @@ const parse = (text: string, key?: string) =>
   parseCertificate({ path: 'cert.pem', text }, key === undefined ? undefined : { path: 'key.pem', text: key });
 
 describe('a certificate', () => {
-  it('is taken with its key from one file or from two, with the authorities in any order', () => {
+  it('is read with its key from one file or two, with the CA certificates in any order', () => {
     const { summary, pem } = parse(shop.certificate, shop.key);
     expect(summary).toMatchObject({ names: ['shop.example', '10.0.0.1'] });
     expect(Date.parse(summary.expiresAt)).toBeGreaterThan(Date.now());
@@ -42,7 +42,7 @@ describe('a certificate', () => {
       'A certificate in cert.pem is',
     ],
     ['a damaged key', [shop.certificate, shop.key.replace(/\n.{9}/, '\n')], 'The private key in key.pem is damaged'],
-  ])('is refused where there is %s, and nothing of the key is told', (_, [text = '', key], message) => {
+  ])('is rejected for %s, without revealing the key', (_, [text = '', key], message) => {
     const secrets = [shop.key, authority.key].map((pem) => pem.split('\n')[1] ?? '');
     let error: unknown;
     try {
@@ -55,13 +55,13 @@ describe('a certificate', () => {
       expect(JSON.stringify(error, Object.getOwnPropertyNames(error))).not.toContain(secret);
   });
 
-  it('is refused with a key that needs a password', () => {
+  it('is rejected if its key is encrypted', () => {
     const args = ['pkcs8', '-topk8', '-in', join(folder, 'shop', 'key.pem'), '-passout', 'pass:word'];
     const key = execFileSync('openssl', args, { encoding: 'utf8' });
     expect(() => parse(shop.certificate, key)).toThrow('The private key in key.pem needs a password');
   });
 
-  it('is warned of when it ends', () => {
+  it('causes a warning when it has expired or expires soon', () => {
     const now = Date.parse('2030-01-10T00:00:00Z');
     const warn = (expiresAt: string) => expiryWarning({ expiresAt }, now);
     expect(warn('2030-01-09T00:00:00Z')).toBe('the certificate expired on 2030-01-09');

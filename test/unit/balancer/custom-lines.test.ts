@@ -15,7 +15,7 @@ frontend\r
 const configure = (file: string): string =>
   formatConfiguration({ ...DEFAULTS, furtherLines: parseCustomLines(file) }, [null]);
 
-describe("a user's lines for HAProxy", () => {
+describe('custom lines for HAProxy', () => {
   it('are at the end of their sections, and before the servers', () => {
     const text = configure(FILE);
     expect(text).toContain('# line 3\n  timeout client 5m\nfrontend service\n');
@@ -24,7 +24,7 @@ describe("a user's lines for HAProxy", () => {
     expect(readLiveSettings(text).furtherLines).toHaveLength(3);
   });
 
-  it('may be global, and are then stored where earlier releases do not stumble over them', () => {
+  it('may be global, and are then stored where earlier releases ignore them', () => {
     const file = `${FILE}global\n  tune.bufsize 65536\n`;
     const text = configure(file);
     expect(text).toContain('# line 10\n  tune.bufsize 65536\ndefaults\n');
@@ -33,7 +33,7 @@ describe("a user's lines for HAProxy", () => {
     expect(text.match(/"section":"global"/g)).toHaveLength(1);
   });
 
-  it('need a reload, but not where only their place in the file has changed', () => {
+  it('need a reload, unless only their line numbers have changed', () => {
     expect(reloadRelevantPart(configure(`\n${FILE}`))).toBe(reloadRelevantPart(configure(FILE)));
     expect(reloadRelevantPart(configure(FILE.replace('10.0.0.9', '10.0.0.8')))).not.toBe(
       reloadRelevantPart(configure(FILE)),
@@ -49,11 +49,11 @@ describe("a user's lines for HAProxy", () => {
     ['frontend\nlisten\n', 'Line 2 of the file for --haproxy-config: only lines for'],
     ['\nbackend web\n', 'Line 2 of the file for --haproxy-config: write "backend" without a name'],
     ['backend\nserver s1 10.0.0.1:80', 'Line 2 of the file for --haproxy-config: zkd itself has servers'],
-  ])('are refused where zkd knows that they cannot be used: %j', (file, message) => {
+  ])('are rejected if zkd knows that they cannot work: %j', (file, message) => {
     expect(() => parseCustomLines(file)).toThrow(message);
   });
 
-  it('are named where HAProxy does not take one of them', () => {
+  it('are identified by their line number if HAProxy rejects one', () => {
     const text = configure(FILE);
     const complain = (line: string): string =>
       `[NOTICE] (9) : x\n[ALERT]    (9) : config : parsing [/zkd/haproxy.cfg.next:${text.split('\n').indexOf(line) + 1}] : it is wrong.`;

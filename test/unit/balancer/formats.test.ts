@@ -28,7 +28,7 @@ describe("HAProxy's configuration", () => {
     null,
   ];
 
-  it('has a server in each slot that is used, and templates between them', () => {
+  it('has a server in each used slot, and templates for the free ones', () => {
     expect(lines(formatConfiguration(DEFAULTS, slots)).filter((line) => /^server/.test(line))).toEqual([
       'server s1 10.0.0.1:80 weight 2',
       'server-template s 2-3 127.0.0.1:9 disabled',
@@ -38,7 +38,7 @@ describe("HAProxy's configuration", () => {
     ]);
   });
 
-  it('cuts nobody off in a reload, and repeats only what may be repeated', () => {
+  it('keeps connections open in a reload, and retries only safe requests', () => {
     const text = lines(formatConfiguration(DEFAULTS, slots));
     for (const line of [
       'hard-stop-after 600000ms',
@@ -52,27 +52,27 @@ describe("HAProxy's configuration", () => {
     }
   });
 
-  it('balances connections without what is for requests', () => {
+  it('has no HTTP options in TCP mode', () => {
     const text = formatConfiguration({ ...DEFAULTS, mode: 'tcp' }, slots);
     expect(text).toContain('mode tcp');
     expect(text).not.toMatch(/http-|retry-on|idle-close/);
   });
 
-  it('checks by a path where one is given', () => {
+  it('has an HTTP health check only with a check path', () => {
     expect(formatConfiguration({ ...DEFAULTS, checkPath: '/health' }, slots)).toContain(
       'http-check send meth GET uri /health ',
     );
     expect(formatConfiguration(DEFAULTS, slots)).not.toContain('httpchk');
   });
 
-  it('tells the servers who the client is', () => {
+  it("passes the client's address to the servers", () => {
     expect(lines(formatConfiguration(DEFAULTS, slots))).toContain('option forwardfor');
     const behind = formatConfiguration({ ...DEFAULTS, mode: 'tcp', proxyProtocol: true }, slots);
     expect(behind).toMatch(/^ {2}default-server .* send-proxy-v2$/m);
     expect(behind).not.toContain('forwardfor');
   });
 
-  it('serves TLS with a certificate, and says so to the servers', () => {
+  it('serves TLS with a certificate, and passes the scheme to the servers', () => {
     const certificate = { file: `certificate-${'a'.repeat(16)}.pem`, names: ['a'], expiresAt: '2030-01-01T00:00:00Z' };
     const text = formatConfiguration({ ...DEFAULTS, certificate }, slots);
     expect(text).toContain(`bind :8080 ssl crt /zkd/${certificate.file} alpn http/1.1\n`);
@@ -82,12 +82,12 @@ describe("HAProxy's configuration", () => {
     expect(readLiveSettings(liveSettingsLine({ ...DEFAULTS, certificate: { ...certificate, file } }))).toEqual(
       DEFAULTS,
     );
-    // Earlier versions of zkd would write a configuration without it: they look for the servers in vain.
+    // Earlier versions of zkd would drop the certificate, so they must not find the servers.
     expect(text).not.toMatch(/^backend servers$/m);
     expect(formatConfiguration(DEFAULTS, slots)).toMatch(/^backend servers$/m);
   });
 
-  it('sends a client to the same server where that is wanted', () => {
+  it('sends a client to the same server with --sticky', () => {
     expect(formatConfiguration({ ...DEFAULTS, sticky: true }, slots)).toMatch(/^ {2}cookie ZKD-\w{8} .* dynamic$/m);
     expect(formatConfiguration({ ...DEFAULTS, mode: 'tcp', sticky: true }, slots)).toContain(
       'balance source\n  hash-type consistent\n',
@@ -98,7 +98,7 @@ describe("HAProxy's configuration", () => {
     expect(formatConfiguration(DEFAULTS, slots)).not.toMatch(/cookie|balance source/);
   });
 
-  it('remembers the settings', () => {
+  it('stores the settings', () => {
     const settings = {
       mode: 'tcp' as const,
       checkPath: '/a?b=c',
@@ -118,28 +118,28 @@ describe("HAProxy's configuration", () => {
     expect(readLiveSettings('# zkd [')).toEqual(DEFAULTS);
   });
 
-  it('needs no reload only because an earlier release wrote it without the handover', () => {
+  it('needs no reload merely because an earlier release wrote it without the handover', () => {
     const text = formatConfiguration(DEFAULTS, slots);
     const earlier = text.replace(/.*stopping.*\n/, '').replace(/# Workers from before[^]*/, '');
     expect(earlier).not.toContain('current-worker');
     expect(reloadRelevantPart(earlier)).toBe(reloadRelevantPart(text));
   });
 
-  it('has one shape whatever the servers are', () => {
+  it('needs no reload if only the servers change', () => {
     const shape = reloadRelevantPart(formatConfiguration(DEFAULTS, slots));
     expect(reloadRelevantPart(formatConfiguration({ ...DEFAULTS, holdMs: 1 }, [null]))).toBe(shape);
     expect(reloadRelevantPart(formatConfiguration({ ...DEFAULTS, mode: 'tcp' }, slots))).not.toBe(shape);
   });
 });
 
-describe('what HAProxy tells', () => {
+describe("HAProxy's output", () => {
   const ROW = (name: string, address: string, state: number, admin: number, weight: number, port: number): string =>
     `3 servers 1 ${name} ${address} ${state} ${admin} ${weight} 1 43 7 0 0 7 0 0 0 - ${port} - 0 0 - - 0`;
   const HEAD =
     '1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight srv_time_since_last_change\n';
 
-  it('is read: its slots in their order', () => {
-    // As 2.6.12 answers: one that was disabled by its configuration and is ready now has 4.
+  it('is parsed into slots, in order', () => {
+    // This is the output of 2.6.12. A server that was disabled in the configuration and is now ready has the state 4.
     const text = `${HEAD}${ROW('s10', '127.0.0.1', 0, 5, 1, 9)}\n${[2, 3, 4, 5, 6, 7, 8, 9].map((n) => ROW(`s${n}`, '127.0.0.1', 0, 5, 1, 9)).join('\n')}\n${ROW('s1', '10.1.2.3', 2, 4, 7, 81)}\n\n`;
     const slots = parseSlots(text) ?? [];
     expect(slots.map(({ name }) => name)).toEqual(['s1', 's2', 's3', 's4', 's5', 's6', 's7', 's8', 's9', 's10']);
@@ -153,13 +153,13 @@ describe('what HAProxy tells', () => {
     ).toBe(false);
   });
 
-  it('is nothing where the backend is not ours', () => {
+  it("yields no slots if it does not contain zkd's backend", () => {
     expect(parseSlots("Can't find backend.\n\n")).toBeUndefined();
     expect(parseSlots('')).toBeUndefined();
     expect(parseSlots(`${HEAD}${ROW('s2', '10.1.2.3', 2, 0, 1, 80)}\n`)).toBeUndefined();
   });
 
-  it('is read: what the health checks received', () => {
+  it('is parsed into the results of the health checks', () => {
     const csv = `# pxname,svname,status,check_status,check_code,last_chk,check_desc,addr,
 service,FRONTEND,OPEN,,,,,,
 servers,s1,DOWN,* L7STS,404,"Not ""here"", sorry",Layer7 wrong status,10.0.0.1:80,
@@ -178,7 +178,7 @@ servers,BACKEND,UP,,,,,,
     expect(parseChecks('')).toEqual([]);
   });
 
-  it('is read: which generation its master is in, and whose worker takes connections', () => {
+  it("is parsed into the master's generation and the current worker", () => {
     const head = '#<PID>          <type>          <reloads>       <uptime>        <version>      \n';
     const fresh = `${head}1               master          3 [failed: 0]   0d00h00m46s     2.6.12\n# workers\n127             worker          0               0d00h00m00s     2.6.12\n# old workers\n86              worker          1               0d00h00m09s     2.6.12\n# programs\n\n`;
     expect(parseMaster(fresh)).toEqual({ reloads: 3, failed: 0, worker: 127, isFresh: true });
@@ -193,7 +193,7 @@ servers,BACKEND,UP,,,,,,
 describe('servers', () => {
   const instance = (address: string, port = 80, weight = 1) => ({ address, port, weight }) as AddressedRegistration;
 
-  it('are the instances by address and port, each once', () => {
+  it('are the instances without duplicates, sorted by address and port', () => {
     expect(toServers([instance('10.0.0.2', 80, 3), instance('10.0.0.1'), instance('10.0.0.2', 80, 5)]).servers).toEqual(
       [
         { address: '10.0.0.1', port: 80, weight: 1 },
@@ -203,7 +203,7 @@ describe('servers', () => {
     expect(toServers([])).toEqual({ servers: [], leftOut: [] });
   });
 
-  it('are not those that would lead back to HAProxy itself, or nowhere', () => {
+  it("exclude invalid addresses, and those of HAProxy's own container", () => {
     const wrong = [
       instance('127.0.0.1', 8080),
       instance('::1'),
@@ -225,7 +225,7 @@ describe('servers', () => {
     });
   });
 
-  it('are found by host names that somebody has looked up', () => {
+  it('use the addresses that were looked up for host names', () => {
     const instances = [
       instance('db.local'),
       instance('10.0.0.1'),
@@ -247,7 +247,7 @@ describe('servers', () => {
     expect(addresses).toEqual(['2001:db8::1', '10.0.0.1']);
   });
 
-  it('have weights HAProxy can have: as they are, else in proportion', () => {
+  it('keep weights that HAProxy accepts, and otherwise scale them in proportion', () => {
     const weights = (...given: number[]) =>
       toServers(given.map((weight, index) => instance(`10.0.0.${index}`, 80, weight))).servers.map(
         ({ weight }) => weight,
@@ -265,7 +265,7 @@ describe('settings of a balancer', () => {
     ['8080', '127.0.0.1:8080'],
     ['0.0.0.0:80', '0.0.0.0:80'],
     ['[::1]:80', '[::1]:80'],
-  ])('publish %s as %s', (input, published) => {
+  ])('parse the publication %s as %s', (input, published) => {
     expect(formatPublication(parsePublication(input))).toBe(published);
   });
 
@@ -280,17 +280,17 @@ describe('settings of a balancer', () => {
     '127.0.0.1',
     '[127.0.0.1]:80',
     '80:80',
-  ])('do not publish %j', (input) => {
+  ])('reject the publication %j', (input) => {
     expect(() => parsePublication(input)).toThrow(/^Cannot publish ".*": give PORT/);
   });
 
-  it('check by a path that is one, and nothing that would be more of a configuration', () => {
+  it('accept a URL path for the health check, and nothing that could inject configuration', () => {
     expect(parseCheckPath('/health?full=1')).toBe('/health?full=1');
     for (const input of ['health', '/a b', '/a\nb', '/"', "/'", '/#a', '/\\a', ''])
       expect(() => parseCheckPath(input)).toThrow(/^Invalid path ".*": give a path such as/);
   });
 
-  it('are remembered in labels, and of another layout not read', () => {
+  it('are stored in labels, and labels in another format are not read', () => {
     const creation: CreationSettings = {
       service: 'web',
       registry: { id: 'a', cluster: 'zk', connect: null, root: '/docker' },
@@ -312,7 +312,7 @@ describe('settings of a balancer', () => {
     }
   });
 
-  it('name the container after the service, whatever that is called', () => {
+  it('derive a valid container name from any service name', () => {
     expect(containerNameOf('web')).toBe('zkd-lb-web');
     const odd = ['a/b', 'a b', 'ä', 'x'.repeat(200), '..'];
     for (const service of odd) expect(parseContainerName(containerNameOf(service))).toMatch(/^zkd-lb-/);

@@ -7,7 +7,7 @@ const HOLD_MS = 60_000;
 const WINDOW_MS = 10_000;
 const server = (last: number): Server => ({ address: `10.0.0.${last}`, port: 80, weight: 1 });
 
-/** A registry and a balancer that obeys, one look after the other. */
+/** Simulates a balancer that applies the hold decision at each pass. */
 class Story {
   present: readonly Server[];
   memory: ServerMemory = [];
@@ -17,7 +17,10 @@ class Story {
     this.present = ids.map(server);
   }
 
-  /** What the balancer has after a look at this moment. */
+  /**
+   * Runs a pass at the time `now` with these registered servers, and returns the servers that the balancer has
+   * afterwards.
+   */
   look(now: number, ...ids: number[]): number[] {
     const registered = ids.map(server);
     const held = decideHold({
@@ -35,14 +38,14 @@ class Story {
   }
 }
 
-describe('what is held', () => {
-  it('is nothing where one of several goes', () => {
+describe('the hold decision', () => {
+  it('holds nothing if one of several servers disappears', () => {
     const story = new Story(1, 2, 3);
     expect(story.look(0, 1, 2)).toEqual([1, 2]);
     expect(story.untilMs).toBeNull();
   });
 
-  it('is everything where all vanish, for as long as the hold lasts', () => {
+  it('holds all servers for the hold time if all disappear', () => {
     const story = new Story(1, 2);
     expect(story.look(1000)).toEqual([1, 2]);
     expect(story.untilMs).toBe(1000 + HOLD_MS);
@@ -52,11 +55,11 @@ describe('what is held', () => {
     expect(story.look(1000 + HOLD_MS + 1)).toEqual([]);
   });
 
-  it('is the only one there is, too', () => {
+  it('holds the only server if it disappears', () => {
     expect(new Story(1).look(0)).toEqual([1]);
   });
 
-  it('is what goes beyond the half within a session timeout, one after the other', () => {
+  it('holds servers once more than half have disappeared within a session timeout', () => {
     const story = new Story(1, 2, 3, 4, 5);
     expect(story.look(0, 1, 2, 3, 4)).toEqual([1, 2, 3, 4]);
     expect(story.look(3000, 1, 2, 3)).toEqual([1, 2, 3]);
@@ -64,13 +67,13 @@ describe('what is held', () => {
     expect(story.look(6000 + HOLD_MS, 1, 2)).toEqual([1, 2]);
   });
 
-  it('is not what goes one by one over a longer time', () => {
+  it('does not hold servers that disappear one by one over a longer time', () => {
     const story = new Story(1, 2, 3);
     expect(story.look(0, 2, 3)).toEqual([2, 3]);
     expect(story.look(WINDOW_MS, 3)).toEqual([3]);
   });
 
-  it('is let go where it comes back, and the rest stays held for its own time', () => {
+  it('releases servers that return, and holds the others until their own time ends', () => {
     const story = new Story(1, 2, 3, 4);
     expect(story.look(0)).toEqual([1, 2, 3, 4]);
     expect(story.look(5000, 1, 2, 3)).toEqual([1, 2, 3, 4]);
@@ -78,7 +81,7 @@ describe('what is held', () => {
     expect(story.look(HOLD_MS, 1, 2, 3)).toEqual([1, 2, 3]);
   });
 
-  it('is nothing where nobody wants a hold', () => {
+  it('holds nothing if the hold time is 0', () => {
     const held = decideHold({
       registered: [],
       present: [server(1)],
@@ -90,7 +93,7 @@ describe('what is held', () => {
     expect(held).toEqual({ kept: [], memory: [], untilMs: null });
   });
 
-  it('is not what the engine knows to have ended, nor does that make a loss of the rest', () => {
+  it('neither holds servers whose containers have exited, nor counts them as lost', () => {
     const present = [1, 2, 3, 4, 5].map(server);
     const ended = new Set(['10.0.0.3:80', '10.0.0.4:80', '10.0.0.5:80']);
     const given = { present, memory: [], ended, now: 0, holdMs: HOLD_MS, windowMs: WINDOW_MS };
@@ -102,13 +105,13 @@ describe('what is held', () => {
     expect(decideHold({ ...given, registered: [] }).kept).toEqual([server(1), server(2)]);
   });
 
-  it('is remembered from process to process, and what is no memory is none', () => {
+  it('is stored for the next process, and invalid stored data is ignored', () => {
     const memory = [{ key: '10.0.0.4:80', since: 5, isHeld: true }];
     expect(parseMemory(formatMemory(memory))).toEqual(memory);
     for (const text of ['', 'junk', '{}', '[1,null,{"key":1}]']) expect(parseMemory(text)).toEqual([]);
   });
 
-  it('never keeps what is registered twice, nor anything longer than the hold, nor loses what is registered', () => {
+  it('never duplicates or drops a registered server, and holds none for longer than the hold time', () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 6 });
     fc.assert(
       fc.property(
@@ -126,7 +129,7 @@ describe('what is held', () => {
               expect(has).toContain(id);
               lastSeen.set(id, now);
             }
-            // It is noticed at the next look that one is gone; the hold counts from then on.
+            // A missing server is noticed at the next pass, and its hold time starts then.
             for (const id of has) expect(now - (lastSeen.get(id) ?? -Infinity)).toBeLessThan(HOLD_MS + 30_000);
           }
         },

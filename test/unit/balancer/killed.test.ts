@@ -1,4 +1,4 @@
-/** `lb up` that dies at any of its calls to the engine: the next one goes on from what is there. */
+/** Kills `lb up` at each of its calls to the engine, and checks that the next run finishes the work. */
 import { expect, it } from 'vitest';
 import { parsePublication, readInstances } from '../../../src/balancer/index.js';
 import { bringUpBalancer } from '../../../src/balancer/up.js';
@@ -7,7 +7,7 @@ import { openFakeSession } from '../../fakes/fake-session.js';
 import { interceptEngine, type Interceptor } from '../../fakes/intercepted-engine.js';
 import { createBalancerWorld, HAPROXY_IMAGE, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 
-/** Brings a balancer of the service `web` up, published there; `interceptor` stands between it and the engine. */
+/** Runs `lb up` for the service `web`, published at `publish`. `interceptor` sees each call to the engine. */
 async function bringUp(
   world: BalancerWorld,
   publish: string,
@@ -33,8 +33,7 @@ async function bringUp(
 }
 
 /**
- * Has one that never gets beyond its call of this number, as if it was killed there; answers whether it comes to so
- * many.
+ * Runs an `lb up` that hangs at the call with this index, as if it were killed there. Returns whether it got that far.
  */
 async function killAt(point: number, world: BalancerWorld, publish: string): Promise<boolean> {
   let arrive = (): void => undefined;
@@ -50,9 +49,9 @@ async function killAt(point: number, world: BalancerWorld, publish: string): Pro
 it.each([
   ['is made', undefined],
   ['is replaced for another port', '127.0.0.1:8081'],
-  // The old container has to end before the new one can start.
+  // The old container has to stop before the new one can start.
   ['is replaced for another address with the same port', '0.0.0.0:8080'],
-])('a balancer that %s is whole after the next one, wherever one was killed', async (_, before) => {
+])('a balancer that %s is completed by the next run, wherever the first was killed', async (_, before) => {
   const publish = '127.0.0.1:8080';
   let point = 1;
   for (; ; point += 1) {
@@ -72,6 +71,6 @@ it.each([
     ]);
     expect(world.servers(), where).toHaveLength(1);
   }
-  // Fewer would mean that nothing was tried.
+  // A lower number would mean that the test did not exercise the steps.
   expect(point).toBeGreaterThan(8);
 });

@@ -23,7 +23,7 @@ const plan = (slots: readonly (Server | null)[], servers: readonly Server[], set
   planHaproxyChange(found(slots), { servers, settings });
 
 describe('the plan for a balancer', () => {
-  it('is nothing where all is as wanted', () => {
+  it('is empty if everything is up to date', () => {
     expect(plan([server(1), null, server(2), null], [server(2), server(1)])).toMatchObject({
       kind: 'nothing',
       commands: [],
@@ -31,7 +31,7 @@ describe('the plan for a balancer', () => {
     });
   });
 
-  it('brings servers into free slots by the socket, with a weight only when they wait for their check', () => {
+  it('adds servers to free slots through the socket, and sets the weight only after marking them as down', () => {
     expect(plan([server(1), null, null, null], [server(1), server(2, 5)])).toMatchObject({
       kind: 'runtime',
       commands: [
@@ -46,11 +46,11 @@ describe('the plan for a balancer', () => {
     });
   });
 
-  it('lets those go last who go, so that there is always somebody', () => {
+  it('removes servers last, so that one is always available', () => {
     expect(plan([server(1), null, null, null], [server(2)]).commands.at(-1)).toBe('set server servers/s1 state maint');
   });
 
-  it('takes the slot of one who goes only where no other is free, after that one is in maintenance', () => {
+  it('reuses the slot of a removed server only if no other is free, after putting it into maintenance', () => {
     const full = [server(1), server(2), server(3), server(4)];
     expect(plan(full, [server(1), server(2), server(3), server(5)])).toMatchObject({
       kind: 'runtime',
@@ -65,7 +65,7 @@ describe('the plan for a balancer', () => {
     });
   });
 
-  it('changes a weight alone', () => {
+  it('changes only the weight if nothing else differs', () => {
     expect(plan([server(1), null, null, null], [server(1, 7)])).toMatchObject({
       kind: 'runtime',
       commands: ['set server servers/s1 weight 7'],
@@ -73,7 +73,7 @@ describe('the plan for a balancer', () => {
     });
   });
 
-  it('reloads for more servers than slots, with room for as many again, and each keeps its slot', () => {
+  it('reloads with twice the slots if the servers do not fit, and each server keeps its slot', () => {
     const full = [server(1), server(2), server(3), server(4)];
     const grown = plan(full, [...full, server(5)]);
     expect(grown).toMatchObject({ kind: 'reload', reason: 'slots', commands: [] });
@@ -82,20 +82,20 @@ describe('the plan for a balancer', () => {
   });
 
   it.each([{ mode: 'tcp' as const }, { checkPath: '/health' }, { slots: 8 }])(
-    'reloads for another shape: %j',
+    'reloads for a changed setting: %j',
     (given) => {
       expect(plan([server(1), null, null, null], [server(1)], { ...SETTINGS, ...given }).kind).toBe('reload');
     },
   );
 
-  it('does not reload for what HAProxy need not know', () => {
+  it('does not reload for a setting that HAProxy does not use', () => {
     expect(plan([server(1), null, null, null], [server(1)], { ...SETTINGS, holdMs: 1 })).toMatchObject({
       kind: 'note',
       commands: [],
     });
   });
 
-  it('never takes slots away', () => {
+  it('never reduces the number of slots', () => {
     expect(
       plan(
         Array.from({ length: 8 }, () => null),
@@ -105,7 +105,9 @@ describe('the plan for a balancer', () => {
   });
 });
 
-/** HAProxy's part: what the commands make of its slots, and who is sent somewhere no server is. */
+/**
+ * Applies the commands to the slots as HAProxy would, and checks that no request could reach a half-configured server.
+ */
 function obey(slots: readonly RunningSlot[], commands: readonly string[]): RunningSlot[] {
   const now = slots.map((slot) => ({ ...slot }));
   for (const line of commands) {
@@ -136,7 +138,7 @@ const servers = fc.uniqueArray(
 );
 
 describe('any plan', () => {
-  it('leads to what is wanted, each server once, whoever stays in its slot, and then to nothing more', () => {
+  it('results in exactly the desired servers, keeps existing ones in their slots, and leaves nothing to do', () => {
     fc.assert(
       fc.property(servers, servers, fc.integer({ min: 1, max: 12 }), (before, after, free) => {
         const start = found([...before, ...Array.from({ length: free }, () => null)]);

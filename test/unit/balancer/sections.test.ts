@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { formatSections, parseSections } from '../../../src/balancer/haproxy/sections.js';
 
-it('texts come out of their sections as they went in, whatever they say', () => {
+it('any text survives formatting and parsing as a section', () => {
   const text = fc.oneof(fc.string(), fc.constantFrom('', '\n', '== b 3\n', '\n== b 0', 'é\n== a 1\nx'));
   fc.assert(
     fc.property(text, text, text, (a, b, c) => {
@@ -11,7 +11,7 @@ it('texts come out of their sections as they went in, whatever they say', () => 
   );
 });
 
-it('what is no section is not read', () => {
+it('text that is not a section is ignored', () => {
   for (const text of ['', 'x', '== a', '== a x\n', 'perl: warning\n== a 1\nx'])
     expect(parseSections(Buffer.from(text)).size).toBe(0);
 });

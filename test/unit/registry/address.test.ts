@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asPort, isAddress } from '../../../src/registry/records/address.js';
 
-describe('an address', () => {
+describe('isAddress', () => {
   it.each([
     '10.0.0.1',
     '::1',
@@ -11,7 +11,7 @@ describe('an address', () => {
     'my_app_1',
     'web.1.x7k2',
     'xn--bcher-kva.example',
-  ])('is %s', (text) => expect(isAddress(text)).toBe(true));
+  ])('accepts %s', (text) => expect(isAddress(text)).toBe(true));
 
   it.each([
     ...[
@@ -30,12 +30,12 @@ describe('an address', () => {
       'a#b',
     ],
     ...['127.1', '2130706433', '0x7f.1', '0300.0.0.1', '999.1.1.1', 'a'.repeat(254)],
-  ])('is not %j', (text) => expect(isAddress(text)).toBe(false));
+  ])('rejects %j', (text) => expect(isAddress(text)).toBe(false));
 });
 
-describe('a port', () => {
-  it.each([[80], ['80'], [65_535]])('may be %j', (value) => expect(asPort(value)).toBe(Number(value)));
-  it.each([[0], [65_536], [1.5], ['80 '], ['0x50'], [''], [null], [['80']]])('is not %j', (value) =>
+describe('asPort', () => {
+  it.each([[80], ['80'], [65_535]])('accepts %j', (value) => expect(asPort(value)).toBe(Number(value)));
+  it.each([[0], [65_536], [1.5], ['80 '], ['0x50'], [''], [null], [['80']]])('rejects %j', (value) =>
     expect(asPort(value)).toBeUndefined(),
   );
 });

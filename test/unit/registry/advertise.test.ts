@@ -28,7 +28,7 @@ const refusal = async (given: Partial<Advertisement>, of: Partial<ContainerSumma
   failureOf(Promise.resolve().then(() => place(given, of)));
 
 describe('the address on a network', () => {
-  it('is that of the only one, or of the one that is named', async () => {
+  it('is taken from the only network, or from the selected one', async () => {
     expect(place({ network: 'back' })).toEqual({ address: '172.19.0.5', port: 80 });
     expect(place({}, { networks: container.networks.slice(0, 1) })).toEqual({ address: '172.18.0.5', port: 80 });
     expect(await refusal({})).toMatchObject({ code: 'usage', suggestions: ['--network app', '--network back'] });
@@ -38,7 +38,7 @@ describe('the address on a network', () => {
     });
   });
 
-  it('is none on the host’s network', async () => {
+  it("does not exist on the host's network", async () => {
     const host = { networks: [{ name: 'host', id: 'h', address: '' }] };
     expect(await refusal({}, host)).toMatchObject({
       code: 'conflict',
@@ -48,7 +48,7 @@ describe('the address on a network', () => {
 });
 
 describe('the published address', () => {
-  it('is where others reach it', async () => {
+  it('is one that other machines can reach', async () => {
     expect(place({ advertise: 'published', port: 82 })).toEqual({ address: '10.0.0.7', port: 9082 });
     expect(place({ advertise: 'published', port: 81, hostAddress: 'box' })).toEqual({ address: 'box', port: 8081 });
     expect(await refusal({ advertise: 'published', port: 81 })).toMatchObject({ code: 'usage' });
@@ -59,7 +59,7 @@ describe('the published address', () => {
     });
   });
 
-  it('is refused on the loopback unless somebody says that it is meant', async () => {
+  it('is rejected on loopback, unless --host-address is passed', async () => {
     expect(await refusal({ advertise: 'published' })).toMatchObject({
       code: 'refused',
       details: { override: '--host-address' },
@@ -68,12 +68,12 @@ describe('the published address', () => {
   });
 });
 
-it('the host’s address has to be said', async () => {
+it("--advertise host requires the host's address", async () => {
   expect(place({ advertise: 'host', hostAddress: 'box' })).toEqual({ address: 'box', port: 80 });
   expect(await refusal({ advertise: 'host' })).toMatchObject({ code: 'usage' });
 });
 
-it('in a swarm, the published port takes the place of an address that each host has', () => {
+it('in a swarm, the published port is registered instead of an address on a bridge', () => {
   const overlay = { name: 'app', id: 'n1', address: '172.18.0.5' };
   const bridge = { networks: [{ ...overlay, gateway: '172.18.0.1' }] };
   const given = { swarmAddress: '10.0.0.2', port: 81 };

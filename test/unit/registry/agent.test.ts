@@ -71,7 +71,7 @@ async function run(name: string, spec: Partial<ContainerSpec> = {}): Promise<str
   return id;
 }
 
-/** What is registered: `service/container address:port`, by service and container. */
+/** Returns the records as sorted lines of `service/container address:port`. */
 function registered(): string[] {
   const paths = server.tree.paths.filter((path) => /^\/docker\/[^/]+\/[^/]+$/.test(path));
   return paths
@@ -89,7 +89,7 @@ const writes = (): string[] =>
     .map(({ method, path }) => `${method} ${path}`);
 
 describe('an agent', () => {
-  it('registers what runs, and what starts later, and nothing else', async () => {
+  it('registers running containers and those that start later, and no others', async () => {
     await run('web-1');
     await engine.createContainer({ name: 'web-0', image: 'web:1', network: 'app', labels: WEB });
     await run('silent', { labels: {} });
@@ -104,7 +104,7 @@ describe('an agent', () => {
     expect(server.tree.stat(`/docker/web/${id.slice(0, 12)}-80`)?.ephemeralOwner).toBe(agent.sessions[0]?.id);
   });
 
-  it('takes a record away as soon as its container is told to stop, and not for other signals', async () => {
+  it('removes a record as soon as its container gets its stop signal, but not for other signals', async () => {
     const id = await run('web-1');
     const odd = await run('odd-1', { image: 'odd:1' });
     start();
@@ -113,7 +113,7 @@ describe('an agent', () => {
     await engine.killContainer(odd, 'WINCH');
     await settled();
     expect(registered()).toEqual(['web/odd-1 IP:80', 'web/web-1 IP:80']);
-    // It is asked to end, and takes its time.
+    // The container gets its stop signal, but keeps running for now.
     engine.emitEvent(id, 'kill', { signal: '15' });
     await shows('web/odd-1 IP:80');
     expect(engine.container(id).state).toBe('running');
@@ -126,7 +126,7 @@ describe('an agent', () => {
     await shows();
   });
 
-  it('takes a record away when its container has ended, because podman reports no stop signal', async () => {
+  it('removes a record when its container has exited, because podman reports no stop signal', async () => {
     const id = await run('web-1');
     start();
     await shows('web/web-1 IP:80');
@@ -134,7 +134,7 @@ describe('an agent', () => {
     await shows();
   });
 
-  it('goes by the health check, unless it is told not to', async () => {
+  it('requires a successful health check, unless a label disables that', async () => {
     const one = await run('web-1');
     const other = await run('web-2', { labels: { ...WEB, 'zkd.health': 'ignore' } });
     engine.setHealth(one, 'starting');
@@ -147,7 +147,7 @@ describe('an agent', () => {
     await shows('web/web-2 IP:80');
   });
 
-  it('follows pauses, names and networks', async () => {
+  it('follows pauses, renames and network changes', async () => {
     const id = await run('web-1', { labels: { ...WEB, 'zkd.network': 'back' } });
     const agent = start();
     await expect
@@ -165,14 +165,14 @@ describe('an agent', () => {
     await shows();
   });
 
-  it('finds at a whole look what no event has told, and writes nothing where nothing changed', async () => {
+  it('finds changes without an event at a resync, and writes nothing if nothing has changed', async () => {
     const id = await run('web-1');
     const agent = start({ resyncMs: 20 });
     await shows('web/web-1 IP:80');
     const before = writes().length;
     await new Promise((resolve) => setTimeout(resolve, 150));
     expect(writes().slice(before)).toEqual([]);
-    // Behind everybody's back.
+    // Change the state without an event.
     engine.container(id).health = 'unhealthy';
     await shows();
     engine.container(id).health = 'healthy';
@@ -182,7 +182,7 @@ describe('an agent', () => {
     expect(agent.told('problem')).toEqual([]);
   });
 
-  it('registers again in a new session where the old one has expired', async () => {
+  it('registers again in a new session after the old one has expired', async () => {
     await run('web-1');
     const agent = start();
     await shows('web/web-1 IP:80');
@@ -195,7 +195,7 @@ describe('an agent', () => {
     await shows('web/web-1 IP:80', 'web/web-2 IP:80');
   });
 
-  it('waits for a ZooKeeper that is away, and says so once', async () => {
+  it('waits while ZooKeeper is unavailable, and reports that once', async () => {
     const id = await run('web-1');
     const agent = start();
     await shows('web/web-1 IP:80');
@@ -209,7 +209,7 @@ describe('an agent', () => {
     await shows('web/web-2 IP:80');
   });
 
-  it('tries again what ZooKeeper did not answer', async () => {
+  it('retries a request that ZooKeeper did not respond to', async () => {
     const agent = start();
     await expect.poll(() => agent.told('leading'), WAIT).toHaveLength(1);
     server.failNext('create', 'connection-lost', { path: '/docker' });
@@ -217,7 +217,7 @@ describe('an agent', () => {
     await shows('web/web-1 IP:80');
   });
 
-  it('takes the record of a container away that was removed while ZooKeeper did not answer, and says so', async () => {
+  it('removes the record of a container that was removed during a ZooKeeper outage, and reports the outage', async () => {
     const one = await run('web-1');
     const other = await run('web-2');
     const agent = start();
@@ -225,7 +225,7 @@ describe('an agent', () => {
     server.failNext('delete', 'connection-lost');
     await engine.removeContainer(one, { force: true });
     await shows('web/web-2 IP:80');
-    // Done, but the answer was lost.
+    // The request is applied, but the response is lost.
     server.failNext('delete', 'connection-lost', { applied: true });
     await engine.removeContainer(other, { force: true });
     await shows();
@@ -234,7 +234,7 @@ describe('an agent', () => {
     expect(agent.told('connection')[0]).toContain('trying again');
   });
 
-  it('goes on with another stream of events where one breaks, and sees what it missed', async () => {
+  it('subscribes again when the event stream breaks, and finds the changes that it missed', async () => {
     const ended = await run('web-1');
     const removed = await run('web-0');
     const agent = start();
@@ -252,7 +252,7 @@ describe('an agent', () => {
     await shows('web/web-2 IP:80');
   });
 
-  it('takes over what an agent that was killed has left behind, and takes away what is over', async () => {
+  it('takes over the records of a killed agent, and removes the obsolete ones', async () => {
     const id = await run('web-1');
     const dead = await openFakeSession(server);
     const leave = async (container: string, containerId: string, engineId: string): Promise<void> => {
@@ -284,13 +284,13 @@ describe('an agent', () => {
     const agent = start();
     await shows('web/elsewhere IP:80', 'web/web-1 IP:80');
     expect(agent.told('deregistered')).toEqual([`web/${'a'.repeat(12)}-80: gone`]);
-    // Its session ends at last, and takes nothing with it that is not its own.
+    // The killed agent's session finally expires, which must not remove the new record.
     server.expire(dead);
     expect(registered()).toEqual(['web/web-1 IP:80']);
     expect(server.tree.stat(`/docker/web/${id.slice(0, 12)}-80`)?.ephemeralOwner).toBe(agent.sessions[0]?.id);
   });
 
-  it('stands by while another one leads, and takes its place', async () => {
+  it('stands by while another agent is the leader, and then takes over', async () => {
     await run('web-1');
     const one = start();
     await shows('web/web-1 IP:80');
@@ -303,7 +303,7 @@ describe('an agent', () => {
     await shows('web/web-1 IP:80');
   });
 
-  it('leaves the records to the next one where it is told to', async () => {
+  it('leaves the records to the next agent with --on-exit keep', async () => {
     await run('web-1');
     const one = start({ onExit: 'keep' });
     await shows('web/web-1 IP:80');
@@ -318,7 +318,7 @@ describe('an agent', () => {
     expect(registered()).toEqual(['web/web-1 IP:80']);
   });
 
-  it('says where a label asks for what other clients cannot read', async () => {
+  it('warns if a label selects a payload that other clients cannot read', async () => {
     const id = await run('web-1', { labels: { ...WEB, 'zkd.payload': 'spring' } });
     const agent = start();
     await shows('web/web-1 IP:80');
@@ -330,7 +330,7 @@ describe('an agent', () => {
     expect(server.text(`/docker/web/${id.slice(0, 12)}-80`)).toContain('"instance_status":"UP"');
   });
 
-  it('gives an id two containers want to one of them, and to the other when that is gone', async () => {
+  it('gives an id that two containers request to the first, and to the second when the first is gone', async () => {
     const labels = { ...WEB, 'zkd.id': 'one' };
     const first = await run('web-1', { labels });
     const agent = start();
@@ -343,7 +343,7 @@ describe('an agent', () => {
     await shows('web/web-2 IP:80');
   });
 
-  it('leaves what others have registered alone', async () => {
+  it('does not change the records of other programs', async () => {
     server.put('/docker/web/one', { data: 'somebody else’s' });
     server.put('/docker/web/two', {
       data: JSON.stringify({ name: 'x', address: '1.2.3.4', port: 1, serviceType: 'DYNAMIC' }),
@@ -355,7 +355,7 @@ describe('an agent', () => {
   });
 });
 
-describe('looking once', () => {
+describe('a single pass', () => {
   const once = async (rules: Partial<AgentRules> = {}) => {
     const session = await openFakeSession(server);
     try {
@@ -366,7 +366,7 @@ describe('looking once', () => {
     }
   };
 
-  it('writes records that stay, and only what is not so yet', async () => {
+  it('writes persistent records, and only those that differ', async () => {
     const id = await run('web-1');
     const gone = await run('web-2');
     expect(await once()).toMatchObject({
@@ -387,7 +387,7 @@ describe('looking once', () => {
     expect(registered()).toEqual(['web/web-one IP:80']);
   });
 
-  it('is refused while an agent runs, and is taken over by one', async () => {
+  it('is rejected while an agent is running, and an agent takes over its records', async () => {
     const id = await run('web-1');
     await once();
     const agent = start();

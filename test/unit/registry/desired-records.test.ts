@@ -43,8 +43,8 @@ function wanted(
   return { at: records.map(({ path, record }) => `${path} ${record.address}:${record.port}`), problems };
 }
 
-describe('what is to be registered', () => {
-  it('is where it can be reached', () => {
+describe('the desired records of a container', () => {
+  it('contain the address at which it can be reached', () => {
     expect(wanted({})).toEqual({ at: ['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80'], problems: [] });
     const exposedPorts = [port(80, ['10.0.0.5', 8080])];
     expect(wanted({ exposedPorts }, { advertise: 'published' }).at).toEqual([
@@ -56,7 +56,7 @@ describe('what is to be registered', () => {
     ]);
   });
 
-  it('is nothing while it does not serve', () => {
+  it('are empty while it is not running or not healthy', () => {
     for (const given of [
       { state: 'paused' },
       { state: 'exited' },
@@ -68,7 +68,7 @@ describe('what is to be registered', () => {
     expect(wanted({ health: 'starting', labels: { ...container.labels, 'zkd.health': 'ignore' } }).at).toHaveLength(1);
   });
 
-  it('is nothing where it cannot be reached, and why is told', () => {
+  it('are empty if it has no reachable address, with the reason', () => {
     const networks = [...container.networks, { name: 'back', id: 'm', address: '172.19.0.5' }];
     expect(wanted({ networks })).toEqual({
       at: [],
@@ -89,7 +89,7 @@ describe('what is to be registered', () => {
     expect(wanted({ exposedPorts }, { advertise: 'published', hostAddress: '127.0.0.1' }).at).toHaveLength(1);
   });
 
-  it('is at the host where it is on the host’s network', () => {
+  it("contain the host's address if it is on the host's network", () => {
     const host = { networkMode: 'host', networks: [{ name: 'host', id: 'h', address: '' }] };
     expect(wanted(host).problems).toEqual([expect.stringContaining('--host-address') as string]);
     for (const advertise of ['network', 'published', 'host'] as const)
@@ -99,7 +99,7 @@ describe('what is to be registered', () => {
     ]);
   });
 
-  it('is where another container is whose network it shares', () => {
+  it('contain the address of the container whose network it shares', () => {
     const holder = {
       id: 'b'.repeat(64),
       networks: [{ name: 'app', id: 'n', address: '172.18.0.9' }],
@@ -111,7 +111,7 @@ describe('what is to be registered', () => {
     expect(wanted(guest, {}).problems).toHaveLength(1);
   });
 
-  it('is each port that counts by itself', () => {
+  it('include one record for each eligible port', () => {
     const exposedPorts = [
       port(80, ['10.0.0.5', 8080]),
       port(81, ['10.0.0.5', 8081]),

@@ -41,8 +41,8 @@ function following(query: { root: string; service?: string }) {
   };
 }
 
-describe('a registry that is followed', () => {
-  it('is shown whole at once, then after each change', async () => {
+describe('following a registry', () => {
+  it('yields a full view immediately, and after each change', async () => {
     server.put('/docker/web/a', { data: record(1) });
     server.put('/docker/web/b', { data: record(2) });
     server.put('/docker/api/c', { data: 'junk' });
@@ -57,7 +57,7 @@ describe('a registry that is followed', () => {
     await registry.stop();
   });
 
-  it('may be of one service, which need not be there yet', async () => {
+  it('can be limited to one service, which need not exist yet', async () => {
     server.put('/docker/api/c', { data: record(1) });
     const registry = following({ root: '/docker', service: 'we/b' });
     await registry.shows();
@@ -66,7 +66,7 @@ describe('a registry that is followed', () => {
     await registry.stop();
   });
 
-  it('is that of the top of the tree, and what is below an instance is none', async () => {
+  it('works at the top of the tree, and ignores nodes below an instance', async () => {
     server.put('/web/a', { data: record(1) });
     server.put('/web/a/below', { data: record(9) });
     const registry = following({ root: '/' });
@@ -74,7 +74,7 @@ describe('a registry that is followed', () => {
     await registry.stop();
   });
 
-  it('tells what may not be read, for as long as that is so', async () => {
+  it('reports unreadable paths for as long as they are unreadable', async () => {
     const acl = [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] as const;
     server.put('/docker/web/a', { data: record(1) });
     server.put('/docker/web/a/below', { acl });
@@ -94,7 +94,7 @@ describe('a registry that is followed', () => {
     await registry.stop();
   });
 
-  it('is shown as it is after a session that was lost', async () => {
+  it('yields the current state after a lost session', async () => {
     server.put('/docker/web/a', { data: record(1) });
     const registry = following({ root: '/docker' });
     await registry.shows('/docker/web/a 1');

@@ -5,7 +5,7 @@ import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 const open = (znodes: FakeZooKeeper, chroot?: string) =>
   openFakeSession(znodes, { servers: [{ host: 'zoo-1', port: 2181 }], ...(chroot !== undefined && { chroot }) });
 
-it('gives a registry an id once, whoever asks, and keeps it', async () => {
+it('a registry gets a single id, even from concurrent callers, and keeps it', async () => {
   const znodes = new FakeZooKeeper();
   const sessions = await Promise.all([open(znodes), open(znodes), open(znodes)]);
   const ids = await Promise.all(sessions.map(identifyRegistry));
@@ -15,7 +15,7 @@ it('gives a registry an id once, whoever asks, and keeps it', async () => {
   expect(await identifyRegistry(await open(znodes))).toBe(ids[0]);
 });
 
-it('tells registries below different chroots apart', async () => {
+it('registries below different chroots get different ids', async () => {
   const znodes = new FakeZooKeeper();
   znodes.put('/a');
   znodes.put('/b');
@@ -26,7 +26,7 @@ it('tells registries below different chroots apart', async () => {
   expect(ids[0]).not.toBe(ids[1]);
 });
 
-it('does not write over what is something else', async () => {
+it('a node with other content is not overwritten with an id', async () => {
   const znodes = new FakeZooKeeper();
   znodes.put('/zkd/registry', { data: 'mine' });
   await expect(identifyRegistry(await open(znodes))).rejects.toMatchObject({ code: 'conflict' });

@@ -56,7 +56,7 @@ const nerve = (host: string, port: number) => instance(JSON.stringify({ host, po
 const joined = (one: Instance, view: EngineView | undefined) => joinContainers([one], view)[0];
 
 describe('a registered instance', () => {
-  it('is that container whose id its record carries', () => {
+  it('is matched with the container whose id its record contains', () => {
     expect(joined(own(), viewOf({ id: 'b'.repeat(64) }, { health: 'healthy' }))).toMatchObject({
       container: { id: ID, name: 'web-1', image: 'nginx:1', state: 'running', health: 'healthy', host: 'host-1' },
       usable: true,
@@ -70,27 +70,27 @@ describe('a registered instance', () => {
     ['is gone', viewOf(), null],
     ['has ended', viewOf({ state: 'exited' }), { state: 'exited' }],
     ['is paused', viewOf({ state: 'paused' }), { state: 'paused' }],
-  ])('is stale where its container %s', (_, view, known) => {
+  ])('is stale if its container %s', (_, view, known) => {
     const found = joined(own(), view);
     expect(found).toMatchObject({ stale: true, usable: false });
     if (known) expect(found?.container).toMatchObject(known);
   });
 
-  it.each(['unhealthy', 'starting'] as const)('is there and not to be used while its container is %s', (health) => {
+  it.each(['unhealthy', 'starting'] as const)('is neither stale nor usable while its container is %s', (health) => {
     expect(joined(own(), viewOf({ health }))).toMatchObject({ stale: false, usable: false });
   });
 
-  it('is not to be used while another container has its address', () => {
+  it('is not usable while another container has its address', () => {
     const other = 'b'.repeat(64);
     const moved = { networks: [{ name: 'app', id: 'n1', address: '172.18.0.6' }] };
     expect(joined(own(), viewOf(moved, { id: other }))).toMatchObject({ stale: false, usable: false });
     const sharing = { networks: [], networkMode: `container:${other}` };
     expect(joined(own(), viewOf(sharing, { id: other }))).toMatchObject({ usable: true });
-    // The engine tells its old address if it was killed itself.
+    // After the engine was killed, it still reports the old address of an exited container.
     expect(joined(own(), viewOf({}, { id: other, state: 'exited' }))).toMatchObject({ usable: true });
   });
 
-  it('of another engine is told as its record tells it, and never stale', () => {
+  it('of another engine is described by its record, and is never stale', () => {
     expect(joined(own({ engine: { id: 'OTHER', name: 'host-2' } }), viewOf())).toMatchObject({
       container: { id: ID, name: 'web-1', image: 'nginx:1', state: null, health: null, host: 'host-2' },
       stale: false,
@@ -98,7 +98,7 @@ describe('a registered instance', () => {
     });
   });
 
-  it('is what its record says where no engine was asked', () => {
+  it('is described by its record if no engine was queried', () => {
     expect(joined(own(), undefined)).toMatchObject({
       container: { name: 'web-1', state: null },
       stale: false,
@@ -106,7 +106,7 @@ describe('a registered instance', () => {
     });
   });
 
-  it('without an id is that running container which has its address, or publishes exactly it', () => {
+  it('without a container id is matched with the running container that has or publishes its address', () => {
     expect(joined(nerve('172.18.0.5', 1234), viewOf({}))?.container?.name).toBe('web-1');
     expect(joined(nerve('10.9.9.9', 8080), viewOf({}))?.container?.name).toBe('web-1');
     for (const [host, port] of [
@@ -120,7 +120,7 @@ describe('a registered instance', () => {
     });
   });
 
-  it('is of no use where its record says so, or nothing', () => {
+  it('is not usable if its weight is 0 or its record is invalid', () => {
     expect(joined(own({ weight: 0 }), viewOf({}))?.usable).toBe(false);
     expect(joined(instance('junk'), viewOf({}))).toMatchObject({
       usable: false,
@@ -131,7 +131,7 @@ describe('a registered instance', () => {
   });
 });
 
-it('an instance on another host is not usable where another container has its address', () => {
+it('an instance on another host is not usable if a local container has its address', () => {
   const remote = own({ engine: { id: 'OTHER', name: 'host-2' } });
   expect(joined(remote, viewOf({ id: 'b'.repeat(64) }))).toMatchObject({ usable: false, stale: false });
   expect(joined(remote, viewOf())).toMatchObject({ usable: true });

@@ -23,8 +23,8 @@ function read(container: Partial<LabelledContainer>, rules: Partial<LabelRules> 
 const names = (...args: Parameters<typeof read>): string[] =>
   read(...args).services.map(({ service, port }) => `${service} ${port}`);
 
-describe('a container without a word of its own', () => {
-  it('is called as its image, by its published ports', () => {
+describe('a container without service labels or variables', () => {
+  it("is registered under its image's name, for each published port", () => {
     expect(names({})).toEqual(['web 80']);
     expect(names({ image: 'nginx@sha256:0123' })).toEqual(['nginx 80']);
     expect(names({ exposedPorts: [published(80), exposed(81), published(53, 'udp')] })).toEqual([
@@ -35,7 +35,7 @@ describe('a container without a word of its own', () => {
     expect(names({ exposedPorts: [] })).toEqual([]);
   });
 
-  it('is left out where names have to be said', () => {
+  it('is skipped if only explicit services are registered', () => {
     expect(names({}, { isExplicit: true })).toEqual([]);
     expect(names({ env: { SERVICE_TAGS: 'a' } }, { isExplicit: true })).toEqual([]);
     expect(
@@ -43,12 +43,12 @@ describe('a container without a word of its own', () => {
     ).toEqual(['x 80']);
   });
 
-  it('is left out where zkd runs it itself', () => {
+  it('is skipped if zkd itself manages it', () => {
     expect(names({ labels: { 'zkd.schema': '1', 'zkd.service': 'web' } })).toEqual([]);
   });
 });
 
-describe('the words that begin with SERVICE_', () => {
+describe('the SERVICE_ settings', () => {
   it.each([
     ['published', [published(80), published(443)], ['api-80 80']],
     ['published', [published(80), exposed(443)], ['api 80']],
@@ -57,14 +57,14 @@ describe('the words that begin with SERVICE_', () => {
     ['network', [exposed(80), exposed(443)], ['api-80 80']],
     ['network', [published(80)], ['api 80']],
   ] as const)(
-    'name by %s address the ports %j where 443 is ignored, which counts as the others do',
+    'with --advertise %s and the ports %j, count the ignored port 443 when they name the services',
     (advertise, ports, expected) => {
       const env = { SERVICE_NAME: 'api', SERVICE_443_IGNORE: '1' };
       expect(names({ env, exposedPorts: ports }, { advertise })).toEqual(expected);
     },
   );
 
-  it('give names to all ports or to one; only the latter is taken as it is', () => {
+  it('name all ports or a single one, and only a name for a single port gets no suffix', () => {
     const exposedPorts = [published(80), published(443)];
     expect(names({ env: { SERVICE_NAME: 'api' } })).toEqual(['api 80']);
     expect(names({ env: { SERVICE_NAME: 'api' }, exposedPorts })).toEqual(['api-80 80', 'api-443 443']);
@@ -74,20 +74,20 @@ describe('the words that begin with SERVICE_', () => {
     ]);
   });
 
-  it('of labels win over those of variables, of one port over those of all', () => {
+  it('prefer labels to variables, and settings for one port to those for all ports', () => {
     expect(names({ env: { SERVICE_NAME: 'env' }, labels: { SERVICE_NAME: 'label' } })).toEqual(['label 80']);
     expect(names({ env: { SERVICE_80_NAME: 'port' }, labels: { SERVICE_NAME: 'label' } })).toEqual(['port 80']);
     expect(names({ env: { SERVICE_80_NAME: 'port' }, labels: { SERVICE_80_NAME: 'label' } })).toEqual(['label 80']);
   });
 
-  it('leave a container or a port out, whatever the word is', () => {
+  it('skip a container or a port if IGNORE has any non-empty value', () => {
     const exposedPorts = [published(80), published(81)];
     expect(names({ env: { SERVICE_IGNORE: 'false' } })).toEqual([]);
     expect(names({ env: { SERVICE_IGNORE: '' } })).toEqual(['web 80']);
     expect(names({ env: { SERVICE_81_IGNORE: '1' }, exposedPorts })).toEqual(['web-80 80']);
   });
 
-  it('carry tags, an id, and whatever else as metadata', () => {
+  it('provide tags and an id, and all other keys become metadata', () => {
     const env = {
       SERVICE_TAGS: 'a,,b\\,c',
       SERVICE_ID: 'one',
@@ -111,7 +111,7 @@ describe('the words that begin with SERVICE_', () => {
     expect(read({ exposedPorts: [published(53, 'udp')] }).services).toMatchObject([{ protocol: 'udp', tags: ['udp'] }]);
   });
 
-  it('make ports count that are exposed only, where these can be reached', () => {
+  it('include ports that are only exposed, if these are reachable', () => {
     const env = { SERVICE_NAME: 'api' };
     const exposedPorts = [exposed(80)];
     expect(names({ env, exposedPorts }, { advertise: 'network' })).toEqual(['api 80']);
@@ -123,7 +123,7 @@ describe('the words that begin with SERVICE_', () => {
 });
 
 describe("zkd's own labels", () => {
-  it('say all there is to say', () => {
+  it('can set every field of a service', () => {
     const labels = {
       'zkd.service': 'api',
       'zkd.port': '8080',
@@ -157,13 +157,13 @@ describe("zkd's own labels", () => {
     });
   });
 
-  it('win over the words that begin with SERVICE_', () => {
+  it('override the SERVICE_ settings', () => {
     const env = { SERVICE_NAME: 'env', SERVICE_ID: 'env-1', SERVICE_ZONE: 'b' };
     const labels = { 'zkd.service': 'own', 'zkd.id': 'own-1', 'zkd.metadata.zone': 'a' };
     expect(read({ env, labels }).services).toMatchObject([{ service: 'own', id: 'own-1', metadata: { zone: 'a' } }]);
   });
 
-  it('need no port where there is one only', () => {
+  it('need no port if the container has only one', () => {
     const labels = { 'zkd.service': 'own' };
     expect(names({ labels })).toEqual(['own 80']);
     expect(names({ labels, exposedPorts: [exposed(80)] }, { advertise: 'network' })).toEqual(['own 80']);
@@ -177,7 +177,7 @@ describe("zkd's own labels", () => {
     });
   });
 
-  it('that make no sense are told, and do nothing', () => {
+  it('are reported and ignored if they are invalid', () => {
     const labels = { 'zkd.port': '0', 'zkd.weight': '-1', 'zkd.health': 'maybe', 'zkd.payload': 'xml' };
     const { services, health, problems } = read({ labels });
     expect(services).toMatchObject([{ service: 'web', weight: 1, payload: 'none' }]);

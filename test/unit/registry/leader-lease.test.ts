@@ -22,7 +22,7 @@ it.each([2 ** 31 - 1, -(2 ** 31)])(
   },
 );
 
-it('a lease is rejected with the same error if an earlier release has it with the last number', async () => {
+it('a lease is rejected with the same error if an earlier release holds it with the last number', async () => {
   const server = new FakeZooKeeper();
   server.put(`${BASE}/turn-2147483647`);
   server.tree.setCreations(BASE, 2 ** 31 - 1);

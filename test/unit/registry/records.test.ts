@@ -19,8 +19,8 @@ const own: ZkdRecord = {
 const parse = (value: unknown, node = 'node') =>
   parseRecord(`/docker/web/${node}`, Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)));
 
-describe('a record of ours', () => {
-  it('is a ServiceInstance of Curator without payload', () => {
+describe('a record of zkd', () => {
+  it('is a Curator ServiceInstance without a payload', () => {
     const { zkd, ...instance } = JSON.parse(formatRecord(own)) as Record<string, unknown>;
     expect(instance).toEqual({
       name: 'web',
@@ -66,8 +66,8 @@ describe('a record of ours', () => {
   });
 });
 
-describe('a record of somebody else', () => {
-  it('may be a plain Java service', () => {
+describe('a record of another program', () => {
+  it('can be read from a plain Java service', () => {
     const instance = {
       name: 'web',
       id: '1',
@@ -90,7 +90,7 @@ describe('a record of somebody else', () => {
     expect(parse({ ...instance, registrationTimeUTC: 1e300 })).toMatchObject({ registeredAt: null });
   });
 
-  it('may be one of Spring Cloud, in service or not', () => {
+  it('can be read from Spring Cloud, in service or not', () => {
     const record = (status: string) => ({
       ...(JSON.parse(formatRecord({ ...own, payload: 'spring' })) as object),
       zkd: undefined,
@@ -105,7 +105,7 @@ describe('a record of somebody else', () => {
     expect(parse(record('OUT_OF_SERVICE'))).toMatchObject({ format: 'spring', isOutOfService: true });
   });
 
-  it('may be one of registrator, by the beginning of the id where its host name is that', () => {
+  it("can be read from registrator, with the container's short id if that is its host name", () => {
     const record = {
       Name: 'web',
       IP: '10.0.0.1',
@@ -127,7 +127,7 @@ describe('a record of somebody else', () => {
     expect(parse({ ...record, ContainerID: 'web.example' })).toMatchObject({ containerId: null });
   });
 
-  it('may have its port as text, as programs write it that take it from a variable', () => {
+  it('can have its port as a string', () => {
     expect(parse({ host: 'h', port: '80' })).toMatchObject({ port: 80, problem: null });
     expect(parse({ name: 'web', address: 'h', port: '80', serviceType: 'DYNAMIC' })).toMatchObject({
       port: 80,
@@ -135,25 +135,25 @@ describe('a record of somebody else', () => {
     });
   });
 
-  it('belongs to no container where it says less than one of its ids', () => {
+  it('belongs to no container if its container id is too short', () => {
     const record = JSON.parse(formatRecord(own)) as { zkd: object };
     expect(parse({ ...record, zkd: { ...record.zkd, container: { id: 'a', name: 'x', image: 'y' } } })).toMatchObject({
       containerId: null,
     });
   });
 
-  it('may be one of nerve, in the data or in the name', () => {
+  it("can be read from nerve, from the data or from the node's name", () => {
     const record = { host: '10.0.0.2', port: 90, name: 'i-1', weight: 5, labels: { az: 'a' } };
     const read = { format: 'nerve', name: 'i-1', address: '10.0.0.2', port: 90, weight: 5, metadata: { az: 'a' } };
     expect(parse(record, 'i-1_0000000001')).toMatchObject(read);
     const text = JSON.stringify(record);
     const name = `base64_${text.length}_${Buffer.from(text).toString('base64url')}_`;
-    // After the greatest number servers go on below zero.
+    // After the highest sequence number, servers continue with negative ones.
     for (const number of ['0000000001', '-2147483648']) expect(parse('', `${name}${number}`)).toMatchObject(read);
   });
 });
 
-describe('junk', () => {
+describe('an invalid record', () => {
   it.each([
     ['', 'is empty'],
     ['hello', 'is not JSON'],
@@ -170,7 +170,7 @@ describe('junk', () => {
     expect(parse(data)).toMatchObject({ problem });
   });
 
-  it('is never more than a problem, whatever it is', () => {
+  it('is always reported as a problem, and never throws', () => {
     const junk = fc.oneof(
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
       fc.json().map((json) => Buffer.from(json)),

@@ -11,12 +11,12 @@ it.each([
   ['100%', '100%25'],
   ['..', '%2E%2E'],
   ['line\nbreak', 'line%0Abreak'],
-])('the name %j is the znode %j', (name, node) => {
+])('the name %j is encoded as the znode %j', (name, node) => {
   expect(encodeName(name)).toBe(node);
   expect(decodeName(node)).toBe(name);
 });
 
-it('any name is one a znode can have, and is found again', () => {
+it('any name is encoded as a valid znode name, and decoded again', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1, unit: 'grapheme' }), (name) => {
       checkPath(instancePath('/docker', name, name));
@@ -25,10 +25,10 @@ it('any name is one a znode can have, and is found again', () => {
   );
 });
 
-it('a node that nobody encoded is called as it is', () => {
+it('a znode name that is not validly encoded is returned unchanged', () => {
   expect(decodeName('50%')).toBe('50%');
 });
 
-it('an empty name is refused', () => {
+it('an empty name is rejected', () => {
   expect(() => encodeName('')).toThrow('The name of a service or an instance cannot be empty');
 });

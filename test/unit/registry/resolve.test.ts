@@ -40,7 +40,7 @@ const times = async <T>(count: number, work: (index: number) => Promise<T>): Pro
 const countOf = (all: readonly string[], one: string): number => all.filter((id) => id === one).length;
 
 describe('round-robin', () => {
-  it('goes through all of them, whoever asks', async () => {
+  it('cycles through all instances, with a counter in ZooKeeper', async () => {
     const { pick, server } = await world();
     const three = ['1', '2', '3'].map((id) => instance(id));
     const picked = await times(6, () => pick(three, { strategy: 'round-robin' }));
@@ -52,21 +52,21 @@ describe('round-robin', () => {
     ]);
   });
 
-  it('counts everybody who asks at once, the first ones too', async () => {
+  it('counts concurrent calls, including the first ones', async () => {
     const { pick } = await world();
     const two = [instance('1'), instance('2')];
     const picked = await Promise.all(Array.from({ length: 10 }, () => pick(two, { strategy: 'round-robin' })));
     expect(countOf(picked, '1')).toBe(5);
   });
 
-  it('gives one of twice the weight two turns of three', async () => {
+  it('gives an instance with twice the weight two of three turns', async () => {
     const { pick } = await world();
     const picked = await times(9, () => pick([instance('1', 2), instance('2', 1)], { strategy: 'round-robin' }));
     expect(countOf(picked, '1')).toBe(6);
   });
 });
 
-it('takes any weight a record may have', async () => {
+it('accepts any weight that a record may have', async () => {
   const { pick } = await world();
   for (const weight of [0.1, 2.5, 1e12, 1e308, Number.MAX_VALUE]) {
     for (const strategy of ['round-robin', 'random', 'hash'] as const) {
@@ -76,7 +76,7 @@ it('takes any weight a record may have', async () => {
 });
 
 describe('random', () => {
-  it('goes by weight', async () => {
+  it('chooses in proportion to the weights', async () => {
     const { pick } = await world();
     const all = [instance('1', 1), instance('2', 3)];
     const at = (share: number) => pick(all, { strategy: 'random' }, () => share);
@@ -87,7 +87,7 @@ describe('random', () => {
 describe('hash', () => {
   const keys = Array.from({ length: 400 }, (_, index) => `user-${index}`);
 
-  it('moves the keys of one that goes, and no others', async () => {
+  it('moves only the keys of an instance that is removed', async () => {
     const { pick } = await world();
     const three = ['1', '2', '3'].map((id) => instance(id));
     const before = await times(400, (index) => pick(three, { strategy: 'hash', key: keys[index] }));
@@ -96,7 +96,7 @@ describe('hash', () => {
     for (const id of ['1', '2', '3']) expect(countOf(before, id)).toBeGreaterThan(80);
   });
 
-  it('gives one of three times the weight three times the keys', async () => {
+  it('gives an instance with three times the weight three times the keys', async () => {
     const { pick } = await world();
     const picked = await times(400, (index) =>
       pick([instance('1', 3), instance('2', 1)], { strategy: 'hash', key: keys[index] }),
@@ -106,7 +106,7 @@ describe('hash', () => {
   });
 });
 
-it('never chooses one that is not to be used, whatever the strategy', async () => {
+it('no strategy ever chooses an unusable instance', async () => {
   const { pick } = await world();
   await fc.assert(
     fc.asyncProperty(

@@ -19,7 +19,7 @@ const request = (given: Partial<RunRequest> = {}): RunRequest => ({
   ...given,
 });
 
-/** As the engine lists what was made of a request. */
+/** Returns the container that the engine would list for a request. */
 function made(name: string, state: ContainerState, of: RunRequest = request()): ContainerSummary {
   const { labels = {}, image } = appContainer(of, name);
   const rest = {
@@ -34,19 +34,19 @@ function made(name: string, state: ContainerState, of: RunRequest = request()): 
   return { ...rest, id: `id-${name}`, name, image, labels, state } as unknown as ContainerSummary;
 }
 
-/** One line a step. */
+/** Returns the planned steps as text. */
 const planned = (of: RunRequest, ...existing: ContainerSummary[]): string =>
   planRun(of, existing)
     .steps.map(({ name, id, action }) => `${name} ${action}${id === undefined ? '' : ` (${id})`}`)
     .join(', ');
 
-describe('the names', () => {
+describe('the container names', () => {
   it.each([
     [{ replicas: 1 }, ['web-1']],
     [{ replicas: 3 }, ['web-1', 'web-2', 'web-3']],
     [{ replicas: 1, name: 'shop' }, ['shop']],
     [{ replicas: 2, name: 'shop' }, ['shop-1', 'shop-2']],
-  ])('of %j are %j', (given, names) => {
+  ])('for %j are %j', (given, names) => {
     expect(containerNames(request(given))).toEqual(names);
   });
 });
@@ -59,31 +59,31 @@ describe('the plan', () => {
     ['exited', 'started'],
     ['created', 'started'],
     ['dead', 'started'],
-  ] as const)('for one that is %s: %s', (state, action) => {
+  ] as const)('for a container that is %s has the action %s', (state, action) => {
     expect(planned(request(), made('web-1', state))).toBe(`web-1 ${action} (id-web-1)`);
   });
 
-  it('makes what is missing, of whichever number', () => {
+  it('creates each missing replica', () => {
     expect(planned(request({ replicas: 3 }), made('web-2', 'running'))).toBe(
       'web-1 created, web-2 kept (id-web-2), web-3 created',
     );
   });
 
-  it('sees further ones by their number, and takes no other for one of them', () => {
+  it('finds surplus replicas by their number, and does not mistake other containers for them', () => {
     const others = ['web-2', 'web-3', 'web-x', 'web-2-1', 'web', 'other-2', 'xweb-2'].map((name) =>
       made(name, 'running'),
     );
     expect(planRun(request({ replicas: 2 }), others).surplus).toEqual(['web-3']);
   });
 
-  it('sees who was told another connection string', () => {
+  it('finds containers with an outdated connection string', () => {
     const before = request({ connect: 'zkd-zk-1:2999' });
     expect(
       planRun(request({ replicas: 2 }), [made('web-1', 'running', before), made('web-2', 'running')]).outdated,
     ).toEqual(['web-1']);
   });
 
-  it('is refused whole, naming everything in its way', () => {
+  it('is rejected with an error that names every conflicting container', () => {
     const stranger = { ...made('web-2', 'running'), labels: {} };
     const different = made('web-3', 'exited', request({ tags: ['x'] }));
     expect(nameConflictError(findConflicts(request({ replicas: 3 }), [stranger, different])).message).toBe(
@@ -93,7 +93,7 @@ describe('the plan', () => {
 });
 
 describe('the labels', () => {
-  it('are read by the agent as they were meant, whatever is in them', () => {
+  it('are read back by the agent unchanged, whatever they contain', () => {
     const text = fc.string({ unit: 'binary', minLength: 1 });
     const tag = text.filter((word) => !word.endsWith('\\'));
     const given = fc.record({
@@ -119,7 +119,7 @@ describe('the labels', () => {
     );
   });
 
-  it('never make it a member, and tell no values', () => {
+  it('never mark the container as a member, and contain no values of variables', () => {
     const { labels = {} } = appContainer(
       request({ container: { image: 'web:1', env: { PASSWORD: 'hunter2' } } }),
       'web-1',
