@@ -114,7 +114,7 @@ interface HaproxyState {
 
 async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<HaproxyState> {
   const unknown = (problem: string): HaproxyState => ({ used: undefined, failedChecks: [], held: 0, problem });
-  if (container.state !== 'running') return unknown(`the container is ${container.state}`);
+  if (container.state !== 'running') return unknown(`the container is not running (${container.state})`);
   try {
     const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
     if (!running) return unknown('HAProxy is not responding');

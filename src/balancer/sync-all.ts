@@ -81,7 +81,8 @@ function syncEach(
     balancers.map(async ({ name, container, creation }): Promise<SyncedBalancer> => {
       const { service, registry } = creation;
       try {
-        if (container.state !== 'running') throw new ZkdError('conflict', `its container is ${container.state}`);
+        if (container.state !== 'running')
+          throw new ZkdError('conflict', `its container is not running (${container.state})`);
         const instances = await readInstances(session, registry.root, service);
         const synced = await sync({
           name,

@@ -89,7 +89,7 @@ async function findRunning(engine: Engine, name: string): Promise<ContainerDetai
   if (container.state === 'running') return container;
   throw new ZkdError(
     'conflict',
-    `Container "${container.name}" is ${container.state}: only a running container can be registered`,
+    `Container "${container.name}" cannot be registered, because it is not running (${container.state})`,
     {
       suggestions: [cmd`docker start ${container.name}`],
       details: { container: container.name, state: container.state },

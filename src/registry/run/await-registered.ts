@@ -132,8 +132,8 @@ function causeOf(
 function findContainerProblem(container: ContainerDetails): string | undefined {
   const { state, exitCode, health, lastHealthCheck, outOfMemory } = container;
   if (state !== 'running') {
-    if (exitCode === null) return `is ${state}`;
-    return `is ${state} (exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
+    if (exitCode === null) return `is not running (${state})`;
+    return `is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
   }
   // Podman never runs a health check without systemd.
   if (health === 'starting') return `its health check has not ${lastHealthCheck === null ? 'run' : 'succeeded'} yet`;
