@@ -145,7 +145,7 @@ it('no request fails if the new image does not work, zkd is killed, or two rollo
   const load = await serve();
   for (const [version, why] of [
     ['silent', 'fails the health check'],
-    ['broken', 'exit code 1'],
+    ['broken', 'code 1'],
   ] as const) {
     expect(await zkd([...rollout(version), '--timeout', '4s'], here.only)).toMatchObject({
       exitCode: 7,

@@ -145,7 +145,7 @@ describe('containers resolve', () => {
     world.engine.setHealth('web-1', 'unhealthy');
     const { exitCode, stdout, stderr } = await world.run('resolve', ['web']);
     expect([exitCode, stdout]).toEqual([3, '']);
-    expect(stderr).toContain('Service "web" has no usable instance: none of 1 registered is healthy');
+    expect(stderr).toContain('Service "web" has no usable instance: none of the registered instances (1) is healthy');
     expect((await world.run('resolve', ['none', '--all'])).stderr).toContain('nothing is registered');
   });
 

@@ -74,7 +74,7 @@ describe('containers register', () => {
       expect.stringMatching(/^\/docker\/web\/one: [\d.]+:80 \(on .*\)\n$/) as string,
     ]);
     expect(during).toMatch(/^0x/);
-    expect(stderr).not.toMatch(/has ended|Error/);
+    expect(stderr).not.toMatch(/has exited|Error/);
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
   });
 
@@ -99,7 +99,7 @@ describe('containers register', () => {
       [...WEB, '--id', 'one'],
       onceShown(() => world.engine.stopContainer(id, { timeoutMs: 0 })),
     );
-    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Container "app-1" has ended') as string]);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Container "app-1" has exited') as string]);
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
   });
 
@@ -121,7 +121,7 @@ describe('containers register', () => {
     await world.engine.stopContainer(id, { timeoutMs: 0 });
     expect(await world.run('register', WEB)).toMatchObject({
       exitCode: 4,
-      stderr: expect.stringContaining('Container "app-1" is exited') as string,
+      stderr: expect.stringContaining('it is not running (exited)') as string,
     });
   });
 
@@ -160,7 +160,7 @@ describe('containers deregister', () => {
     world.znodes.put('/docker/closed', { acl });
     expect(await world.run('deregister', ['app-1'])).toMatchObject({
       exitCode: 11,
-      stderr: expect.stringContaining('access control denies reading "/docker/closed"') as string,
+      stderr: expect.stringContaining('no permission to read "/docker/closed"') as string,
     });
   });
 

@@ -135,7 +135,10 @@ describe('a stop-first replacement', () => {
     const signal = signalsFromNow();
     onStart = () => signal('SIGINT');
     expect((await rollout()).stderr).toContain('run the command again');
-    expect(await run(...VOLUME)).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('beside') as string });
+    expect(await run(...VOLUME)).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('at the same time as its replacement') as string,
+    });
     meanwhile();
     onStartOf('web-1.next', (id) => world.engine.exit(id, 1));
     expect(await rollout()).toMatchObject({ exitCode });

@@ -222,14 +222,14 @@ describe('containers run', () => {
   it.each([
     [['--replicas', '0', 'web:1'], 'Number of replicas "0"'],
     [['--replicas', '101', 'web:1'], 'Number of replicas "101"'],
-    [['--replicas', '2', '--publish', '8080:80', 'web:1'], 'Only one of 2 replicas can have port 8080'],
-    [['--replicas', '2', '--id', 'x', 'web:1'], '--id names a single instance'],
+    [['--replicas', '2', '--publish', '8080:80', 'web:1'], 'Only one of 2 replicas can use host port 8080'],
+    [['--replicas', '2', '--id', 'x', 'web:1'], '--id cannot be used with several replicas'],
     [['--env', '=x', 'web:1'], 'Variable without a name'],
     [['--env', 'NOT_SET_ANYWHERE', 'web:1'], 'Variable "NOT_SET_ANYWHERE" is not set here'],
     [['--env', 'A B=secret', 'web:1'], 'Variable "A B" is not valid'],
     [['--env', 'ZOOKEEPER_CONNECT=x', 'web:1'], 'Variable "ZOOKEEPER_CONNECT" cannot be set'],
     [['--env', 'ZK=x', '--connect-env', 'ZK', 'web:1'], 'Variable "ZK" cannot be set'],
-    [['--connect-env', 'A=B', 'web:1'], '"A=B" is not a valid name of a variable'],
+    [['--connect-env', 'A=B', 'web:1'], '"A=B" is not a valid variable name'],
     [['--env-from', '/nowhere/vars', 'web:1'], 'The variables cannot be read'],
     [['--publish', '80:', 'web:1'], 'Published port "80:" is not valid'],
     [['--publish', '0:80', 'web:1'], 'Published port'],
@@ -282,7 +282,7 @@ describe('containers run', () => {
     const { exitCode, stderr } = await runCommand('containers:run', argv, world);
     expect([exitCode, stderr]).toEqual([
       2,
-      expect.stringContaining('"läden-1" is not a valid container name: give a valid one with --name') as string,
+      expect.stringContaining('"läden-1" is not a valid container name') as string,
     ]);
     expect(await runCommand('containers:run', ['--name', 'laeden', ...argv], world)).toMatchObject({ exitCode: 0 });
     expect(specOf('laeden').labels).toMatchObject({ 'zkd.service': 'läden' });
@@ -310,7 +310,7 @@ describe('the ensemble of containers run', () => {
     async (connect) => {
       await world.engine.createNetwork({ name: 'app' });
       const { stderr } = await run(['--connect', connect, '--network', 'app', 'web:1']);
-      expect(stderr).toContain('is that container itself');
+      expect(stderr).toContain('refers to that container itself');
     },
   );
 
@@ -327,7 +327,7 @@ describe('the ensemble of containers run', () => {
     const nowhere = await run(['--connect', 'zk:1', '--network', 'other', 'web:1']);
     expect([nowhere.exitCode, nowhere.stderr]).toEqual([
       3,
-      expect.stringContaining('There is no network "other"') as string,
+      expect.stringContaining('Network "other" does not exist') as string,
     ]);
     expect((await world.inventory()).filter((thing) => thing.includes('web'))).toEqual([]);
     await world.up({ name: 'second', explicitSettings: { size: 1 } });
@@ -411,17 +411,14 @@ describe('a repeated containers run', () => {
     await world.up({ explicitSettings: { size: 1, clientPort: 12_181 } });
     const { exitCode, stdout, stderr } = await run(['--replicas', '2', 'web:1']);
     expect([exitCode, stdout]).toEqual([0, 'web-1: started (on ensemble "zk")\nweb-2: created (on ensemble "zk")\n']);
-    expect(stderr).toContain('Warning: old connection string in web-1; the ensemble is at zkd-zk-1:12181 now');
+    expect(stderr).toContain('in web-1 is out of date; the ensemble is now at zkd-zk-1:12181');
   });
 
   it('leaves surplus replicas alone, and warns about them', async () => {
     await run(['--replicas', '3', 'web:1']);
     await world.engine.createContainer({ name: 'web-4', image: 'web:1' });
     const { exitCode, stderr } = await run(['web:1']);
-    expect([exitCode, stderr]).toEqual([
-      0,
-      expect.stringContaining('more containers exist than asked for (1); not changed: web-2, web-3') as string,
-    ]);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('left unchanged: web-2, web-3') as string]);
     expect(stderr).not.toContain('web-4');
   });
 
@@ -464,7 +461,9 @@ describe('a repeated containers run', () => {
     await run(['web:1']);
     expect(await run(['web:2', '--', 'serve'])).toMatchObject({
       exitCode: 4,
-      stderr: expect.stringContaining('Container "web-1" was created with other settings: IMAGE, COMMAND') as string,
+      stderr: expect.stringContaining(
+        'Container "web-1" was created with different settings: IMAGE, COMMAND',
+      ) as string,
     });
   });
 
@@ -682,13 +681,13 @@ describe('containers run --wait', () => {
     expect(exitCode).toBe(7);
     expect(document).toMatchObject({
       error: {
-        message: expect.stringContaining('are not all registered within 500 ms\n  web-2: is unhealthy') as string,
+        message: expect.stringContaining('were not all registered within 500 ms\n  web-2: is unhealthy') as string,
         suggestions: ['zkd containers agent --cluster zk', 'zkd containers ls web'],
         details: {
           lacking: [
             { container: 'web-2', cause: 'is unhealthy' },
             { container: 'web-3', cause: 'its health check has not succeeded yet' },
-            { container: 'web-4', cause: 'no record of it below /docker/web: is an agent running?' },
+            { container: 'web-4', cause: 'has no record below /docker/web: is an agent running?' },
           ],
         },
       },
@@ -721,7 +720,7 @@ describe('containers run --wait', () => {
     const began = Date.now();
     const { stderr, exitCode } = await run(['--wait', 'web:1']);
     expect([exitCode, Date.now() - began < 5000]).toEqual([7, true]);
-    expect(stderr).toContain('web-1: is exited (exit code 3)\n    | cannot find its settings');
+    expect(stderr).toContain('web-1: is not running (exited, exit code 3)\n    | cannot find its settings');
   });
 
   it('starts nothing if ZooKeeper is unreachable', async () => {

@@ -88,7 +88,7 @@ describe('lb up --certificate', () => {
   it('warns about an expired certificate, in later runs too', async () => {
     const { cert, key } = makeExpiredCertificate(folder, 'shop.example');
     await writeFile(inside('both.pem'), (await readFile(cert, 'utf8')) + (await readFile(key, 'utf8')));
-    const words = 'the certificate expired on 2020-01-02';
+    const words = 'certificate expired on 2020-01-02';
     const first = await world.run('up', ['web', '--certificate', inside('both.pem')]);
     expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(words) as string });
     expect((await world.run('up', ['web'])).stderr.split(words)).toHaveLength(2);

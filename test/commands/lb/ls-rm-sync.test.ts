@@ -50,11 +50,11 @@ describe('lb ls', () => {
   it("reports why HAProxy's state is unknown", async () => {
     world.haproxy.silent.add('zkd-lb-web');
     expect((await world.json('ls', [])).document).toMatchObject({
-      balancers: [{ up: null, total: null, problem: 'HAProxy does not answer' }],
+      balancers: [{ up: null, total: null, problem: 'HAProxy is not responding' }],
     });
     await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
     const { stdout, exitCode } = await world.run('ls', []);
-    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the container is exited') as string]);
+    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the container is not running (exited)') as string]);
   });
 
   it('omits balancers that it cannot read, and is empty if there are none', async () => {
@@ -150,10 +150,7 @@ describe('lb sync', () => {
       if (mode === 'runtime') meddle();
     };
     const { exitCode, stderr } = await world.run('sync', []);
-    expect([exitCode, stderr]).toEqual([
-      9,
-      expect.stringContaining('Other processes keep changing balancer "zkd-lb-web"') as string,
-    ]);
+    expect([exitCode, stderr]).toEqual([9, expect.stringContaining('other processes keep changing it') as string]);
   });
 
   it('leaves a balancer unchanged if HAProxy rejects its configuration, updates the others, and exits with 9', async () => {
@@ -204,7 +201,7 @@ describe('lb sync', () => {
     const { exitCode, document } = await world.json('sync', []);
     expect([exitCode, document]).toMatchObject([
       9,
-      { balancers: [{ name: 'zkd-lb-web', servers: null, error: 'its container is exited' }] },
+      { balancers: [{ name: 'zkd-lb-web', servers: null, error: 'its container is not running (exited)' }] },
     ]);
   });
 
@@ -299,7 +296,7 @@ describe('lb sync --watch', () => {
           await world.serve('web', 'web-3');
         },
       ],
-      [/does not answer/, () => world.haproxy.silent.clear()],
+      [/is not responding/, () => world.haproxy.silent.clear()],
       [
         /zkd-lb-web: recovered/,
         async () => {
@@ -310,7 +307,7 @@ describe('lb sync --watch', () => {
       [/the engine: recovered/, stop],
     ]);
     expect([exitCode, stdout.match(/added/g)?.length]).toEqual([130, 2]);
-    expect(stderr.match(/does not answer/g)).toHaveLength(1);
+    expect(stderr.match(/is not responding/g)).toHaveLength(1);
     expect(stderr).toContain('the engine: No engine answers');
   });
 
@@ -418,6 +415,9 @@ describe('lb rm', () => {
   it('rejects the name of a service that has several balancers', async () => {
     await world.run('up', ['web', '--name', 'second']);
     const { exitCode, stderr } = await world.run('rm', ['web', '--force']);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('name one of them: second, zkd-lb-web') as string]);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringContaining('specify one of them: second, zkd-lb-web') as string,
+    ]);
   });
 });

@@ -40,7 +40,7 @@ describe('lb up', () => {
     await world.serve('web', 'web-1');
     const { stderr, exitCode } = await world.run('up', ['web', '--image', 'missing:1']);
     expect(exitCode).toBe(5);
-    expect(stderr).toContain('The same command with --image REFERENCE');
+    expect(stderr).toContain('Run the same command with --image REFERENCE');
   });
 
   it('prints the documented fields', async () => {
@@ -119,7 +119,7 @@ describe('lb up', () => {
     const { stderr, exitCode } = await world.run('up', ['web']);
     expect([exitCode, stderr]).toEqual([
       0,
-      expect.stringContaining('service "web" has no available instance yet') as string,
+      expect.stringContaining('Service "web" has no available instance yet') as string,
     ]);
   });
 
@@ -161,7 +161,7 @@ describe('lb up', () => {
     const before = world.container().id;
     world.engine.occupyPort(8081, '127.0.0.1');
     const { exitCode, stderr } = await world.run('up', ['web', '--publish', '8081']);
-    expect([exitCode, stderr]).toEqual([4, expect.stringContaining('Port 127.0.0.1:8081 is taken') as string]);
+    expect([exitCode, stderr]).toEqual([4, expect.stringContaining('Port 127.0.0.1:8081 is already in use') as string]);
     expect([world.container().id, world.container().state, await names()]).toEqual([before, 'running', ['zkd-lb-web']]);
   });
 
@@ -271,7 +271,7 @@ describe('lb up', () => {
   it('warns that the number of slots cannot shrink', async () => {
     await world.serve('web', 'web-1');
     await world.run('up', ['web', '--slots', '20']);
-    expect((await world.run('up', ['web', '--slots', '5'])).stderr).toContain('the balancer keeps its 20 slots');
+    expect((await world.run('up', ['web', '--slots', '5'])).stderr).toContain('The balancer keeps its 20 slots');
   });
 
   it('exits with 3 if the selected ensemble does not exist', async () => {
@@ -295,7 +295,7 @@ describe('lb up', () => {
     it('an unrelated container with the same name', async () => {
       await world.engine.createContainer({ name: 'zkd-lb-web', image: 'web:1' });
       const { exitCode, stderr } = await world.run('up', ['web']);
-      expect([exitCode, stderr]).toEqual([4, expect.stringContaining('is not a balancer of zkd') as string]);
+      expect([exitCode, stderr]).toEqual([4, expect.stringContaining('is not a zkd balancer') as string]);
     });
 
     it("another service's or another registry's balancer", async () => {
@@ -337,7 +337,7 @@ describe('lb up', () => {
         stdout: Buffer.from('exec failed: "perl": executable file not found'),
       });
       const { exitCode, stderr } = await world.run('up', ['web']);
-      expect([exitCode, stderr]).toEqual([1, expect.stringContaining('has no perl') as string]);
+      expect([exitCode, stderr]).toEqual([1, expect.stringContaining('does not contain Perl') as string]);
       expect(await names()).toEqual([]);
     });
 

@@ -113,7 +113,7 @@ describe('a container with a record of zkd', () => {
     expect(await health('unhealthy')).toBe(true);
     await expectFailure(
       ['containers', 'resolve', 'own'],
-      { exitCode: 3, code: 'not-found', says: ['none of 1 registered is healthy'] },
+      { exitCode: 3, code: 'not-found', says: ['none of the registered instances (1) is healthy'] },
       only,
     );
     await docker('exec', app.name, 'touch', '/tmp/well');
@@ -199,7 +199,7 @@ describe('a container that is registered manually', () => {
     expect(registration).toMatchObject({ address: app.address, usable: true, container: { name: app.name } });
     expect(await java.list('Void', 'hand')).toEqual([`${registration?.id ?? ''} ${app.address} 80`]);
     await docker('kill', app.name);
-    expect(endOf(await child)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('has ended') as string });
+    expect(endOf(await child)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('has exited') as string });
     expect(await list('hand')).toEqual([]);
   });
 

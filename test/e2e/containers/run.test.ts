@@ -206,7 +206,7 @@ describe('containers run with an obstacle', () => {
       {
         exitCode: 4,
         code: 'conflict',
-        says: [`Container "${service}-1" was created with other settings: --env, --memory`],
+        says: [`Container "${service}-1" was created with different settings: --env, --memory`],
       },
       only,
     );
@@ -332,12 +332,12 @@ describe('containers run --wait', () => {
     const checked = await httpServerImage('checked');
     const health = ['--health-interval', '500ms', '--health-retries', '1', '--health-cmd'];
     const cases = [
-      { suffix: 'none', args: [image], says: [/no record of it below \S+: is an agent running\?/] },
+      { suffix: 'none', args: [image], says: [/has no record below \S+: is an agent running\?/] },
       { suffix: 'unwell', args: [...health, '["server", "no-such"]', checked], says: ['is unhealthy'] },
       {
         suffix: 'ended',
         args: [image, '--', 'nonsense'],
-        says: ['is exited (exit code 2)', 'server: does not know "nonsense"'],
+        says: ['is not running (exited, exit code 2)', 'server: does not know "nonsense"'],
       },
     ];
     await Promise.all(

@@ -183,7 +183,7 @@ describe('custom lines', () => {
     here.ensembles.later(() => rm(folder, { recursive: true }));
     const file = join(folder, 'haproxy.cfg');
     const up = ['lb', 'up', 'lines', '--name', name, '--image', HAPROXY, '--haproxy-config', file];
-    const wrong = "Line 3 of the file for --haproxy-config: unknown keyword 'colour' in 'frontend' section";
+    const wrong = "Line 3 of the --haproxy-config file: unknown keyword 'colour' in 'frontend' section";
     const isRefused = { exitCode: 2, document: { error: { message: expect.stringContaining(wrong) as string } } };
     await writeFile(file, '# mine\nfrontend\n  colour green\n');
     expect(await run(up, here.only)).toMatchObject(isRefused);

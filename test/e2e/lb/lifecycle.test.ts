@@ -124,7 +124,7 @@ describe('a balancer', () => {
     );
     expect(await list(second)).toBeUndefined();
     const { name: server } = at(servers, 0);
-    const says = ['is not a balancer of zkd'];
+    const says = ['is not a zkd balancer'];
     await expectFailure(['lb', 'up', 'life', '--name', server], { exitCode: 4, code: 'conflict', says }, here.only);
     expect(await answers()).toEqual(namesOf(servers));
   });
@@ -145,12 +145,16 @@ describe('a balancer', () => {
 
   it('is started again if it was stopped, and is removed only with --force while it is running', async () => {
     await docker('stop', '--time', '1', name);
-    expect(await list(name)).toMatchObject({ state: 'exited', up: null, problem: 'the container is exited' });
+    expect(await list(name)).toMatchObject({
+      state: 'exited',
+      up: null,
+      problem: 'the container is not running (exited)',
+    });
     expect(await here.up('life', name)).toMatchObject({
       plan: [`start container ${name}`],
       balancer: { up: servers.length },
     });
-    await expectFailure(['lb', 'rm', name], { exitCode: 12, code: 'refused', says: ['still runs'] }, here.only);
+    await expectFailure(['lb', 'rm', name], { exitCode: 12, code: 'refused', says: ['is still running'] }, here.only);
     await succeed(['lb', 'rm', name, '--force'], here.only);
     expect(await list(name)).toBeUndefined();
     await expectFailure(['lb', 'rm', name], { exitCode: 3, code: 'not-found', says: [] }, here.only);

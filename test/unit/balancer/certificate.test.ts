@@ -32,10 +32,10 @@ describe('a certificate', () => {
   });
 
   it.each([
-    ['no PEM', ['\u0000\u0001', shop.key], 'There is no certificate in cert.pem'],
-    ['a key alone', [shop.key], 'There is no certificate in cert.pem'],
-    ['no key', [shop.certificate], 'There is no private key in cert.pem'],
-    ['the key of another one', [shop.certificate, authority.key], 'The private key in key.pem does not belong to'],
+    ['no PEM', ['\u0000\u0001', shop.key], 'No certificate was found in cert.pem'],
+    ['a key alone', [shop.key], 'No certificate was found in cert.pem'],
+    ['no key', [shop.certificate], 'No private key was found in cert.pem'],
+    ['the key of another one', [shop.certificate, authority.key], 'The private key in key.pem does not match'],
     [
       'a damaged one',
       [shop.certificate.replace(/.{9}\n-----END/, '\n-----END'), shop.key],
@@ -58,7 +58,7 @@ describe('a certificate', () => {
   it('is rejected if its key is encrypted', () => {
     const args = ['pkcs8', '-topk8', '-in', join(folder, 'shop', 'key.pem'), '-passout', 'pass:word'];
     const key = execFileSync('openssl', args, { encoding: 'utf8' });
-    expect(() => parse(shop.certificate, key)).toThrow('The private key in key.pem needs a password');
+    expect(() => parse(shop.certificate, key)).toThrow('The private key in key.pem is encrypted');
   });
 
   it('causes a warning when it has expired or expires soon', () => {

@@ -43,12 +43,12 @@ describe('custom lines for HAProxy', () => {
   it.each([
     [
       'timeout client 5m',
-      'Line 1 of the file for --haproxy-config: only lines for "global", "defaults", "frontend" and "backend"',
+      'Line 1 of the --haproxy-config file: lines can be added only below the section names "global", "defaults", "frontend" and "backend"',
     ],
-    ['global\n  chroot /var/lib/haproxy', 'Line 2 of the file for --haproxy-config: remove "chroot"'],
-    ['frontend\nlisten\n', 'Line 2 of the file for --haproxy-config: only lines for'],
-    ['\nbackend web\n', 'Line 2 of the file for --haproxy-config: write "backend" without a name'],
-    ['backend\nserver s1 10.0.0.1:80', 'Line 2 of the file for --haproxy-config: zkd itself has servers'],
+    ['global\n  chroot /var/lib/haproxy', 'Line 2 of the --haproxy-config file: remove "chroot"'],
+    ['frontend\nlisten\n', 'Line 2 of the --haproxy-config file: lines can be added only'],
+    ['\nbackend web\n', 'Line 2 of the --haproxy-config file: write "backend" without a name'],
+    ['backend\nserver s1 10.0.0.1:80', 'Line 2 of the --haproxy-config file: the server name "s1" is reserved'],
   ])('are rejected if zkd knows that they cannot work: %j', (file, message) => {
     expect(() => parseCustomLines(file)).toThrow(message);
   });
@@ -59,11 +59,11 @@ describe('custom lines for HAProxy', () => {
       `[NOTICE] (9) : x\n[ALERT]    (9) : config : parsing [/zkd/haproxy.cfg.next:${text.split('\n').indexOf(line) + 1}] : it is wrong.`;
     expect(findCustomLineError(complain('  timeout client 5m'), text)).toMatchObject({
       code: 'usage',
-      message: 'Line 3 of the file for --haproxy-config: it is wrong.',
+      message: 'Line 3 of the --haproxy-config file: it is wrong.',
     });
     expect(findCustomLineError(complain('  mode http'), text)).toBeUndefined();
     expect(findCustomLineError("[ALERT] (9) : config : Proxy 'x': nobody is called 'sorry'.", text)).toMatchObject({
-      message: "Line 6 of the file for --haproxy-config: Proxy 'x': nobody is called 'sorry'.",
+      message: "Line 6 of the --haproxy-config file: Proxy 'x': nobody is called 'sorry'.",
     });
     expect(findCustomLineError('[ALERT] something else', text)).toBeUndefined();
   });

@@ -281,13 +281,13 @@ describe('settings of a balancer', () => {
     '[127.0.0.1]:80',
     '80:80',
   ])('reject the publication %j', (input) => {
-    expect(() => parsePublication(input)).toThrow(/^Cannot publish ".*": give PORT/);
+    expect(() => parsePublication(input)).toThrow(/^Cannot publish ".*": use PORT/);
   });
 
   it('accept a URL path for the health check, and nothing that could inject configuration', () => {
     expect(parseCheckPath('/health?full=1')).toBe('/health?full=1');
     for (const input of ['health', '/a b', '/a\nb', '/"', "/'", '/#a', '/\\a', ''])
-      expect(() => parseCheckPath(input)).toThrow(/^Invalid path ".*": give a path such as/);
+      expect(() => parseCheckPath(input)).toThrow(/^Path ".*" is not valid/);
   });
 
   it('are stored in labels, and labels in another format are not read', () => {
@@ -317,6 +317,6 @@ describe('settings of a balancer', () => {
     const odd = ['a/b', 'a b', 'ä', 'x'.repeat(200), '..'];
     for (const service of odd) expect(parseContainerName(containerNameOf(service))).toMatch(/^zkd-lb-/);
     expect(new Set(['a/b', 'a b', 'a-b'].map(containerNameOf)).size).toBe(3);
-    expect(() => parseContainerName('a b')).toThrow(/^Invalid container name "a b"/);
+    expect(() => parseContainerName('a b')).toThrow(/^Container name "a b" is not valid/);
   });
 });

@@ -230,7 +230,7 @@ describe('an agent', () => {
     await engine.removeContainer(other, { force: true });
     await shows();
     await expect.poll(() => agent.told('deregistered'), WAIT).toHaveLength(2);
-    await expect.poll(() => agent.told('connection').at(-1), WAIT).toBe('ZooKeeper answers again');
+    await expect.poll(() => agent.told('connection').at(-1), WAIT).toBe('ZooKeeper is responding again');
     expect(agent.told('connection')[0]).toContain('trying again');
   });
 
@@ -245,8 +245,8 @@ describe('an agent', () => {
     await engine.removeContainer(removed, { force: true });
     await shows();
     expect(agent.told('engine')).toEqual([
-      expect.stringContaining('the records stay as they are') as string,
-      'The engine answers again',
+      expect.stringContaining('the records are left unchanged') as string,
+      'The engine is responding again',
     ]);
     await run('web-2');
     await shows('web/web-2 IP:80');
@@ -325,7 +325,7 @@ describe('an agent', () => {
     await expect
       .poll(() => agent.told('problem'), WAIT)
       .toEqual([
-        'web-1: Curator clients without Spring Cloud cannot read the records of "web", because these have the Spring payload',
+        'web-1: Curator clients without Spring Cloud cannot read the records of "web", because they have the Spring payload',
       ]);
     expect(server.text(`/docker/web/${id.slice(0, 12)}-80`)).toContain('"instance_status":"UP"');
   });

@@ -152,7 +152,7 @@ describe("zkd's own labels", () => {
       health: 'ignore',
       problems: [],
       notes: [
-        'Curator clients without Spring Cloud cannot read the records of "api", because these have the Spring payload',
+        'Curator clients without Spring Cloud cannot read the records of "api", because they have the Spring payload',
       ],
     });
   });

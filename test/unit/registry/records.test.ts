@@ -159,7 +159,7 @@ describe('an invalid record', () => {
     ['hello', 'is not JSON'],
     ['[1]', 'is not a JSON object'],
     ['null', 'is not a JSON object'],
-    ['{"a":1}', 'has the fields of no known format'],
+    ['{"a":1}', 'does not match any known format'],
     ['{"host":"","port":null}', 'has no address and no port'],
     ['{"host":1,"port":"x"}', 'has the invalid address 1 and the invalid port "x"'],
     ['{"host":"h","port":70000}', 'has the invalid port 70000'],

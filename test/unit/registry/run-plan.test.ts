@@ -87,7 +87,7 @@ describe('the plan', () => {
     const stranger = { ...made('web-2', 'running'), labels: {} };
     const different = made('web-3', 'exited', request({ tags: ['x'] }));
     expect(nameConflictError(findConflicts(request({ replicas: 3 }), [stranger, different])).message).toBe(
-      'Container "web-2" was not created by zkd containers run\nContainer "web-3" was created with other settings: --tag',
+      'Container "web-2" was not created by zkd containers run\nContainer "web-3" was created with different settings: --tag',
     );
   });
 });
