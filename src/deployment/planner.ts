@@ -26,7 +26,7 @@ export interface Slot {
   readonly next: ContainerDetails | undefined;
 }
 
-/** Returns whether a rollout was killed while it added this container, which may then lack its networks and files. */
+/** Returns whether a rollout was killed while it added this container, which may then have no networks or files. */
 const isPartiallyAdded = ({ container, next }: Slot): boolean =>
   !next && container.state === 'created' && container.labels[REPLACES_LABEL] === container.name;
 

@@ -34,7 +34,7 @@ export class FakeHaproxy {
   /** Called before each run of the script, to simulate concurrent changes. */
   onMode: ((container: FakeContainer, mode: string) => void) | undefined;
   /** Names of the containers whose HAProxy does not respond. */
-  readonly silent = new Set<string>();
+  readonly unresponsive = new Set<string>();
   /** `address:port` of servers whose check fails. */
   readonly down = new Set<string>();
   /** The addresses of host names; null if the lookup times out. */
@@ -102,7 +102,7 @@ export class FakeHaproxy {
 
   #show(container: FakeContainer): string {
     const files = { configuration: read(container, CONFIGURATION_FILE), memory: read(container, MEMORY_FILE) };
-    if (this.silent.has(container.name)) return formatSections({ ...files, proc: '', state: '' });
+    if (this.unresponsive.has(container.name)) return formatSections({ ...files, proc: '', state: '' });
     const { reloads, failed, worker, slots } = this.#master(container);
     const proc = `#<PID> <type> <reloads> <uptime> <version>\n1 master ${reloads} [failed: ${failed}] 0d00h00m00s 2.6.12\n# workers\n${worker} worker 0 0d00h00m00s 2.6.12\n# programs\n\n`;
     const rows = slots.map(({ address, port, weight, isUsed }, index) => {

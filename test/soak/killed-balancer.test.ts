@@ -5,12 +5,13 @@ import { freePort } from '../support/free-port.js';
 import { docker, succeed } from '../support/story.js';
 
 const here = useBalancedServices();
-const ask = async (port: number): Promise<string> => (await (await fetch(`http://127.0.0.1:${port}/`)).text()).trim();
+const sendRequest = async (port: number): Promise<string> =>
+  (await (await fetch(`http://127.0.0.1:${port}/`)).text()).trim();
 
 it.each([
-  ['makes', /^POST \/containers\/create$/],
+  ['creates', /^POST \/containers\/create$/],
   ['starts', /^POST \/containers\/\w+\/start$/],
-  ['asks', /^POST \/containers\/\w+\/exec$/],
+  ['queries', /^POST \/containers\/\w+\/exec$/],
 ])(
   'the next run completes a balancer after zkd was killed when it %s the first container or its replacement',
   async (_, call) => {
@@ -24,7 +25,7 @@ it.each([
       expect(await succeed<UpDocument>([...args, String(port)], here.only)).toMatchObject({
         balancer: { up: 1, total: 1 },
       });
-      expect(await ask(port)).toBe(server.name);
+      expect(await sendRequest(port)).toBe(server.name);
       const names = (await docker('ps', '--all', '--format', '{{.Names}}'))
         .split('\n')
         .filter((one) => one.startsWith(name));

@@ -45,7 +45,8 @@ it('the registry becomes correct again by itself after the engine was killed', a
       .sort();
   };
   // Poll slowly, because each poll starts a process that competes with the private engine.
-  const shows = (...wanted: string[]) => expect.poll(registered, { timeout: 60_000, interval: 1000 }).toEqual(wanted);
+  const shows = (...expected: string[]) =>
+    expect.poll(registered, { timeout: 60_000, interval: 1000 }).toEqual(expected);
 
   await shows('dies', 'stays');
   await engine.kill();

@@ -44,7 +44,9 @@ beforeAll(async () => {
 });
 
 beforeEach(async () => {
-  [service, port] = [`${here.cluster.name}-shop${(count += 1)}`, await freePort()];
+  count += 1;
+  service = `${here.cluster.name}-shop${count}`;
+  port = await freePort();
 });
 
 async function serve() {
@@ -143,13 +145,13 @@ it('a rollout of settings and an undo keep the image whose tag has moved', async
 
 it('no request fails if the new image does not work, zkd is killed, or two rollouts run at once', async () => {
   const load = await serve();
-  for (const [version, why] of [
+  for (const [version, cause] of [
     ['silent', 'fails the health check'],
     ['broken', 'code 1'],
   ] as const) {
     expect(await zkd([...rollout(version), '--timeout', '4s'], here.only)).toMatchObject({
       exitCode: 7,
-      stderr: expect.stringContaining(why) as string,
+      stderr: expect.stringContaining(cause) as string,
     });
     await expectAll(0);
   }

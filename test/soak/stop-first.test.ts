@@ -58,6 +58,8 @@ it('two containers never run on one volume, even if the new one fails or zkd is 
     expect(await here.endAt(call, rollout(other), 'SIGKILL')).toBe(137);
     await succeed(rollout(other), here.only);
     await expectServing(other);
-    [current, other] = [other, current];
+    const previous = current;
+    current = other;
+    other = previous;
   }
 });

@@ -118,10 +118,10 @@ describe('containers agent', () => {
     [['--advertise', 'host'], '--host-address'],
     [['--host-address', 'a b'], 'Address "a b" is not valid'],
     [['--tag', ''], 'A tag must not be empty'],
-  ])('rejects %j', async (argv, says) => {
+  ])('rejects %j', async (argv, message) => {
     expect(await world.run('agent', argv)).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining(says) as string,
+      stderr: expect.stringContaining(message) as string,
     });
   });
 });

@@ -101,7 +101,8 @@ it('a new instance is registered when it has its file, or when the delivery has 
   const session = await openFakeSession(world.znodes);
   const view = await viewEngine(world.engine);
   await gate.close(session, view);
-  const [served] = [await start('served'), await start('waiting')];
+  const served = await start('served');
+  await start('waiting');
   expect(await registered()).toBe('web/old\n');
   await gate.admit(session, view, served);
   expect(await registered()).toBe('web/old\nweb/served\n');
@@ -130,9 +131,9 @@ it('an instance that is stopped during its delivery stays stopped, and the next 
   world.engine.setHealth(first, 'healthy');
   await registered();
   const syncing = config('sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');
-  const looks = () => world.engine.calls.filter(({ method }) => method === 'findContainer').length;
-  const before = looks();
-  await expect.poll(looks, { timeout: 10_000 }).toBeGreaterThan(before + 3);
+  const countInspections = () => world.engine.calls.filter(({ method }) => method === 'findContainer').length;
+  const before = countInspections();
+  await expect.poll(countInspections, { timeout: 10_000 }).toBeGreaterThan(before + 3);
   await world.engine.stopContainer(first);
   expect(await syncing).toMatchObject({ exitCode: 0 });
   expect(await world.engine.findContainer(first)).toMatchObject({ state: 'exited' });

@@ -130,9 +130,9 @@ describe('containers register', () => {
     [['--port', '80', '--weight', '-1'], 'Weight'],
     [['--port', '80', '--metadata', 'zone'], 'Metadata "zone" is not valid'],
     [[], 'port'],
-  ])('rejects %j', async (argv, says) => {
+  ])('rejects %j', async (argv, message) => {
     const { exitCode, stderr } = await world.run('register', ['app-1', '--service', 'web', ...argv]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says) as string]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message) as string]);
   });
 
   it('warns that some clients cannot read the Spring payload', async () => {

@@ -129,7 +129,7 @@ describe('a stop-first replacement', () => {
 
   it.each([
     ['finishes', () => undefined, 0, 'web-1 web:2 running'],
-    ['goes back', () => world.engine.exit('web-1.next', 1), 7, 'web-1 web:1 running'],
+    ['reverts', () => world.engine.exit('web-1.next', 1), 7, 'web-1 web:1 running'],
   ])('%s when it is repeated after an interruption', async (_, meanwhile, exitCode, state) => {
     await serve(...VOLUME);
     const signal = signalsFromNow();

@@ -269,11 +269,11 @@ describe('containers run', () => {
     [['Not An Image'], 'Image "Not An Image" is not valid'],
     [[], 'image'],
     [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], 'Two ensembles are named'],
-  ])('rejects %j before it calls the engine', async (argv, says) => {
-    const asked = world.engine.calls.length;
+  ])('rejects %j before it calls the engine', async (argv, message) => {
+    const callsBefore = world.engine.calls.length;
     const { exitCode, stdout, stderr } = await run(argv);
-    expect([exitCode, stdout, stderr]).toEqual([2, '', expect.stringContaining(says) as string]);
-    expect(world.engine.calls.slice(asked).filter(({ method }) => method !== 'close')).toEqual([]);
+    expect([exitCode, stdout, stderr]).toEqual([2, '', expect.stringContaining(message) as string]);
+    expect(world.engine.calls.slice(callsBefore).filter(({ method }) => method !== 'close')).toEqual([]);
     expect(stderr).not.toContain('secret');
   });
 
@@ -499,12 +499,12 @@ describe('a repeated containers run', () => {
     const { engine } = world;
     const find = engine.findContainer.bind(engine);
     const list = engine.listContainers.bind(engine);
-    let looks = 0;
-    engine.findContainer = (name) => (name === 'web-1' && (looks += 1) < 4 ? Promise.resolve(undefined) : find(name));
+    let lookups = 0;
+    engine.findContainer = (name) => (name === 'web-1' && (lookups += 1) < 4 ? Promise.resolve(undefined) : find(name));
     engine.listContainers = async (labels) =>
-      looks === 0 ? (await list(labels)).filter(({ name }) => name !== 'web-1') : list(labels);
+      lookups === 0 ? (await list(labels)).filter(({ name }) => name !== 'web-1') : list(labels);
     expect(actions((await json(['web:1'])).document)).toEqual(['web-1 kept']);
-    expect(looks).toBe(4);
+    expect(lookups).toBe(4);
   });
 
   it('reports a conflict if another container takes the name at the last moment', async () => {
@@ -658,10 +658,10 @@ describe('containers run --wait', () => {
 
   it('returns when all containers are registered', async () => {
     world.engine.onStart = ({ name }) => void setTimeout(() => register(name), name === 'web-2' ? 300 : 20);
-    const began = Date.now();
+    const startedAt = Date.now();
     const { document, exitCode, sessionStates } = await json(['--replicas', '2', '--wait', 'web:1']);
     expect([exitCode, actions(document)]).toEqual([0, ['web-1 created', 'web-2 created']]);
-    expect(Date.now() - began).toBeGreaterThanOrEqual(300);
+    expect(Date.now() - startedAt).toBeGreaterThanOrEqual(300);
     expect(sessionStates).toEqual(['closed']);
     expect((await json(['--replicas', '2', '--wait', 'web:1'])).document).toMatchObject({ changed: false });
   });
@@ -717,9 +717,9 @@ describe('containers run --wait', () => {
       world.engine.log(name, 'cannot find its settings', 'stderr');
       world.engine.exit(name, 3);
     };
-    const began = Date.now();
+    const startedAt = Date.now();
     const { stderr, exitCode } = await run(['--wait', 'web:1']);
-    expect([exitCode, Date.now() - began < 5000]).toEqual([7, true]);
+    expect([exitCode, Date.now() - startedAt < 5000]).toEqual([7, true]);
     expect(stderr).toContain('web-1: is not running (exited, exit code 3)\n    | cannot find its settings');
   });
 

@@ -88,11 +88,11 @@ describe('lb up --certificate', () => {
   it('warns about an expired certificate, in later runs too', async () => {
     const { cert, key } = makeExpiredCertificate(folder, 'shop.example');
     await writeFile(inside('both.pem'), (await readFile(cert, 'utf8')) + (await readFile(key, 'utf8')));
-    const words = 'certificate expired on 2020-01-02';
+    const warning = 'certificate expired on 2020-01-02';
     const first = await world.run('up', ['web', '--certificate', inside('both.pem')]);
-    expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(words) as string });
-    expect((await world.run('up', ['web'])).stderr.split(words)).toHaveLength(2);
-    expect((await world.run('ls', [])).stdout).toContain(words);
+    expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(warning) as string });
+    expect((await world.run('up', ['web'])).stderr.split(warning)).toHaveLength(2);
+    expect((await world.run('ls', [])).stdout).toContain(warning);
   });
 
   it('changes nothing if the certificate cannot be used', async () => {

@@ -19,7 +19,10 @@ const server = async (name: string): Promise<string> =>
 /** Swaps the addresses of two containers, as a restart may. Their records keep the old addresses. */
 function swapAddresses(...names: [string, string]): void {
   const [one, other] = names.map((name) => world.engine.container(name).networks.get('app'));
-  if (one && other) [one.address, other.address] = [other.address, one.address];
+  if (!one || !other) return;
+  const { address } = one;
+  one.address = other.address;
+  other.address = address;
 }
 
 describe('lb ls', () => {
@@ -48,7 +51,7 @@ describe('lb ls', () => {
   });
 
   it("reports why HAProxy's state is unknown", async () => {
-    world.haproxy.silent.add('zkd-lb-web');
+    world.haproxy.unresponsive.add('zkd-lb-web');
     expect((await world.json('ls', [])).document).toMatchObject({
       balancers: [{ up: null, total: null, problem: 'HAProxy is not responding' }],
     });
@@ -76,11 +79,11 @@ describe('lb sync', () => {
     await world.serve('web', 'web-3');
     world.forget('web', 'web-1');
     const { stdout, exitCode } = await world.run('sync', []);
-    const came = await server('web-3');
-    const went = await server('web-1');
+    const added = await server('web-3');
+    const removed = await server('web-1');
     expect([exitCode, stdout]).toEqual([
       0,
-      ['second', 'zkd-lb-web'].map((name) => `${name}: added ${came}; removed ${went} (on ${CONNECT})\n`).join(''),
+      ['second', 'zkd-lb-web'].map((name) => `${name}: added ${added}; removed ${removed} (on ${CONNECT})\n`).join(''),
     ]);
     expect(new Set(world.haproxy.changes)).toEqual(new Set(['runtime']));
     expect((await world.json('sync', [])).document).toMatchObject({
@@ -264,7 +267,7 @@ describe('lb sync --watch', () => {
   });
   const stop = (): void => void setTimeout(() => send('SIGINT'), 20);
   /** Blocks all commands in this container until the returned function is called. */
-  function holdUp(name: string): () => void {
+  function blockCommands(name: string): () => void {
     const { engine } = world;
     const answer = engine.onExec;
     let release = (): void => undefined;
@@ -292,11 +295,11 @@ describe('lb sync --watch', () => {
       [
         /Watching/,
         async () => {
-          world.haproxy.silent.add('zkd-lb-web');
+          world.haproxy.unresponsive.add('zkd-lb-web');
           await world.serve('web', 'web-3');
         },
       ],
-      [/is not responding/, () => world.haproxy.silent.clear()],
+      [/is not responding/, () => world.haproxy.unresponsive.clear()],
       [
         /zkd-lb-web: recovered/,
         async () => {
@@ -313,7 +316,7 @@ describe('lb sync --watch', () => {
 
   it('does not let an unresponsive balancer delay the others, and updates it when it responds', async () => {
     await world.run('up', ['web', '--name', 'second']);
-    const release = holdUp('second');
+    const release = blockCommands('second');
     const { stdout } = await watch([
       [/Watching/, () => world.serve('web', 'web-3')],
       [/zkd-lb-web: added/, () => world.serve('web', 'web-4')],
@@ -326,7 +329,7 @@ describe('lb sync --watch', () => {
   });
 
   it('exits at Ctrl-C, even if a balancer does not respond', async () => {
-    holdUp('zkd-lb-web');
+    blockCommands('zkd-lb-web');
     expect((await watch([[/Watching/, stop]])).exitCode).toBe(130);
   });
 

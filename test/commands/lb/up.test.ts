@@ -169,7 +169,7 @@ describe('lb up', () => {
     await world.run('up', ['web', '--publish', '8080']);
     const before = world.container().id;
     await world.engine.createNetwork({ name: 'other' });
-    world.haproxy.silent.add('zkd-lb-web-new');
+    world.haproxy.unresponsive.add('zkd-lb-web-new');
     const { exitCode } = await world.run('up', ['web', '--network', 'other', '--timeout', '200ms']);
     expect([exitCode, world.container().id, world.container().state, await names()]).toEqual([
       7,
@@ -342,7 +342,7 @@ describe('lb up', () => {
     });
 
     it('an HAProxy that does not respond in time, whose log it quotes', async () => {
-      world.haproxy.silent.add('zkd-lb-web');
+      world.haproxy.unresponsive.add('zkd-lb-web');
       world.engine.onStart = ({ name }) => world.engine.log(name, '[ALERT] cannot bind');
       const { exitCode, stderr } = await world.run('up', ['web', '--timeout', '200ms']);
       expect([exitCode, stderr]).toEqual([7, expect.stringContaining('[ALERT] cannot bind') as string]);

@@ -21,50 +21,50 @@ beforeAll(async () => {
   ensembles.later(() => session.close());
   only = { env: { ZKD_CONNECT: cluster.connect } };
 });
-const story = (topic: string): RegistryScenario =>
+const scenario = (topic: string): RegistryScenario =>
   registryScenario({ ensembles, cluster, session: () => session, topic });
 const label = (service: string): string[] => ['--label', `zkd.service=${service}`];
 
 describe('an agent', () => {
   it('registers a container for as long as it is running and healthy', async () => {
-    const { serve, agent, list, shows } = story('health');
+    const { serve, agent, list, waitForRegistered } = scenario('health');
     const name = await serve('a', ...label('web'), '--health-start-period', '1s', '--env', 'GRACE_MS=60000');
-    const keeper = await agent();
-    await shows(name);
+    const runningAgent = await agent();
+    await waitForRegistered(name);
     await docker('exec', name, 'server', 'unwell');
-    await shows();
+    await waitForRegistered();
     await docker('exec', name, 'server', 'well');
-    await shows(name);
+    await waitForRegistered(name);
     await docker('pause', name);
-    await shows();
+    await waitForRegistered();
     await docker('unpause', name);
-    await shows(name);
+    await waitForRegistered(name);
     await docker('network', 'disconnect', `zkd-${cluster.name}`, name);
-    await shows();
+    await waitForRegistered();
     await docker('network', 'connect', `zkd-${cluster.name}`, name);
-    await shows(name);
+    await waitForRegistered(name);
     // The record is removed as soon as the container gets its stop signal, before it exits. Other signals have no
     // effect.
     await docker('kill', '--signal', 'WINCH', name);
     const stopping = docker('stop', '--time', '60', name);
-    await shows();
+    await waitForRegistered();
     expect(await docker('inspect', '--format', '{{.State.Status}}', name)).toBe('running');
     await docker('kill', '--signal', 'USR1', name);
     await stopping;
     await docker('start', name);
-    await shows(name);
+    await waitForRegistered(name);
     await docker('rename', name, `${name}-new`);
-    await shows(`${name}-new`);
+    await waitForRegistered(`${name}-new`);
     expect(await list()).toMatchObject([
       { service: 'web', port: 80, stale: false, container: { health: 'healthy', image: expect.any(String) as string } },
     ]);
-    keeper.signal('SIGTERM');
-    expect((await keeper.end()).exitCode).toBe(143);
+    runningAgent.signal('SIGTERM');
+    expect((await runningAgent.end()).exitCode).toBe(143);
     expect(await list()).toEqual([]);
   });
 
   it('registers each container according to its labels and networks', async () => {
-    const { root, serve, agent, list, shows } = story('shapes');
+    const { root, serve, agent, list, waitForRegistered } = scenario('shapes');
     const two = await serve(
       'two',
       '--env',
@@ -101,8 +101,8 @@ describe('an agent', () => {
       '--label',
       'zkd.metadata.zone=x',
     );
-    const keeper = await agent('--host-address', '127.0.0.1');
-    await shows(two, two, one, other, host, odd);
+    const runningAgent = await agent('--host-address', '127.0.0.1');
+    await waitForRegistered(two, two, one, other, host, odd);
     const registrations = await list();
     const of = (service: string) => registrations.filter((registration) => registration.service === service);
     expect(of('both-80')).toMatchObject([{ port: 80, container: { name: two } }]);
@@ -119,7 +119,7 @@ describe('an agent', () => {
     const isOurs = ({ container }: { readonly container?: string | null }): boolean =>
       container?.startsWith(cluster.name) === true;
     const problems = (): string[] =>
-      keeper.lines.filter((line) => line.event === 'problem' && isOurs(line)).map(({ message }) => message);
+      runningAgent.lines.filter((line) => line.event === 'problem' && isOurs(line)).map(({ message }) => message);
     await expect
       .poll(problems)
       .toEqual([expect.stringMatching(/-none: .*has no network address of its own/) as string]);
@@ -128,12 +128,12 @@ describe('an agent', () => {
       only,
     );
     expect((document as { readonly drift: readonly Drift[] }).drift.filter(isOurs)).toEqual([]);
-    keeper.signal('SIGTERM');
-    await keeper.end();
+    runningAgent.signal('SIGTERM');
+    await runningAgent.end();
   });
 
   it('leaves invalid nodes and the records of other programs alone', async () => {
-    const { root, serve, agent, list } = story('junk');
+    const { root, serve, agent, list } = scenario('junk');
     const name = await serve('a', ...label('junk'));
     for (const path of [root, `${root}/junk`, `${root}/junk/binary`, `${root}/empty`])
       await session.create(path, Buffer.from([0, 255, 1]));
@@ -141,8 +141,8 @@ describe('an agent', () => {
       `${root}/junk/fields`,
       Buffer.from('{"address":7,"port":"x","serviceType":"DYNAMIC","zkd":[1]}'),
     );
-    const keeper = await agent('--resync', '1s');
-    await keeper.tells('registered');
+    const runningAgent = await agent('--resync', '1s');
+    await runningAgent.waitForEvent('registered');
     // The recreated record shows that a resync has run.
     const own = (await list()).find(({ container }) => container);
     await session.delete(`${root}/junk/${own?.id ?? ''}`);
@@ -155,96 +155,97 @@ describe('an agent', () => {
       ['fields', false, 'has the invalid address 7 and the invalid port "x"'],
     ]);
     expect((await zkd(['containers', 'resolve', 'junk', '--root', root, '--all'], only)).stdout).toMatch(/^[\d.]+:80$/);
-    keeper.signal('SIGTERM');
-    await keeper.end();
+    runningAgent.signal('SIGTERM');
+    await runningAgent.end();
   });
 });
 
 describe('an agent survives', () => {
   itInSoak('the expiry of its session', async () => {
-    const { serve, agent, list, shows } = story('expiry');
+    const { serve, agent, list, waitForRegistered } = scenario('expiry');
     const name = await serve('a', ...label('web'));
-    const keeper = await agent('--session-timeout', '4s');
-    await shows(name);
+    const runningAgent = await agent('--session-timeout', '4s');
+    await waitForRegistered(name);
     const [before] = await list();
-    keeper.signal('SIGSTOP');
-    await shows();
+    runningAgent.signal('SIGSTOP');
+    await waitForRegistered();
     const next = await serve('b', ...label('web'));
     await docker('kill', name);
-    keeper.signal('SIGCONT');
-    await shows(next);
+    runningAgent.signal('SIGCONT');
+    await waitForRegistered(next);
     expect((await list())[0]?.session).not.toBe(before?.session);
-    expect(keeper.lines.map(({ event }) => event)).toContain('session');
-    keeper.signal('SIGTERM');
-    await keeper.end();
+    expect(runningAgent.lines.map(({ event }) => event)).toContain('session');
+    runningAgent.signal('SIGTERM');
+    await runningAgent.end();
   });
 
   itInSoak('an ensemble that is stopped while containers come and go', async () => {
-    const { serve, agent, shows } = story('outage');
-    const stays = await serve('a', ...label('web'));
-    const goes = await serve('b', ...label('web'));
-    const keeper = await agent('--session-timeout', '4s');
-    await shows(stays, goes);
+    const { serve, agent, waitForRegistered } = scenario('outage');
+    const kept = await serve('a', ...label('web'));
+    const removed = await serve('b', ...label('web'));
+    const runningAgent = await agent('--session-timeout', '4s');
+    await waitForRegistered(kept, removed);
     const member = cluster.members[0]?.container ?? '';
     // The record has to be removed just when ZooKeeper becomes unavailable.
-    await Promise.all([docker('stop', member), docker('rm', '--force', '--volumes', goes)]);
-    const comes = await serve('c', ...label('web'));
+    await Promise.all([docker('stop', member), docker('rm', '--force', '--volumes', removed)]);
+    const added = await serve('c', ...label('web'));
     // Wait for longer than the session timeout.
     await sleep(5000);
-    expect(keeper.lines.filter(({ event }) => event === 'connection')).toHaveLength(1);
+    expect(runningAgent.lines.filter(({ event }) => event === 'connection')).toHaveLength(1);
     await docker('start', member);
     await succeed(['cluster', 'wait', cluster.name]);
-    await shows(stays, comes);
-    keeper.signal('SIGTERM');
-    await keeper.end();
+    await waitForRegistered(kept, added);
+    runningAgent.signal('SIGTERM');
+    await runningAgent.end();
   });
 
   it('a temporary outage of the engine', async () => {
-    const { serve, agent, list, shows } = story('engine');
-    let isAway = false;
-    const door = await openDoor((socket) => (isAway ? socket.destroy() : toEngine(socket)));
+    const { serve, agent, list, waitForRegistered } = scenario('engine');
+    let isUnavailable = false;
+    const door = await openDoor((socket) => (isUnavailable ? socket.destroy() : toEngine(socket)));
     ensembles.later(async () => door.close());
-    const stays = await serve('a', ...label('web'));
-    const goes = await serve('b', ...label('web'));
-    const keeper = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);
-    await shows(stays, goes);
-    isAway = true;
+    const kept = await serve('a', ...label('web'));
+    const removed = await serve('b', ...label('web'));
+    const runningAgent = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);
+    await waitForRegistered(kept, removed);
+    isUnavailable = true;
     for (const socket of door.sockets) socket.destroy();
-    await keeper.tells('engine');
-    await docker('rm', '--force', '--volumes', goes);
-    const comes = await serve('c', ...label('web'));
+    await runningAgent.waitForEvent('engine');
+    await docker('rm', '--force', '--volumes', removed);
+    const added = await serve('c', ...label('web'));
     await sleep(1500);
-    expect((await list()).map(({ container }) => container?.name)).toContain(stays);
-    isAway = false;
-    await shows(stays, comes);
+    expect((await list()).map(({ container }) => container?.name)).toContain(kept);
+    isUnavailable = false;
+    await waitForRegistered(kept, added);
     // The recovery is logged after the full listing, but the records may be correct before that.
-    const said = (): string[] => keeper.lines.filter(({ event }) => event === 'engine').map(({ level }) => level);
-    await expect.poll(said).toEqual(['warning', 'info']);
-    keeper.signal('SIGTERM');
-    await keeper.end();
+    const engineLogLevels = (): string[] =>
+      runningAgent.lines.filter(({ event }) => event === 'engine').map(({ level }) => level);
+    await expect.poll(engineLogLevels).toEqual(['warning', 'info']);
+    runningAgent.signal('SIGTERM');
+    await runningAgent.end();
   });
 
   itInSoak('its own replacement: the next agent takes over kept records without a gap or a duplicate', async () => {
-    const { serve, agent, shows } = story('lead');
+    const { serve, agent, waitForRegistered } = scenario('lead');
     const name = await serve('a', ...label('web'));
     const first = await agent('--on-exit', 'keep', '--session-timeout', '8s');
-    await shows(name);
+    await waitForRegistered(name);
     first.signal('SIGTERM');
     expect((await first.end()).exitCode).toBe(143);
-    const isOver = sleep(9000);
-    await shows(name);
+    const sessionExpiry = sleep(9000);
+    await waitForRegistered(name);
     const second = await agent('--session-timeout', '4s');
-    await second.tells('registered');
+    await second.waitForEvent('registered');
     expect(second.lines.map(({ event }) => event)).not.toContain('standing-by');
     const third = await agent('--session-timeout', '4s');
-    await third.tells('standing-by');
+    await third.waitForEvent('standing-by');
     second.signal('SIGKILL');
-    await third.tells('leading');
-    await third.tells('registered');
-    await shows(name);
+    await third.waitForEvent('leading');
+    await third.waitForEvent('registered');
+    await waitForRegistered(name);
     // The first agent's session has expired by now, which must not remove the record.
-    await isOver;
-    await shows(name);
+    await sessionExpiry;
+    await waitForRegistered(name);
     third.signal('SIGTERM');
     await third.end();
   });

@@ -23,7 +23,12 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
   const { cluster } = await ensembles.share();
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.later(() => session.close());
-  const { serve, shows } = registryScenario({ ensembles, cluster, session: () => session, topic: 'docker' });
+  const { serve, waitForRegistered } = registryScenario({
+    ensembles,
+    cluster,
+    session: () => session,
+    topic: 'docker',
+  });
 
   const manual = await readFile(join(root, 'docs/registry.md'), 'utf8');
   const [, file = ''] = /```yaml\n(# compose\.yaml\n.*?)```/s.exec(manual) ?? [];
@@ -44,7 +49,7 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
   });
   await compose('up', '--detach');
 
-  await shows(await serve('a', '--label', 'zkd.service=web'));
+  await waitForRegistered(await serve('a', '--label', 'zkd.service=web'));
   const agent = (await compose('ps', '--quiet')).stdout;
   const user = await docker('exec', agent, 'stat', '--format', '%u', '/proc/1');
   expect(user).toBe('1000');

@@ -63,7 +63,7 @@ async function startApp(suffix: string, ...flags: string[]): Promise<App> {
   };
 }
 
-async function register(service: string, { id, name, address }: App, given: Partial<ZkdRecord> = {}): Promise<void> {
+async function register(service: string, { id, name, address }: App, resolved: Partial<ZkdRecord> = {}): Promise<void> {
   const record: ZkdRecord = {
     service,
     id: name,
@@ -76,7 +76,7 @@ async function register(service: string, { id, name, address }: App, given: Part
     weight: 1,
     container: { id, name, image: IMAGE },
     engine: await ensembles.engine.identify(),
-    ...given,
+    ...resolved,
   };
   await put(`/docker/${service}/${record.id}`, formatRecord(record));
 }
@@ -105,8 +105,8 @@ describe('a container with a record of zkd', () => {
       '1',
     );
     await register('own', app, { tags: ['blue'] });
-    const health = async (wanted: string) =>
-      retryUntil(async () => ((await list('own'))[0]?.container?.health === wanted ? true : undefined), {
+    const health = async (expected: string) =>
+      retryUntil(async () => ((await list('own'))[0]?.container?.health === expected ? true : undefined), {
         timeoutMs: 30_000,
         intervalMs: 100,
       });
@@ -149,11 +149,11 @@ describe('a container with a record of zkd', () => {
   it('is resolved in turn with the other instances, across processes', async () => {
     const apps = [await startApp('turn-1'), await startApp('turn-2')];
     for (const app of apps) await register('turn', app);
-    const given: string[] = [];
+    const resolved: string[] = [];
     for (let turn = 0; turn < 4; turn += 1)
-      given.push((await zkd(['containers', 'resolve', 'turn'], only)).stdout.trim());
-    expect(given.slice(0, 2).sort()).toEqual(apps.map(({ address }) => `${address}:80`).sort());
-    expect(given.slice(2)).toEqual(given.slice(0, 2));
+      resolved.push((await zkd(['containers', 'resolve', 'turn'], only)).stdout.trim());
+    expect(resolved.slice(0, 2).sort()).toEqual(apps.map(({ address }) => `${address}:80`).sort());
+    expect(resolved.slice(2)).toEqual(resolved.slice(0, 2));
   });
 });
 
@@ -208,11 +208,11 @@ describe('a container that is registered manually', () => {
     const first = await hold('killed', app);
     first.child.kill('SIGKILL');
     expect(endOf(await first.child).exitCode).toBe(137);
-    const isOver = sleep(6000);
+    const sessionExpiry = sleep(6000);
     const second = await hold('killed', app);
     expect(second.registration?.id).toBe(first.registration?.id);
     // The first session expires in the meantime, which must not remove the second record.
-    await isOver;
+    await sessionExpiry;
     expect(await list('killed')).toMatchObject([{ session: second.registration?.session, usable: true }]);
     second.child.kill('SIGINT');
     expect(endOf(await second.child).exitCode).toBe(130);
@@ -274,13 +274,16 @@ describe('the examples in the help', () => {
       ['containers', 'register', app.name, '--service', 'web', '--port', '80', '--id', app.name, '--persistent'],
       only,
     );
-    const typed = line.replaceAll('web-1', app.name).replace(/^curl /, 'echo ');
+    const commandLine = line.replaceAll('web-1', app.name).replace(/^curl /, 'echo ');
     if (/containers (watch|agent|register)/.test(line) && !/--(persistent|once)/.test(line)) {
-      const { exitCode, said } = await typing.interrupt(typed, /Watching|Registering the containers|^\/docker\/web\//m);
+      const { exitCode, said } = await typing.interrupt(
+        commandLine,
+        /Watching|Registering the containers|^\/docker\/web\//m,
+      );
       expect(exitCode, said).toBe(130);
       return;
     }
-    const { exitCode, stdout, said } = await typing.type(typed);
+    const { exitCode, stdout, said } = await typing.type(commandLine);
     expect(said).not.toContain('Error:');
     // The drain would survive the record, and affect the next examples.
     if (line.includes(' drain ')) await succeed(['containers', 'undrain', app.name], only);

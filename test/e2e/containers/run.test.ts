@@ -137,8 +137,9 @@ describe('containers run', () => {
       `${cluster.internalConnect}|${cluster.internalConnect}|live|of zkd|quoted "as it is"`,
     );
     // The connection string in the container leads to the ensemble.
-    const asking = 'exec 3<>"/dev/tcp/${ZOOKEEPER_CONNECT%:*}/${ZOOKEEPER_CONNECT#*:}"; echo srvr >&3; head -1 <&3';
-    expect(await docker('exec', service, 'bash', '-c', asking)).toContain('Zookeeper version');
+    const probeScript =
+      'exec 3<>"/dev/tcp/${ZOOKEEPER_CONNECT%:*}/${ZOOKEEPER_CONNECT#*:}"; echo srvr >&3; head -1 <&3';
+    expect(await docker('exec', service, 'bash', '-c', probeScript)).toContain('Zookeeper version');
     expect(await sh('id -u; cat /host/there; touch /host/x 2>/dev/null || echo ", read only"')).toBe(
       '1000\nfrom the host, read only',
     );
@@ -193,7 +194,7 @@ describe('containers run', () => {
 describe('containers run with an obstacle', () => {
   it('leaves an unrelated container, or one with different settings, unchanged', async () => {
     const service = named('conflict');
-    const foreign = await docker('run', '--detach', '--name', `${service}-2`, image);
+    const unrelated = await docker('run', '--detach', '--name', `${service}-2`, image);
     await expectFailure(
       command(service, '--replicas', '2', image),
       { exitCode: 4, code: 'conflict', says: [`Container "${service}-2" was not created by zkd containers run`] },
@@ -210,7 +211,7 @@ describe('containers run with an obstacle', () => {
       },
       only,
     );
-    expect(await inspect(`${service}-2`, '{{.Id}}')).toBe(foreign);
+    expect(await inspect(`${service}-2`, '{{.Id}}')).toBe(unrelated);
   });
 
   it('reports a port that is in use, and leaves nothing behind', async () => {
@@ -364,14 +365,14 @@ describe('the examples in the help', () => {
       .replaceAll('shop', name)
       .replace('8080:80', '80');
     const running = typing.type(line);
-    if (line.includes('--wait')) for (const number of [1, 2, 3]) await registerOnceThere(`${name}-${number}`, 'web');
+    if (line.includes('--wait')) for (const number of [1, 2, 3]) await registerWhenRunning(`${name}-${number}`, 'web');
     const { exitCode, stdout, said } = await running;
     expect([exitCode, stdout], said).toEqual([0, expect.stringContaining(name) as string]);
   });
 });
 
 /** Registers the container as soon as it is running, as an agent would. */
-async function registerOnceThere(name: string, service: string): Promise<void> {
+async function registerWhenRunning(name: string, service: string): Promise<void> {
   const register = ['containers', 'register', name, '--service', service, '--port', '80', '--persistent'];
   const isRegistered = async () => ((await zkd(register, only)).exitCode === 0 ? true : undefined);
   expect(await retryUntil(isRegistered, { timeoutMs: 60_000, intervalMs: 100 })).toBe(true);

@@ -10,7 +10,7 @@ import { registryScenario } from '../../support/stories/registry-scenario.js';
 const here = useBalancedServices();
 
 it('no request fails while a service scales from one server to five to two, and a killed server loses only its in-flight requests', async () => {
-  const story = registryScenario({
+  const scenario = registryScenario({
     ensembles: here.ensembles,
     cluster: here.cluster,
     session: () => here.session,
@@ -18,12 +18,12 @@ it('no request fails while a service scales from one server to five to two, and 
   });
   const name = here.balancerName();
   const port = await freePort();
-  const agent = await story.agent('--session-timeout', '10s');
-  await agent.tells('leading');
+  const agent = await scenario.agent('--session-timeout', '10s');
+  await agent.waitForEvent('leading');
   /** Starts a labelled server that keeps serving after its stop signal, until the test lets it exit. */
   const serve = async (suffix: string): Promise<StartedServer> => {
     // The service needs a unique name, because an agent registers every container on its engine.
-    const container = await story.serve(
+    const container = await scenario.serve(
       suffix,
       '--label',
       `zkd.service=${name}`,
@@ -37,8 +37,8 @@ it('no request fails while a service scales from one server to five to two, and 
     return { id, name: container, address, key: `${address}:80` };
   };
   const first = await serve('1');
-  await story.shows(first.name);
-  await here.up(name, name, '--publish', String(port), '--root', story.root);
+  await scenario.waitForRegistered(first.name);
+  await here.up(name, name, '--publish', String(port), '--root', scenario.root);
   const load = startLoad(port);
   await load.round();
 

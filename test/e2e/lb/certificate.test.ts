@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 
 /** Sends a request on a new connection, and returns which certificate the balancer presents. */
-async function ask(port: number, headers = {}): Promise<'first' | 'renewed'> {
+async function fetchCertificate(port: number, headers = {}): Promise<'first' | 'renewed'> {
   const sent = get({ host: '127.0.0.1', port, ca: trusted, agent: false, headers });
   const [response] = (await once(sent, 'response')) as [NodeJS.ReadableStream & { readonly socket: TLSSocket }];
   const { raw } = response.socket.getPeerCertificate();
@@ -52,16 +52,16 @@ it('a renewed certificate replaces the first one without a failed request, and l
   expect(balancer).toMatchObject({ up: 2, certificate: { names: ['127.0.0.1'] } });
   const load = startLoad(port, trusted);
   await load.round();
-  expect(await ask(port)).toBe('first');
+  expect(await fetchCertificate(port)).toBe('first');
   expect(await here.up('secure', name, ...flagsOf('renewed'))).toMatchObject({ plan: ['reload HAProxy'] });
   await load.round();
-  expect(await ask(port)).toBe('renewed');
+  expect(await fetchCertificate(port)).toBe('renewed');
   // These commands are not passed the certificate.
   expect(await succeed(['lb', 'sync', name], here.only)).toMatchObject({ balancers: [{ changed: false }] });
   expect(await here.up('secure', name)).toMatchObject({ changed: false });
   expect((await load.stop()).failures).toEqual([]);
   await here.up('secure', name, '--publish', String(other));
-  expect(await ask(other)).toBe('renewed');
+  expect(await fetchCertificate(other)).toBe('renewed');
 
   const files = await docker('exec', name, 'sh', '-c', 'cd /zkd; stat -c "%a %U %n" certificate-*');
   expect(files).toMatch(/^600 haproxy certificate-\w+\.pem$/);
@@ -84,9 +84,9 @@ it('servers get the scheme https, and with --mode tcp the decrypted stream', asy
   const name = here.balancerName();
   const port = await freePort();
   await here.up('scheme', name, '--publish', String(port), ...flagsOf('first'));
-  await ask(port, { 'x-forwarded-proto': 'http' });
+  await fetchCertificate(port, { 'x-forwarded-proto': 'http' });
   await here.up('scheme', name, '--mode', 'tcp');
-  await ask(port, { 'x-forwarded-proto': 'untouched' });
+  await fetchCertificate(port, { 'x-forwarded-proto': 'untouched' });
   expect(seen.map((headers) => headers['x-forwarded-proto'])).toEqual(['https', 'untouched']);
   await here.up('scheme', name, '--certificate', 'none');
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);

@@ -86,8 +86,8 @@ describe('a change of the servers', () => {
       ['--check-path', 'none'],
     ];
     const changes = [...(isSoak ? checks : []), ['--slots', '2000']];
-    for (const applyHaproxyChange of changes) {
-      expect(await here.up('shape', name, ...applyHaproxyChange)).toMatchObject({
+    for (const flags of changes) {
+      expect(await here.up('shape', name, ...flags)).toMatchObject({
         changed: true,
         plan: ['reload HAProxy'],
       });
@@ -101,7 +101,7 @@ it("HAProxy's state is read completely while its master reloads and drops the co
   const name = here.balancerName();
   await here.up('reloading', name);
   // This is a single command, because calls through the engine are too slow to coincide with a reload often.
-  const looks = `(for _ in {1..12}; do kill -USR2 1; sleep 0.3; done) & reloads=$!
+  const readLoop = `(for _ in {1..12}; do kill -USR2 1; sleep 0.3; done) & reloads=$!
     for _ in 1 2 3; do
       while kill -0 $reloads 2>/dev/null; do
         said=$(perl -e "$1" look)
@@ -109,7 +109,7 @@ it("HAProxy's state is read completely while its master reloads and drops the co
       done &
     done; wait`;
   const script = await readFile(new URL('../../../src/balancer/haproxy/inside.pl', import.meta.url), 'utf8');
-  const outcomes = await docker('exec', name, 'bash', '-c', looks, 'looks', script);
+  const outcomes = await docker('exec', name, 'bash', '-c', readLoop, 'looks', script);
   expect(new Set(outcomes.trim().split('\n'))).toEqual(new Set(['whole']));
 });
 
@@ -140,11 +140,11 @@ describe('a configuration that HAProxy rejects', () => {
     await load.round();
     const engine = here.ensembles.engine;
     const before = await readHaproxyState(engine, name);
-    const wanted = { kind: 'reload' as const, commands: [], memory: '' };
+    const reload = { kind: 'reload' as const, commands: [], memory: '' };
     const misspelt = before.configuration.replace('bind :8080', 'bund :8080');
-    expect(await applyHaproxyChange(engine, name, before, { ...wanted, configuration: misspelt })).toMatchObject({
+    expect(await applyHaproxyChange(engine, name, before, { ...reload, configuration: misspelt })).toMatchObject({
       kind: 'refused',
-      words: expect.stringContaining("unknown keyword 'bund'") as string,
+      output: expect.stringContaining("unknown keyword 'bund'") as string,
     });
     expect((await here.haproxy(name)).worker).toBe(before.running?.master.worker);
     // This configuration is valid, but its port is in use in the container, which shows only when a worker starts.
@@ -153,16 +153,16 @@ describe('a configuration that HAProxy rejects', () => {
     const taker = execa('docker', ['exec', name, 'perl', '-MIO::Socket::INET', '-e', taking], { reject: false });
     expect(String(await once(taker.stdout, 'data'))).toBe('taken');
     const taken = before.configuration.replace('bind :8080', 'bind :8080\n  bind :9999');
-    expect(await applyHaproxyChange(engine, name, before, { ...wanted, configuration: taken })).toMatchObject({
+    expect(await applyHaproxyChange(engine, name, before, { ...reload, configuration: taken })).toMatchObject({
       kind: 'failed',
-      words: 'a worker of the new generation failed',
+      output: 'a worker of the new generation failed',
     });
     const after = await readHaproxyState(engine, name);
     expect(after.configuration).toBe(before.configuration);
     expect(after.running).toMatchObject({ master: { failed: 0, isFresh: true, reloads: 2 } });
     // A change that is based on an outdated state is not applied.
     expect(
-      await applyHaproxyChange(engine, name, { ...before, memory: 'other\n' }, { ...wanted, configuration: taken }),
+      await applyHaproxyChange(engine, name, { ...before, memory: 'other\n' }, { ...reload, configuration: taken }),
     ).toEqual({
       kind: 'stale',
     });

@@ -31,9 +31,9 @@ it('a server gets the address and scheme of its client, and is checked with the 
   expect(balancer).toMatchObject({ up: 1, checkHost: 'shop.example' });
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);
   // Health checks have no such header.
-  const asked = seen.findLast((headers) => headers['x-forwarded-for']);
-  expect(asked).toMatchObject({ 'x-forwarded-proto': 'http' });
-  expect(asked?.['x-forwarded-for']).toMatch(/^[\d.]+$/);
+  const clientHeaders = seen.findLast((headers) => headers['x-forwarded-for']);
+  expect(clientHeaders).toMatchObject({ 'x-forwarded-proto': 'http' });
+  expect(clientHeaders?.['x-forwarded-for']).toMatch(/^[\d.]+$/);
 });
 
 it('a request that takes longer than --request-timeout fails with 504', async () => {
@@ -97,16 +97,16 @@ it('a client with a cookie stays with its server, also after a restart of the ba
   const name = here.balancerName();
   const port = await freePort();
   await here.up('sticky', name, '--publish', String(port), '--sticky');
-  const ask = async (cookie = ''): Promise<{ server: string; cookie: string }> => {
+  const sendRequest = async (cookie = ''): Promise<{ server: string; cookie: string }> => {
     const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { cookie } });
     return { server: await response.text(), cookie: response.headers.get('set-cookie')?.split(';')[0] ?? '' };
   };
-  const first = await ask();
-  for (let round = 0; round < 10; round += 1) expect((await ask(first.cookie)).server).toBe(first.server);
+  const first = await sendRequest();
+  for (let round = 0; round < 10; round += 1) expect((await sendRequest(first.cookie)).server).toBe(first.server);
   await docker('restart', '--time', '1', name);
   await here.awaitServers(name, servers);
-  for (let round = 0; round < 10; round += 1) expect((await ask(first.cookie)).server).toBe(first.server);
-  const others = await Promise.all(Array.from({ length: 10 }, () => ask()));
+  for (let round = 0; round < 10; round += 1) expect((await sendRequest(first.cookie)).server).toBe(first.server);
+  const others = await Promise.all(Array.from({ length: 10 }, () => sendRequest()));
   expect(new Set(others.map(({ server }) => server)).size).toBeGreaterThan(1);
 });
 
@@ -117,7 +117,7 @@ it('a TCP client stays with its server by its address, and servers with a differ
   await here.up('steady', name, '--publish', String(port), '--mode', 'tcp', '--sticky');
   await here.register('steady', await here.start('steady'), 3);
   expect((await here.up('steady', name)).balancer).toMatchObject({ up: 3, problem: null });
-  const ask = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`)).text();
-  const first = await ask();
-  for (let round = 0; round < 10; round += 1) expect(await ask()).toBe(first);
+  const sendRequest = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`)).text();
+  const first = await sendRequest();
+  for (let round = 0; round < 10; round += 1) expect(await sendRequest()).toBe(first);
 });

@@ -17,7 +17,8 @@ import { docker, expectFailure, succeed } from '../../support/story.js';
 import { zkd } from '../../support/zkd.js';
 
 const here = useBalancedServices();
-const ask = async (port: number): Promise<string> => (await (await fetch(`http://127.0.0.1:${port}/`)).text()).trim();
+const sendRequest = async (port: number): Promise<string> =>
+  (await (await fetch(`http://127.0.0.1:${port}/`)).text()).trim();
 const list = async (name: string): Promise<BalancerSummary | undefined> =>
   (await succeed<{ balancers: readonly BalancerSummary[] }>(['lb', 'ls'], here.only)).balancers.find(
     (one) => one.name === name,
@@ -32,12 +33,13 @@ describe('a balancer', () => {
   const namesOf = (served: readonly StartedServer[]): string[] => served.map((server) => server.name).sort();
   /** Sends one request for each server, and returns the names of those that responded. */
   const answers = async (): Promise<string[]> => {
-    const heard: string[] = [];
-    for (let turn = 0; turn < servers.length; turn += 1) heard.push(await ask(port));
-    return heard.sort();
+    const names: string[] = [];
+    for (let turn = 0; turn < servers.length; turn += 1) names.push(await sendRequest(port));
+    return names.sort();
   };
   beforeAll(async () => {
-    [name, port] = [here.balancerName(), await freePort()];
+    name = here.balancerName();
+    port = await freePort();
     servers = await here.serve('life', 2);
     const { changed, balancer } = await here.up('life', name, '--publish', String(port), '--hold', '45s');
     expect({ changed, balancer }).toMatchObject({
@@ -95,7 +97,7 @@ describe('a balancer', () => {
     expect(await inspect(other.name, `(index .NetworkSettings.Networks "zkd-${here.cluster.name}").IPAddress`)).toBe(
       server.address,
     );
-    const answer = (): Promise<string> => ask(at).catch(() => 'none');
+    const answer = (): Promise<string> => sendRequest(at).catch(() => 'none');
     await expect.poll(answer, { timeout: 30_000 }).toContain('503 Service Unavailable');
     await docker('start', server.name);
     await expect.poll(answer, { timeout: 30_000 }).toBe(server.name);
@@ -115,11 +117,11 @@ describe('a balancer', () => {
       balancer: { publish: `127.0.0.1:${port}`, holdMs: 45_000, up: servers.length },
     });
     expect(await answers()).toEqual(namesOf(servers));
-    await expect(ask(before)).rejects.toThrow();
+    await expect(sendRequest(before)).rejects.toThrow();
     const second = here.balancerName();
     await expectFailure(
       ['lb', 'up', 'life', '--name', second, '--publish', String(port), '--image', HAPROXY],
-      { exitCode: 4, code: 'conflict', says: [`127.0.0.1:${port} is taken`] },
+      { exitCode: 4, code: 'conflict', says: [`127.0.0.1:${port} is already in use`] },
       here.only,
     );
     expect(await list(second)).toBeUndefined();
@@ -172,12 +174,12 @@ it('a balancer works for a service with no instance and an unusual name, and in 
   const server = await here.start('odd');
   await zkd(['containers', 'register', server.name, '--service', service, '--port', '80', '--persistent'], here.only);
   await succeed(['lb', 'sync', service], here.only);
-  expect(await ask(port)).toBe(server.name);
+  expect(await sendRequest(port)).toBe(server.name);
   expect(await succeed<UpDocument>([...up, '--mode', 'tcp'], here.only)).toMatchObject({
     plan: ['reload HAProxy'],
     balancer: { mode: 'tcp' },
   });
-  expect(await ask(port)).toBe(server.name);
+  expect(await sendRequest(port)).toBe(server.name);
 });
 
 itInSoak('health checks take a killed server out of use, and no request fails when its record is removed', async () => {

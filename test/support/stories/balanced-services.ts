@@ -109,7 +109,7 @@ export function useBalancedServices() {
         child.stderr.on('data', (chunk: Buffer) => {
           if (chunk.toString().includes('Watching')) resolve();
         });
-        void child.then((end) => reject(new Error(`it ended: ${end.stderr}`)));
+        void child.then((end) => reject(new Error(`lb sync --watch exited: ${end.stderr}`)));
       });
       return {
         stop: async (): Promise<number> => {
@@ -173,6 +173,6 @@ export function useBalancedServices() {
 /** Returns the item at this index, and throws if there is none. */
 export function at<T>(list: readonly T[], index: number): T {
   const found = list[index];
-  if (found === undefined) throw new Error(`there is none at ${index}`);
+  if (found === undefined) throw new Error(`The list has no item at index ${index}`);
   return found;
 }

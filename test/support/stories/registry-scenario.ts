@@ -22,7 +22,7 @@ export interface AgentLine {
 export interface RunningAgent {
   readonly lines: readonly AgentLine[];
   /** Resolves with the first line of this event. */
-  tells(event: string): Promise<AgentLine>;
+  waitForEvent(event: string): Promise<AgentLine>;
   signal(name: NodeJS.Signals): void;
   end(): Promise<ZkdResult>;
 }
@@ -36,7 +36,7 @@ export interface RegistryScenario {
   /** Lists the registrations of this scenario's containers, and those without a container. */
   readonly list: () => Promise<readonly Registration[]>;
   /** Waits until exactly these containers are registered and usable, and returns how many milliseconds that took. */
-  readonly shows: (...containers: string[]) => Promise<number>;
+  readonly waitForRegistered: (...containers: string[]) => Promise<number>;
 }
 
 const TIMEOUT_MS = 60_000;
@@ -83,21 +83,21 @@ export function registryScenario({
       ensembles.later(async () => child.kill('SIGKILL'));
       return {
         lines,
-        async tells(event) {
+        async waitForEvent(event) {
           const findLine = async (): Promise<AgentLine | undefined> => lines.find((line) => line.event === event);
           const found = await retryUntil(findLine, { timeoutMs: TIMEOUT_MS, intervalMs: 10 });
-          if (!found) throw new Error(`The agent does not tell "${event}":\n${JSON.stringify(lines, null, 1)}`);
+          if (!found) throw new Error(`The agent did not log "${event}":\n${JSON.stringify(lines, null, 1)}`);
           return found;
         },
         signal: (signal) => void child.kill(signal),
         end: async () => endOf(await child),
       };
     },
-    async shows(...containers) {
+    async waitForRegistered(...containers) {
       const startedAt = performance.now();
       let seen: unknown;
       const expected = JSON.stringify(containers.toSorted());
-      const isSo = async (): Promise<true | undefined> => {
+      const matches = async (): Promise<true | undefined> => {
         // The polling session may also need a moment to reconnect.
         const registrations = await list().catch((error: unknown) => {
           if (error instanceof ZkdError && error.code === 'zookeeper-unavailable') return undefined;
@@ -110,8 +110,8 @@ export function registryScenario({
           ? true
           : undefined;
       };
-      if (await retryUntil(isSo, { timeoutMs: TIMEOUT_MS, intervalMs: 100 })) return performance.now() - startedAt;
-      throw new Error(`Registered is not ${expected} but:\n${JSON.stringify(seen, null, 1)}`);
+      if (await retryUntil(matches, { timeoutMs: TIMEOUT_MS, intervalMs: 100 })) return performance.now() - startedAt;
+      throw new Error(`Expected the registrations ${expected}, but found:\n${JSON.stringify(seen, null, 1)}`);
     },
   };
 }

@@ -32,12 +32,12 @@ describe('a certificate', () => {
   });
 
   it.each([
-    ['no PEM', ['\u0000\u0001', shop.key], 'No certificate was found in cert.pem'],
+    ['a file that is not PEM', ['\u0000\u0001', shop.key], 'No certificate was found in cert.pem'],
     ['a key alone', [shop.key], 'No certificate was found in cert.pem'],
-    ['no key', [shop.certificate], 'No private key was found in cert.pem'],
-    ['the key of another one', [shop.certificate, authority.key], 'The private key in key.pem does not match'],
+    ['a missing key', [shop.certificate], 'No private key was found in cert.pem'],
+    ['the key of another certificate', [shop.certificate, authority.key], 'The private key in key.pem does not match'],
     [
-      'a damaged one',
+      'a damaged file',
       [shop.certificate.replace(/.{9}\n-----END/, '\n-----END'), shop.key],
       'A certificate in cert.pem is',
     ],

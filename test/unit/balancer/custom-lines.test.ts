@@ -55,13 +55,13 @@ describe('custom lines for HAProxy', () => {
 
   it('are identified by their line number if HAProxy rejects one', () => {
     const text = configure(FILE);
-    const complain = (line: string): string =>
+    const alertFor = (line: string): string =>
       `[NOTICE] (9) : x\n[ALERT]    (9) : config : parsing [/zkd/haproxy.cfg.next:${text.split('\n').indexOf(line) + 1}] : it is wrong.`;
-    expect(findCustomLineError(complain('  timeout client 5m'), text)).toMatchObject({
+    expect(findCustomLineError(alertFor('  timeout client 5m'), text)).toMatchObject({
       code: 'usage',
       message: 'Line 3 of the --haproxy-config file: it is wrong.',
     });
-    expect(findCustomLineError(complain('  mode http'), text)).toBeUndefined();
+    expect(findCustomLineError(alertFor('  mode http'), text)).toBeUndefined();
     expect(findCustomLineError("[ALERT] (9) : config : Proxy 'x': nobody is called 'sorry'.", text)).toMatchObject({
       message: "Line 6 of the --haproxy-config file: Proxy 'x': nobody is called 'sorry'.",
     });

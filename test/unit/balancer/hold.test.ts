@@ -8,7 +8,7 @@ const WINDOW_MS = 10_000;
 const server = (last: number): Server => ({ address: `10.0.0.${last}`, port: 80, weight: 1 });
 
 /** Simulates a balancer that applies the hold decision at each pass. */
-class Story {
+class Simulation {
   present: readonly Server[];
   memory: ServerMemory = [];
   untilMs: number | null = null;
@@ -21,7 +21,7 @@ class Story {
    * Runs a pass at the time `now` with these registered servers, and returns the servers that the balancer has
    * afterwards.
    */
-  look(now: number, ...ids: number[]): number[] {
+  runPass(now: number, ...ids: number[]): number[] {
     const registered = ids.map(server);
     const held = decideHold({
       registered,
@@ -40,45 +40,45 @@ class Story {
 
 describe('the hold decision', () => {
   it('holds nothing if one of several servers disappears', () => {
-    const story = new Story(1, 2, 3);
-    expect(story.look(0, 1, 2)).toEqual([1, 2]);
-    expect(story.untilMs).toBeNull();
+    const simulation = new Simulation(1, 2, 3);
+    expect(simulation.runPass(0, 1, 2)).toEqual([1, 2]);
+    expect(simulation.untilMs).toBeNull();
   });
 
   it('holds all servers for the hold time if all disappear', () => {
-    const story = new Story(1, 2);
-    expect(story.look(1000)).toEqual([1, 2]);
-    expect(story.untilMs).toBe(1000 + HOLD_MS);
-    expect(story.look(1000 + HOLD_MS - 1)).toEqual([1, 2]);
-    expect(story.look(1000 + HOLD_MS)).toEqual([]);
-    expect(story.memory).toEqual([]);
-    expect(story.look(1000 + HOLD_MS + 1)).toEqual([]);
+    const simulation = new Simulation(1, 2);
+    expect(simulation.runPass(1000)).toEqual([1, 2]);
+    expect(simulation.untilMs).toBe(1000 + HOLD_MS);
+    expect(simulation.runPass(1000 + HOLD_MS - 1)).toEqual([1, 2]);
+    expect(simulation.runPass(1000 + HOLD_MS)).toEqual([]);
+    expect(simulation.memory).toEqual([]);
+    expect(simulation.runPass(1000 + HOLD_MS + 1)).toEqual([]);
   });
 
   it('holds the only server if it disappears', () => {
-    expect(new Story(1).look(0)).toEqual([1]);
+    expect(new Simulation(1).runPass(0)).toEqual([1]);
   });
 
   it('holds servers once more than half have disappeared within a session timeout', () => {
-    const story = new Story(1, 2, 3, 4, 5);
-    expect(story.look(0, 1, 2, 3, 4)).toEqual([1, 2, 3, 4]);
-    expect(story.look(3000, 1, 2, 3)).toEqual([1, 2, 3]);
-    expect(story.look(6000, 1, 2)).toEqual([1, 2, 3]);
-    expect(story.look(6000 + HOLD_MS, 1, 2)).toEqual([1, 2]);
+    const simulation = new Simulation(1, 2, 3, 4, 5);
+    expect(simulation.runPass(0, 1, 2, 3, 4)).toEqual([1, 2, 3, 4]);
+    expect(simulation.runPass(3000, 1, 2, 3)).toEqual([1, 2, 3]);
+    expect(simulation.runPass(6000, 1, 2)).toEqual([1, 2, 3]);
+    expect(simulation.runPass(6000 + HOLD_MS, 1, 2)).toEqual([1, 2]);
   });
 
   it('does not hold servers that disappear one by one over a longer time', () => {
-    const story = new Story(1, 2, 3);
-    expect(story.look(0, 2, 3)).toEqual([2, 3]);
-    expect(story.look(WINDOW_MS, 3)).toEqual([3]);
+    const simulation = new Simulation(1, 2, 3);
+    expect(simulation.runPass(0, 2, 3)).toEqual([2, 3]);
+    expect(simulation.runPass(WINDOW_MS, 3)).toEqual([3]);
   });
 
   it('releases servers that return, and holds the others until their own time ends', () => {
-    const story = new Story(1, 2, 3, 4);
-    expect(story.look(0)).toEqual([1, 2, 3, 4]);
-    expect(story.look(5000, 1, 2, 3)).toEqual([1, 2, 3, 4]);
-    expect(story.memory).toEqual([{ key: '10.0.0.4:80', since: 0, isHeld: true }]);
-    expect(story.look(HOLD_MS, 1, 2, 3)).toEqual([1, 2, 3]);
+    const simulation = new Simulation(1, 2, 3, 4);
+    expect(simulation.runPass(0)).toEqual([1, 2, 3, 4]);
+    expect(simulation.runPass(5000, 1, 2, 3)).toEqual([1, 2, 3, 4]);
+    expect(simulation.memory).toEqual([{ key: '10.0.0.4:80', since: 0, isHeld: true }]);
+    expect(simulation.runPass(HOLD_MS, 1, 2, 3)).toEqual([1, 2, 3]);
   });
 
   it('holds nothing if the hold time is 0', () => {
@@ -96,13 +96,13 @@ describe('the hold decision', () => {
   it('neither holds servers whose containers have exited, nor counts them as lost', () => {
     const present = [1, 2, 3, 4, 5].map(server);
     const ended = new Set(['10.0.0.3:80', '10.0.0.4:80', '10.0.0.5:80']);
-    const given = { present, memory: [], ended, now: 0, holdMs: HOLD_MS, windowMs: WINDOW_MS };
-    expect(decideHold({ ...given, registered: [server(1), server(2)] })).toEqual({
+    const input = { present, memory: [], ended, now: 0, holdMs: HOLD_MS, windowMs: WINDOW_MS };
+    expect(decideHold({ ...input, registered: [server(1), server(2)] })).toEqual({
       kept: [],
       memory: [],
       untilMs: null,
     });
-    expect(decideHold({ ...given, registered: [] }).kept).toEqual([server(1), server(2)]);
+    expect(decideHold({ ...input, registered: [] }).kept).toEqual([server(1), server(2)]);
   });
 
   it('is stored for the next process, and invalid stored data is ignored', () => {
@@ -117,13 +117,13 @@ describe('the hold decision', () => {
       fc.property(
         ids,
         fc.array(fc.tuple(fc.integer({ min: 1, max: 30_000 }), ids), { maxLength: 12 }),
-        (first, looks) => {
-          const story = new Story(...first);
+        (first, passes) => {
+          const simulation = new Simulation(...first);
           const lastSeen = new Map(first.map((id) => [id, 0]));
           let now = 0;
-          for (const [passed, registered] of looks) {
+          for (const [passed, registered] of passes) {
             now += passed;
-            const has = story.look(now, ...registered);
+            const has = simulation.runPass(now, ...registered);
             expect(new Set(has).size).toBe(has.length);
             for (const id of registered) {
               expect(has).toContain(id);

@@ -47,7 +47,7 @@ async function killAt(point: number, world: BalancerWorld, publish: string): Pro
 }
 
 it.each([
-  ['is made', undefined],
+  ['is created', undefined],
   ['is replaced for another port', '127.0.0.1:8081'],
   // The old container has to stop before the new one can start.
   ['is replaced for another address with the same port', '0.0.0.0:8080'],

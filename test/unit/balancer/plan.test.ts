@@ -108,7 +108,7 @@ describe('the plan for a balancer', () => {
 /**
  * Applies the commands to the slots as HAProxy would, and checks that no request could reach a half-configured server.
  */
-function obey(slots: readonly RunningSlot[], commands: readonly string[]): RunningSlot[] {
+function applyCommands(slots: readonly RunningSlot[], commands: readonly string[]): RunningSlot[] {
   const now = slots.map((slot) => ({ ...slot }));
   for (const line of commands) {
     const [, number, word = '', value = '', port = ''] =
@@ -142,18 +142,18 @@ describe('any plan', () => {
     fc.assert(
       fc.property(servers, servers, fc.integer({ min: 1, max: 12 }), (before, after, free) => {
         const start = found([...before, ...Array.from({ length: free }, () => null)]);
-        const made = planHaproxyChange(start, { servers: after, settings: SETTINGS });
-        expect(made.slots.flatMap((slot) => (slot ? [serverKey(slot)] : [])).sort()).toEqual(
+        const result = planHaproxyChange(start, { servers: after, settings: SETTINGS });
+        expect(result.slots.flatMap((slot) => (slot ? [serverKey(slot)] : [])).sort()).toEqual(
           after.map(serverKey).sort(),
         );
         for (const [index, slot] of start.slots.entries()) {
           if (slot.isUsed && after.some((one) => serverKey(one) === serverKey(slot)))
-            expect(serverKey(made.slots[index] as Server)).toBe(serverKey(slot));
+            expect(serverKey(result.slots[index] as Server)).toBe(serverKey(slot));
         }
-        const now = made.kind === 'reload' ? running(made.slots) : obey(start.slots, made.commands);
-        expect(slotsMatch(now, made.slots)).toBe(true);
+        const now = result.kind === 'reload' ? running(result.slots) : applyCommands(start.slots, result.commands);
+        expect(slotsMatch(now, result.slots)).toBe(true);
         const again = planHaproxyChange(
-          { slots: now, configuration: made.configuration },
+          { slots: now, configuration: result.configuration },
           { servers: after, settings: SETTINGS },
         );
         expect(again).toMatchObject({ kind: 'nothing', commands: [] });

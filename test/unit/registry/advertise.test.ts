@@ -22,17 +22,17 @@ const container = {
     { ...published(80, ['10.0.0.7', 53]), protocol: 'udp' },
   ],
 } as unknown as ContainerSummary;
-const place = (given: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
-  serviceAddress({ ...container, ...of }, { advertise: 'network', port: 80, ...given });
-const refusal = async (given: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
-  failureOf(Promise.resolve().then(() => place(given, of)));
+const addressFor = (options: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
+  serviceAddress({ ...container, ...of }, { advertise: 'network', port: 80, ...options });
+const rejection = async (options: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
+  failureOf(Promise.resolve().then(() => addressFor(options, of)));
 
 describe('the address on a network', () => {
   it('is taken from the only network, or from the selected one', async () => {
-    expect(place({ network: 'back' })).toEqual({ address: '172.19.0.5', port: 80 });
-    expect(place({}, { networks: container.networks.slice(0, 1) })).toEqual({ address: '172.18.0.5', port: 80 });
-    expect(await refusal({})).toMatchObject({ code: 'usage', suggestions: ['--network app', '--network back'] });
-    expect(await refusal({ network: 'none' })).toMatchObject({
+    expect(addressFor({ network: 'back' })).toEqual({ address: '172.19.0.5', port: 80 });
+    expect(addressFor({}, { networks: container.networks.slice(0, 1) })).toEqual({ address: '172.18.0.5', port: 80 });
+    expect(await rejection({})).toMatchObject({ code: 'usage', suggestions: ['--network app', '--network back'] });
+    expect(await rejection({ network: 'none' })).toMatchObject({
       code: 'conflict',
       message: 'Container "web-1" has no address on network "none"',
     });
@@ -40,7 +40,7 @@ describe('the address on a network', () => {
 
   it("does not exist on the host's network", async () => {
     const host = { networks: [{ name: 'host', id: 'h', address: '' }] };
-    expect(await refusal({}, host)).toMatchObject({
+    expect(await rejection({}, host)).toMatchObject({
       code: 'conflict',
       suggestions: ['--advertise host --host-address ADDRESS'],
     });
@@ -49,39 +49,48 @@ describe('the address on a network', () => {
 
 describe('the published address', () => {
   it('is one that other machines can reach', async () => {
-    expect(place({ advertise: 'published', port: 82 })).toEqual({ address: '10.0.0.7', port: 9082 });
-    expect(place({ advertise: 'published', port: 81, hostAddress: 'box' })).toEqual({ address: 'box', port: 8081 });
-    expect(await refusal({ advertise: 'published', port: 81 })).toMatchObject({ code: 'usage' });
-    expect(place({ advertise: 'published', port: 80, protocol: 'udp' })).toEqual({ address: '10.0.0.7', port: 53 });
-    expect(await refusal({ advertise: 'published', port: 90 })).toMatchObject({
+    expect(addressFor({ advertise: 'published', port: 82 })).toEqual({ address: '10.0.0.7', port: 9082 });
+    expect(addressFor({ advertise: 'published', port: 81, hostAddress: 'box' })).toEqual({
+      address: 'box',
+      port: 8081,
+    });
+    expect(await rejection({ advertise: 'published', port: 81 })).toMatchObject({ code: 'usage' });
+    expect(addressFor({ advertise: 'published', port: 80, protocol: 'udp' })).toEqual({
+      address: '10.0.0.7',
+      port: 53,
+    });
+    expect(await rejection({ advertise: 'published', port: 90 })).toMatchObject({
       code: 'conflict',
       details: { published: [80, 81, 82, 80] },
     });
   });
 
   it('is rejected on loopback, unless --host-address is passed', async () => {
-    expect(await refusal({ advertise: 'published' })).toMatchObject({
+    expect(await rejection({ advertise: 'published' })).toMatchObject({
       code: 'refused',
       details: { override: '--host-address' },
     });
-    expect(place({ advertise: 'published', hostAddress: '127.0.0.1' })).toEqual({ address: '127.0.0.1', port: 8080 });
+    expect(addressFor({ advertise: 'published', hostAddress: '127.0.0.1' })).toEqual({
+      address: '127.0.0.1',
+      port: 8080,
+    });
   });
 });
 
 it("--advertise host requires the host's address", async () => {
-  expect(place({ advertise: 'host', hostAddress: 'box' })).toEqual({ address: 'box', port: 80 });
-  expect(await refusal({ advertise: 'host' })).toMatchObject({ code: 'usage' });
+  expect(addressFor({ advertise: 'host', hostAddress: 'box' })).toEqual({ address: 'box', port: 80 });
+  expect(await rejection({ advertise: 'host' })).toMatchObject({ code: 'usage' });
 });
 
 it('in a swarm, the published port is registered instead of an address on a bridge', () => {
   const overlay = { name: 'app', id: 'n1', address: '172.18.0.5' };
   const bridge = { networks: [{ ...overlay, gateway: '172.18.0.1' }] };
-  const given = { swarmAddress: '10.0.0.2', port: 81 };
-  expect(place(given, bridge)).toEqual({ address: '10.0.0.2', port: 8081 });
+  const options = { swarmAddress: '10.0.0.2', port: 81 };
+  expect(addressFor(options, bridge)).toEqual({ address: '10.0.0.2', port: 8081 });
   for (const own of [
-    place(given, { networks: [overlay] }),
-    place({ ...given, network: 'app' }, bridge),
-    place({ ...given, port: 80 }, bridge),
+    addressFor(options, { networks: [overlay] }),
+    addressFor({ ...options, network: 'app' }, bridge),
+    addressFor({ ...options, port: 80 }, bridge),
   ])
     expect(own.address).toBe('172.18.0.5');
 });

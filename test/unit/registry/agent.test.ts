@@ -45,14 +45,14 @@ function start(rules: Partial<AgentRules> = {}) {
     sessions.push(session);
     return session;
   };
-  const tell = (entry: AgentLogEntry): void => void entries.push(entry);
-  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log: tell });
+  const log = (entry: AgentLogEntry): void => void entries.push(entry);
+  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log });
   end.catch(() => undefined);
   const agent = {
     entries,
     sessions,
     end,
-    told: (event: AgentLogEntry['event']) =>
+    messages: (event: AgentLogEntry['event']) =>
       entries.filter((entry) => entry.event === event).map(({ message }) => message),
     async stop() {
       stop.abort(new ZkdError('terminated', 'stop'));
@@ -81,7 +81,7 @@ function registered(): string[] {
     })
     .sort();
 }
-const shows = (...wanted: string[]) => expect.poll(registered, WAIT).toEqual(wanted);
+const expectRecords = (...expected: string[]) => expect.poll(registered, WAIT).toEqual(expected);
 const settled = () => new Promise((resolve) => setTimeout(resolve, 50));
 const writes = (): string[] =>
   server.requests
@@ -95,11 +95,11 @@ describe('an agent', () => {
     await run('silent', { labels: {} });
     await run('member', { labels: { 'zkd.schema': '1', 'zkd.service': 'member' } });
     const agent = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await run('api', { labels: { SERVICE_NAME: 'api' } });
-    await shows('api/api IP:80', 'web/web-1 IP:80');
-    expect(agent.told('leading')).toEqual(['Registering the containers of fake-host below /docker']);
-    expect(agent.told('registered')).toHaveLength(2);
+    await expectRecords('api/api IP:80', 'web/web-1 IP:80');
+    expect(agent.messages('leading')).toEqual(['Registering the containers of fake-host below /docker']);
+    expect(agent.messages('registered')).toHaveLength(2);
     const id = engine.container('web-1').id;
     expect(server.tree.stat(`/docker/web/${id.slice(0, 12)}-80`)?.ephemeralOwner).toBe(agent.sessions[0]?.id);
   });
@@ -108,30 +108,30 @@ describe('an agent', () => {
     const id = await run('web-1');
     const odd = await run('odd-1', { image: 'odd:1' });
     start();
-    await shows('web/odd-1 IP:80', 'web/web-1 IP:80');
+    await expectRecords('web/odd-1 IP:80', 'web/web-1 IP:80');
     await engine.killContainer(id, 'USR1');
     await engine.killContainer(odd, 'WINCH');
     await settled();
     expect(registered()).toEqual(['web/odd-1 IP:80', 'web/web-1 IP:80']);
     // The container gets its stop signal, but keeps running for now.
     engine.emitEvent(id, 'kill', { signal: '15' });
-    await shows('web/odd-1 IP:80');
+    await expectRecords('web/odd-1 IP:80');
     expect(engine.container(id).state).toBe('running');
     await engine.stopContainer(id, { timeoutMs: 10 });
     await engine.killContainer(odd, 'QUIT');
-    await shows();
+    await expectRecords();
     await engine.startContainer(id);
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await engine.removeContainer(id, { force: true });
-    await shows();
+    await expectRecords();
   });
 
   it('removes a record when its container has exited, because podman reports no stop signal', async () => {
     const id = await run('web-1');
     start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     engine.exit(id, 143);
-    await shows();
+    await expectRecords();
   });
 
   it('requires a successful health check, unless a label disables that', async () => {
@@ -140,116 +140,116 @@ describe('an agent', () => {
     engine.setHealth(one, 'starting');
     engine.setHealth(other, 'unhealthy');
     start();
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
     engine.setHealth(one, 'healthy');
-    await shows('web/web-1 IP:80', 'web/web-2 IP:80');
+    await expectRecords('web/web-1 IP:80', 'web/web-2 IP:80');
     engine.setHealth(one, 'unhealthy');
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
   });
 
   it('follows pauses, renames and network changes', async () => {
     const id = await run('web-1', { labels: { ...WEB, 'zkd.network': 'back' } });
     const agent = start();
     await expect
-      .poll(() => agent.told('problem'), WAIT)
+      .poll(() => agent.messages('problem'), WAIT)
       .toEqual(['web-1: Container "web-1" has no address on network "back"']);
     await engine.connectNetwork('back', id);
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await engine.pauseContainer(id);
-    await shows();
+    await expectRecords();
     await engine.unpauseContainer(id);
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await engine.renameContainer(id, 'web-one');
-    await shows('web/web-one IP:80');
+    await expectRecords('web/web-one IP:80');
     await engine.disconnectNetwork('back', id);
-    await shows();
+    await expectRecords();
   });
 
   it('finds changes without an event at a resync, and writes nothing if nothing has changed', async () => {
     const id = await run('web-1');
     const agent = start({ resyncMs: 20 });
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     const before = writes().length;
     await new Promise((resolve) => setTimeout(resolve, 150));
     expect(writes().slice(before)).toEqual([]);
     // Change the state without an event.
     engine.container(id).health = 'unhealthy';
-    await shows();
+    await expectRecords();
     engine.container(id).health = 'healthy';
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     server.remove(`/docker/web/${id.slice(0, 12)}-80`);
-    await shows('web/web-1 IP:80');
-    expect(agent.told('problem')).toEqual([]);
+    await expectRecords('web/web-1 IP:80');
+    expect(agent.messages('problem')).toEqual([]);
   });
 
   it('registers again in a new session after the old one has expired', async () => {
     await run('web-1');
     const agent = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     const [first] = agent.sessions;
     if (first) server.expire(first);
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     expect(agent.sessions).toHaveLength(2);
-    expect(agent.told('session')).toHaveLength(1);
+    expect(agent.messages('session')).toHaveLength(1);
     await run('web-2');
-    await shows('web/web-1 IP:80', 'web/web-2 IP:80');
+    await expectRecords('web/web-1 IP:80', 'web/web-2 IP:80');
   });
 
   it('waits while ZooKeeper is unavailable, and reports that once', async () => {
     const id = await run('web-1');
     const agent = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     server.unreachable = 'nobody there';
     const [first] = agent.sessions;
     if (first) server.expire(first);
-    await expect.poll(() => agent.told('connection'), WAIT).toEqual(['nobody there; trying again']);
+    await expect.poll(() => agent.messages('connection'), WAIT).toEqual(['nobody there; trying again']);
     await engine.killContainer(id, 'KILL');
     await run('web-2');
     server.unreachable = undefined;
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
   });
 
   it('retries a request that ZooKeeper did not respond to', async () => {
     const agent = start();
-    await expect.poll(() => agent.told('leading'), WAIT).toHaveLength(1);
+    await expect.poll(() => agent.messages('leading'), WAIT).toHaveLength(1);
     server.failNext('create', 'connection-lost', { path: '/docker' });
     await run('web-1');
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
   });
 
   it('removes the record of a container that was removed during a ZooKeeper outage, and reports the outage', async () => {
     const one = await run('web-1');
     const other = await run('web-2');
     const agent = start();
-    await shows('web/web-1 IP:80', 'web/web-2 IP:80');
+    await expectRecords('web/web-1 IP:80', 'web/web-2 IP:80');
     server.failNext('delete', 'connection-lost');
     await engine.removeContainer(one, { force: true });
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
     // The request is applied, but the response is lost.
     server.failNext('delete', 'connection-lost', { applied: true });
     await engine.removeContainer(other, { force: true });
-    await shows();
-    await expect.poll(() => agent.told('deregistered'), WAIT).toHaveLength(2);
-    await expect.poll(() => agent.told('connection').at(-1), WAIT).toBe('ZooKeeper is responding again');
-    expect(agent.told('connection')[0]).toContain('trying again');
+    await expectRecords();
+    await expect.poll(() => agent.messages('deregistered'), WAIT).toHaveLength(2);
+    await expect.poll(() => agent.messages('connection').at(-1), WAIT).toBe('ZooKeeper is responding again');
+    expect(agent.messages('connection')[0]).toContain('trying again');
   });
 
   it('subscribes again when the event stream breaks, and finds the changes that it missed', async () => {
     const ended = await run('web-1');
     const removed = await run('web-0');
     const agent = start();
-    await shows('web/web-0 IP:80', 'web/web-1 IP:80');
+    await expectRecords('web/web-0 IP:80', 'web/web-1 IP:80');
     engine.failNext('listContainers', new ZkdError('engine-unavailable', 'the engine is away'));
     engine.container(ended).state = 'exited';
     engine.breakEvents();
     await engine.removeContainer(removed, { force: true });
-    await shows();
-    expect(agent.told('engine')).toEqual([
+    await expectRecords();
+    expect(agent.messages('engine')).toEqual([
       expect.stringContaining('the records are left unchanged') as string,
       'The engine is responding again',
     ]);
     await run('web-2');
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
   });
 
   it('takes over the records of a killed agent, and removes the obsolete ones', async () => {
@@ -282,8 +282,8 @@ describe('an agent', () => {
     await leave('gone', 'a'.repeat(64), 'FAKE:ENGINE');
     await leave('elsewhere', 'b'.repeat(64), 'OTHER:ENGINE');
     const agent = start();
-    await shows('web/elsewhere IP:80', 'web/web-1 IP:80');
-    expect(agent.told('deregistered')).toEqual([`web/${'a'.repeat(12)}-80: gone`]);
+    await expectRecords('web/elsewhere IP:80', 'web/web-1 IP:80');
+    expect(agent.messages('deregistered')).toEqual([`web/${'a'.repeat(12)}-80: gone`]);
     // The killed agent's session finally expires, which must not remove the new record.
     server.expire(dead);
     expect(registered()).toEqual(['web/web-1 IP:80']);
@@ -293,25 +293,25 @@ describe('an agent', () => {
   it('stands by while another agent is the leader, and then takes over', async () => {
     await run('web-1');
     const one = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     const other = start();
-    await expect.poll(() => other.told('standing-by'), WAIT).toHaveLength(1);
-    expect(other.told('standing-by')[0]).toMatch(/another agent.*process \d+ on /i);
+    await expect.poll(() => other.messages('standing-by'), WAIT).toHaveLength(1);
+    expect(other.messages('standing-by')[0]).toMatch(/another agent.*process \d+ on /i);
     await one.stop();
-    expect(one.told('stopped')).toEqual(['Stopped; records removed: 1']);
-    await expect.poll(() => other.told('registered'), WAIT).toHaveLength(1);
-    await shows('web/web-1 IP:80');
+    expect(one.messages('stopped')).toEqual(['Stopped; records removed: 1']);
+    await expect.poll(() => other.messages('registered'), WAIT).toHaveLength(1);
+    await expectRecords('web/web-1 IP:80');
   });
 
   it('leaves the records to the next agent with --on-exit keep', async () => {
     await run('web-1');
     const one = start({ onExit: 'keep' });
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await one.stop();
     expect(registered()).toEqual(['web/web-1 IP:80']);
     const next = start();
-    await expect.poll(() => next.told('registered'), WAIT).toHaveLength(1);
-    expect(next.told('standing-by')).toEqual([]);
+    await expect.poll(() => next.messages('registered'), WAIT).toHaveLength(1);
+    expect(next.messages('standing-by')).toEqual([]);
     const [first] = one.sessions;
     if (first) server.expire(first);
     await settled();
@@ -321,9 +321,9 @@ describe('an agent', () => {
   it('warns if a label selects a payload that other clients cannot read', async () => {
     const id = await run('web-1', { labels: { ...WEB, 'zkd.payload': 'spring' } });
     const agent = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await expect
-      .poll(() => agent.told('problem'), WAIT)
+      .poll(() => agent.messages('problem'), WAIT)
       .toEqual([
         'web-1: Curator clients without Spring Cloud cannot read the records of "web", because they have the Spring payload',
       ]);
@@ -334,13 +334,13 @@ describe('an agent', () => {
     const labels = { ...WEB, 'zkd.id': 'one' };
     const first = await run('web-1', { labels });
     const agent = start();
-    await shows('web/web-1 IP:80');
+    await expectRecords('web/web-1 IP:80');
     await run('web-2', { labels });
     await expect
-      .poll(() => agent.told('problem'), WAIT)
+      .poll(() => agent.messages('problem'), WAIT)
       .toEqual(['web-2: Another instance is registered as "/docker/web/one"']);
     await engine.killContainer(first, 'KILL');
-    await shows('web/web-2 IP:80');
+    await expectRecords('web/web-2 IP:80');
   });
 
   it('does not change the records of other programs', async () => {
@@ -350,8 +350,8 @@ describe('an agent', () => {
     });
     await run('web-1', { labels: { ...WEB, 'zkd.id': 'one' } });
     const agent = start();
-    await expect.poll(() => agent.told('problem'), WAIT).toHaveLength(1);
-    await shows('web/? -:-', 'web/? 1.2.3.4:1');
+    await expect.poll(() => agent.messages('problem'), WAIT).toHaveLength(1);
+    await expectRecords('web/? -:-', 'web/? 1.2.3.4:1');
   });
 });
 

@@ -29,14 +29,14 @@ const RULES: RegistrationRules = {
 };
 const identity = { id: 'ENGINE', name: 'host-1' };
 
-function wanted(
-  given: Partial<ContainerDetails>,
+function desired(
+  overrides: Partial<ContainerDetails>,
   rules: Partial<RegistrationRules> = {},
   ...others: Partial<ContainerDetails>[]
 ) {
   const known = others.map((other) => ({ ...container, ...other }));
   const { records, problems } = desiredRecords(
-    { ...container, ...given },
+    { ...container, ...overrides },
     { ...RULES, ...rules },
     { identity, find: (id) => known.find((one) => one.id === id) },
   );
@@ -45,56 +45,56 @@ function wanted(
 
 describe('the desired records of a container', () => {
   it('contain the address at which it can be reached', () => {
-    expect(wanted({})).toEqual({ at: ['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80'], problems: [] });
+    expect(desired({})).toEqual({ at: ['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80'], problems: [] });
     const exposedPorts = [port(80, ['10.0.0.5', 8080])];
-    expect(wanted({ exposedPorts }, { advertise: 'published' }).at).toEqual([
+    expect(desired({ exposedPorts }, { advertise: 'published' }).at).toEqual([
       '/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080',
     ]);
-    expect(wanted({}, { advertise: 'host', hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
-    expect(wanted({ labels: { ...container.labels, 'zkd.id': 'a/b' } }).at).toEqual([
+    expect(desired({}, { advertise: 'host', hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
+    expect(desired({ labels: { ...container.labels, 'zkd.id': 'a/b' } }).at).toEqual([
       '/docker/web/a%2Fb 172.18.0.5:80',
     ]);
   });
 
   it('are empty while it is not running or not healthy', () => {
-    for (const given of [
+    for (const overrides of [
       { state: 'paused' },
       { state: 'exited' },
       { health: 'starting' },
       { health: 'unhealthy' },
     ] as const)
-      expect(wanted(given)).toEqual({ at: [], problems: [] });
-    expect(wanted({ health: 'healthy' }).at).toHaveLength(1);
-    expect(wanted({ health: 'starting', labels: { ...container.labels, 'zkd.health': 'ignore' } }).at).toHaveLength(1);
+      expect(desired(overrides)).toEqual({ at: [], problems: [] });
+    expect(desired({ health: 'healthy' }).at).toHaveLength(1);
+    expect(desired({ health: 'starting', labels: { ...container.labels, 'zkd.health': 'ignore' } }).at).toHaveLength(1);
   });
 
   it('are empty if it has no reachable address, with the reason', () => {
     const networks = [...container.networks, { name: 'back', id: 'm', address: '172.19.0.5' }];
-    expect(wanted({ networks })).toEqual({
+    expect(desired({ networks })).toEqual({
       at: [],
       problems: [expect.stringContaining('is on several networks') as string],
     });
-    expect(wanted({ networks }, { network: 'back' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.19.0.5:80']);
-    expect(wanted({ networks, labels: { ...container.labels, 'zkd.network': 'app' } }, { network: 'back' }).at).toEqual(
-      ['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80'],
-    );
-    expect(wanted({ networks: [{ name: 'none', id: 'x', address: '' }], networkMode: 'none' }).problems).toEqual([
+    expect(desired({ networks }, { network: 'back' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.19.0.5:80']);
+    expect(
+      desired({ networks, labels: { ...container.labels, 'zkd.network': 'app' } }, { network: 'back' }).at,
+    ).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80']);
+    expect(desired({ networks: [{ name: 'none', id: 'x', address: '' }], networkMode: 'none' }).problems).toEqual([
       expect.stringContaining('has no network address of its own') as string,
     ]);
     const exposedPorts = [port(80, ['127.0.0.1', 8080])];
-    expect(wanted({ exposedPorts }, { advertise: 'published' })).toEqual({
+    expect(desired({ exposedPorts }, { advertise: 'published' })).toEqual({
       at: [],
       problems: [expect.stringContaining('127.0.0.1 only') as string],
     });
-    expect(wanted({ exposedPorts }, { advertise: 'published', hostAddress: '127.0.0.1' }).at).toHaveLength(1);
+    expect(desired({ exposedPorts }, { advertise: 'published', hostAddress: '127.0.0.1' }).at).toHaveLength(1);
   });
 
   it("contain the host's address if it is on the host's network", () => {
     const host = { networkMode: 'host', networks: [{ name: 'host', id: 'h', address: '' }] };
-    expect(wanted(host).problems).toEqual([expect.stringContaining('--host-address') as string]);
+    expect(desired(host).problems).toEqual([expect.stringContaining('--host-address') as string]);
     for (const advertise of ['network', 'published', 'host'] as const)
-      expect(wanted(host, { advertise, hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
-    expect(wanted({ ...host, declaredPorts: [] }, { hostAddress: 'box' }).problems).toEqual([
+      expect(desired(host, { advertise, hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
+    expect(desired({ ...host, declaredPorts: [] }, { hostAddress: 'box' }).problems).toEqual([
       expect.stringContaining('no exposed port') as string,
     ]);
   });
@@ -106,9 +106,11 @@ describe('the desired records of a container', () => {
       exposedPorts: [port(80, ['10.0.0.5', 8080]), port(443, ['10.0.0.5', 8443])],
     };
     const guest = { networkMode: `container:${holder.id}`, networks: [] };
-    expect(wanted(guest, {}, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.18.0.9:80']);
-    expect(wanted(guest, { advertise: 'published' }, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080']);
-    expect(wanted(guest, {}).problems).toHaveLength(1);
+    expect(desired(guest, {}, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.18.0.9:80']);
+    expect(desired(guest, { advertise: 'published' }, holder).at).toEqual([
+      '/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080',
+    ]);
+    expect(desired(guest, {}).problems).toHaveLength(1);
   });
 
   it('include one record for each eligible port', () => {
@@ -117,7 +119,7 @@ describe('the desired records of a container', () => {
       port(81, ['10.0.0.5', 8081]),
       { ...port(80, ['10.0.0.5', 8053]), protocol: 'udp' as const },
     ];
-    expect(wanted({ labels: {}, exposedPorts }, { advertise: 'published' }).at).toEqual([
+    expect(desired({ labels: {}, exposedPorts }, { advertise: 'published' }).at).toEqual([
       '/docker/web-80/aaaaaaaaaaaa-80 10.0.0.5:8080',
       '/docker/web-80/aaaaaaaaaaaa-80-udp 10.0.0.5:8053',
       '/docker/web-81/aaaaaaaaaaaa-81 10.0.0.5:8081',

@@ -37,7 +37,7 @@ function following(query: { root: string; service?: string }) {
       stop.abort(new ZkdError('interrupted', 'stop'));
       await expect(end).rejects.toThrow('stop');
     },
-    shows: (...wanted: string[]) => expect.poll(() => views.at(-1), { timeout: 2000, interval: 5 }).toEqual(wanted),
+    shows: (...expected: string[]) => expect.poll(() => views.at(-1), { timeout: 2000, interval: 5 }).toEqual(expected),
   };
 }
 

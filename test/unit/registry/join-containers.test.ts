@@ -68,7 +68,7 @@ describe('a registered instance', () => {
 
   it.each([
     ['is gone', viewOf(), null],
-    ['has ended', viewOf({ state: 'exited' }), { state: 'exited' }],
+    ['has exited', viewOf({ state: 'exited' }), { state: 'exited' }],
     ['is paused', viewOf({ state: 'paused' }), { state: 'paused' }],
   ])('is stale if its container %s', (_, view, known) => {
     const found = joined(own(), view);

@@ -11,14 +11,14 @@ const published = (port: number, protocol: ExposedPort['protocol'] = 'tcp'): Exp
 const exposed = (port: number): ExposedPort => ({ port, protocol: 'tcp', bindings: [] });
 
 function read(container: Partial<LabelledContainer>, rules: Partial<LabelRules> = {}) {
-  const whole = {
+  const complete = {
     image: 'registry.example:5000/team/web:1.2',
     labels: {},
     env: {},
     exposedPorts: [published(80)],
     ...container,
   };
-  return servicesOf(whole, { ...RULES, ...rules });
+  return servicesOf(complete, { ...RULES, ...rules });
 }
 const names = (...args: Parameters<typeof read>): string[] =>
   read(...args).services.map(({ service, port }) => `${service} ${port}`);

@@ -20,7 +20,7 @@ const request = (given: Partial<RunRequest> = {}): RunRequest => ({
 });
 
 /** Returns the container that the engine would list for a request. */
-function made(name: string, state: ContainerState, of: RunRequest = request()): ContainerSummary {
+function existingContainer(name: string, state: ContainerState, of: RunRequest = request()): ContainerSummary {
   const { labels = {}, image } = appContainer(of, name);
   const rest = {
     imageId: 'sha256:1',
@@ -60,18 +60,18 @@ describe('the plan', () => {
     ['created', 'started'],
     ['dead', 'started'],
   ] as const)('for a container that is %s has the action %s', (state, action) => {
-    expect(planned(request(), made('web-1', state))).toBe(`web-1 ${action} (id-web-1)`);
+    expect(planned(request(), existingContainer('web-1', state))).toBe(`web-1 ${action} (id-web-1)`);
   });
 
   it('creates each missing replica', () => {
-    expect(planned(request({ replicas: 3 }), made('web-2', 'running'))).toBe(
+    expect(planned(request({ replicas: 3 }), existingContainer('web-2', 'running'))).toBe(
       'web-1 created, web-2 kept (id-web-2), web-3 created',
     );
   });
 
   it('finds surplus replicas by their number, and does not mistake other containers for them', () => {
     const others = ['web-2', 'web-3', 'web-x', 'web-2-1', 'web', 'other-2', 'xweb-2'].map((name) =>
-      made(name, 'running'),
+      existingContainer(name, 'running'),
     );
     expect(planRun(request({ replicas: 2 }), others).surplus).toEqual(['web-3']);
   });
@@ -79,13 +79,16 @@ describe('the plan', () => {
   it('finds containers with an outdated connection string', () => {
     const before = request({ connect: 'zkd-zk-1:2999' });
     expect(
-      planRun(request({ replicas: 2 }), [made('web-1', 'running', before), made('web-2', 'running')]).outdated,
+      planRun(request({ replicas: 2 }), [
+        existingContainer('web-1', 'running', before),
+        existingContainer('web-2', 'running'),
+      ]).outdated,
     ).toEqual(['web-1']);
   });
 
   it('is rejected with an error that names every conflicting container', () => {
-    const stranger = { ...made('web-2', 'running'), labels: {} };
-    const different = made('web-3', 'exited', request({ tags: ['x'] }));
+    const stranger = { ...existingContainer('web-2', 'running'), labels: {} };
+    const different = existingContainer('web-3', 'exited', request({ tags: ['x'] }));
     expect(nameConflictError(findConflicts(request({ replicas: 3 }), [stranger, different])).message).toBe(
       'Container "web-2" was not created by zkd containers run\nContainer "web-3" was created with different settings: --tag',
     );
