@@ -38,8 +38,9 @@ const examples = [...(await loadCommands())]
   );
 
 it.each(examples)('%s: %s', async (id, text) => {
-  const typed = /<%= config\.bin %> ([^|)">]*)/.exec(text)?.[1]?.trim().split(/\s+/).slice(id.split(':').length) ?? [];
-  const argv = typed.map((word) =>
+  const commandLine =
+    /<%= config\.bin %> ([^|)">]*)/.exec(text)?.[1]?.trim().split(/\s+/).slice(id.split(':').length) ?? [];
+  const argv = commandLine.map((word) =>
     ['zkd.yaml', 'zk-logs', 'zk.tar.gz', 'backups'].includes(word)
       ? join(folder, word)
       : word.replace(/^make$/, 'true'),

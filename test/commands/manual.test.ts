@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { flagsOf, loadCommands } from '../support/commands.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const MOST_CHARACTERS = 120;
+const MAX_LINE_LENGTH = 120;
 const inDocs = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) => `docs/${file}`);
 const pages = ['README.md', 'CONTRIBUTING.md', ...inDocs.filter((file) => file.endsWith('.md'))];
 const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
@@ -63,6 +63,6 @@ describe.each(pages)('%s', (page) => {
     const prose = withoutCode(text)
       .split('\n')
       .filter((line) => !line.startsWith('|'));
-    expect(prose.filter((line) => line.length > MOST_CHARACTERS)).toEqual([]);
+    expect(prose.filter((line) => line.length > MAX_LINE_LENGTH)).toEqual([]);
   });
 });

@@ -8,7 +8,7 @@ import { CONNECT } from '../support/worlds/znode-world.js';
 
 useFakeHostPorts();
 
-const SAYS = 'was written by a newer zkd; upgrade zkd to use it';
+const MESSAGE = 'was written by a newer zkd; upgrade zkd to use it';
 
 describe('a balancer of a newer zkd', () => {
   let world: BalancerWorld;
@@ -27,7 +27,7 @@ describe('a balancer of a newer zkd', () => {
     const { exitCode, document } = await world.json(id, argv);
     expect(exitCode).toBe(12);
     expect(document['error']).toMatchObject({
-      message: `Balancer "zkd-lb-web" ${SAYS}`,
+      message: `Balancer "zkd-lb-web" ${MESSAGE}`,
       details: { version: '2', known: '1' },
     });
     expect(world.container().id).toBe(container);
@@ -38,7 +38,7 @@ describe('a balancer of a newer zkd', () => {
     await world.run('up', ['api']);
     const { stdout, stderr, exitCode } = await world.run('ls', ['--output', 'name']);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zkd-lb-api\n', exitCode: 0 });
-    expect(stderr).toContain(`Balancer "zkd-lb-web" ${SAYS}`);
+    expect(stderr).toContain(`Balancer "zkd-lb-web" ${MESSAGE}`);
   });
 });
 
@@ -72,7 +72,7 @@ describe('records of a newer zkd', () => {
       options,
     );
     expect(exitCode).toBe(9);
-    expect(stderr).toContain(`The record of target "web-1:/app.env" ${SAYS}`);
+    expect(stderr).toContain(`The record of target "web-1:/app.env" ${MESSAGE}`);
   });
 
   it('are reported by containers ls, and their instances stay in use', async () => {
@@ -85,7 +85,7 @@ describe('records of a newer zkd', () => {
     const outside = { ...world, zooKeeper: createWorld().zooKeeper };
     const { exitCode, stderr } = await runCommand('containers:ls', [], outside, options);
     expect(exitCode).toBe(0);
-    expect(stderr).toContain(`Field "zkd" of "${path}" ${SAYS}`);
+    expect(stderr).toContain(`Field "zkd" of "${path}" ${MESSAGE}`);
     expect((await runJson('containers:resolve', ['web'], outside, options)).document).toMatchObject({
       service: 'web',
       id: 'web-1',
@@ -106,7 +106,7 @@ describe('a container of a newer containers run', () => {
     const { exitCode, document } = await runJson('containers:run', argv, world);
     expect(exitCode).toBe(12);
     expect(document['error']).toMatchObject({
-      message: `Label zkd.run of container "web-1" ${SAYS}`,
+      message: `Label zkd.run of container "web-1" ${MESSAGE}`,
       details: { unknown: ['--gpus'] },
     });
     expect(JSON.stringify(document)).not.toContain('docker rm');

@@ -26,7 +26,7 @@ useFakeHostPorts();
 
 describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
   /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
-  async function runBeside(words: Record<string, string>): Promise<string[]> {
+  async function runAnother(words: Record<string, string>): Promise<string[]> {
     const world = createWorld();
     const all = { ...(await ownerWords(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
     await recreateEnsemble(world.engine, readSample('v3/abandoned-run.json', all));
@@ -35,7 +35,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
   }
 
   it('is removed by the next run once its owner has exited', async () => {
-    expect(await runBeside({})).toEqual([]);
+    expect(await runAnother({})).toEqual([]);
   });
 
   it('is kept while its owner runs', async () => {
@@ -43,7 +43,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
     const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
     const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
     const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
-    expect(await runBeside({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
+    expect(await runAnother({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
   });
 });
 

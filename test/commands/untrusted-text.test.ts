@@ -62,7 +62,7 @@ type Files = [string, string, string, string];
 const nodeNameOf = (text: string): string => text.replaceAll(/[\p{Cc}/]/gu, '');
 
 /** Creates every kind of resource, with this text wherever anybody may write. */
-async function createForeignWorld(text: string): Promise<LockWorld> {
+async function createUntrustedWorld(text: string): Promise<LockWorld> {
   const world = await createLockWorld();
   const { engine, znodes } = world;
   const data = Buffer.from(text);
@@ -227,8 +227,8 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
 /** Matches zkd's own colour codes, which have one number each. */
 const OWN_COLOUR = new RegExp(`${String.fromCharCode(27)}\\[\\d{1,2}m`, 'g');
 
-function expectHarmless(said: string, where: string): void {
-  const lines = said.replace(OWN_COLOUR, '').split('\n');
+function expectHarmless(printed: string, where: string): void {
+  const lines = printed.replace(OWN_COLOUR, '').split('\n');
   expect(
     lines.filter((line) => !isOneLine(line) || line.startsWith(FORGED)),
     where,
@@ -239,7 +239,7 @@ it('every command escapes the text that others have written', { timeout: 60_000 
   // The web UI needs a socket and a browser, so test/e2e/ui.test.ts covers it.
   const all = [...(await loadCommands()).keys()].filter((id) => id !== 'ui').sort();
   const check = async (text: string): Promise<void> => {
-    const world = await createForeignWorld(text);
+    const world = await createUntrustedWorld(text);
     const scenarios = await scenariosOf(text, world);
     expect(Object.keys(scenarios).sort(), 'the commands that are looked at').toEqual(all);
     for (const [id, { argv, changes, file }] of Object.entries(scenarios)) {

@@ -95,8 +95,8 @@ describe.each(SHELLS)('%s', (name) => {
   });
 
   it('is silent without an engine', async () => {
-    const typed = 'zkd cluster status -H unix:///nowhere/docker.sock ';
-    expect(await shell.completed(typed)).toBe(typed);
+    const input = 'zkd cluster status -H unix:///nowhere/docker.sock ';
+    expect(await shell.completed(input)).toBe(input);
     expect(shell.screen).not.toMatch(/error|not found/i);
   });
 

@@ -23,7 +23,7 @@ it.each(ids)('the examples of %s work as written', async (id) => {
   const examples = id === 'cluster:backup' ? examplesOf(id).slice(0, 1) : examplesOf(id);
   for (const example of examples) {
     const line = withNames(example, () => name);
-    const { exitCode, said } = await typing.type(line);
-    expect(exitCode, `${line}\n${said}`).toBe(0);
+    const { exitCode, said: outputs } = await typing.type(line);
+    expect(exitCode, `${line}\n${outputs}`).toBe(0);
   }
 });

@@ -15,14 +15,14 @@ useQuickTime();
 const ADDRESS = { host: '127.0.0.1', port: 2181 };
 
 /** Responds to each four-letter word after the delay that is set when it is sent. */
-function delayed(ask: ServerProbe, delayMs: () => number): ServerProbe {
-  const askWord: FourLetterProbe = async (address, word, options) => {
+function delayed(serverProbe: ServerProbe, delayMs: () => number): ServerProbe {
+  const sendWord: FourLetterProbe = async (address, word, options) => {
     const neededMs = delayMs();
     await sleep(Math.min(neededMs, options.timeoutMs), undefined, { signal: options.signal });
-    if (neededMs <= options.timeoutMs) return ask(address, word, options);
+    if (neededMs <= options.timeoutMs) return serverProbe(address, word, options);
     throw new ZkdError('zookeeper-unavailable', 'no answer', { details: { reason: 'silent' } });
   };
-  return Object.assign(askWord, { roundTrip: ask.roundTrip });
+  return Object.assign(sendWord, { roundTrip: serverProbe.roundTrip });
 }
 
 async function createEnsemble() {
@@ -62,10 +62,10 @@ describe('a member that needs 6 s to respond', () => {
 describe('a probe with a limit of five minutes', () => {
   /** Returns a function that measures a probe on the simulated clock, in seconds. */
   async function createProbe(delayMs: () => number): Promise<(timeoutMs?: number) => Promise<number>> {
-    const ask = withRaisedLimit(delayed((await createEnsemble()).zooKeeper.probe, delayMs), 300_000);
+    const serverProbe = withRaisedLimit(delayed((await createEnsemble()).zooKeeper.probe, delayMs), 300_000);
     return async (timeoutMs = 2000) => {
       const startedAt = performance.now();
-      await ask(ADDRESS, 'srvr', { timeoutMs }).catch(() => undefined);
+      await serverProbe(ADDRESS, 'srvr', { timeoutMs }).catch(() => undefined);
       return Math.round((performance.now() - startedAt) / 1000);
     };
   }

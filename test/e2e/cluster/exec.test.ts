@@ -108,13 +108,13 @@ describe('its streams', () => {
     await expect.poll(() => inside('cat /dev/zero')).toBe(1);
     // Write until zkd stops reading. If it read without a limit, it would have to buffer everything.
     let taken = 0;
-    let looksInVain = 0;
+    let idlePolls = 0;
     const isStill = async (): Promise<boolean> => {
       expect(await read('status', /^VmRSS:\s+(\d+)/m)).toBeLessThan(300_000);
       const before = taken;
       taken = await read('io', /^rchar: (\d+)/m);
-      looksInVain = taken === before ? looksInVain + 1 : 0;
-      return looksInVain === 10;
+      idlePolls = taken === before ? idlePolls + 1 : 0;
+      return idlePolls === 10;
     };
     await expect.poll(isStill, { timeout: 60_000, interval: 50 }).toBe(true);
     child.kill('SIGTERM');

@@ -38,10 +38,10 @@ async function everythingOf(name: string): Promise<unknown[]> {
     ids('volume', 'ls', '--quiet'),
     ids('network', 'ls', '--no-trunc', '--quiet'),
   ]);
-  const told = JSON.parse(await docker('inspect', ...containers, ...volumes, ...networks)) as {
+  const descriptions = JSON.parse(await docker('inspect', ...containers, ...volumes, ...networks)) as {
     Mounts?: { Destination: string }[];
   }[];
-  return told.map(({ Mounts: mounts, ...rest }) => ({
+  return descriptions.map(({ Mounts: mounts, ...rest }) => ({
     ...rest,
     mounts: mounts?.toSorted((a, b) => a.Destination.localeCompare(b.Destination)),
   }));

@@ -24,11 +24,11 @@ describe('the attachment of a command', () => {
     fakePorts(new Error('no engine'), { tty }).ports as Required<ReturnType<typeof fakePorts>['ports']>;
 
   it('has a terminal if stdin and stdout are terminals, and input if stdin is not one', () => {
-    const asked = { tty: undefined, input: false };
-    expect(chooseAttachment(asked, streams(true))).toEqual({ isTerminal: true, hasInput: true });
-    expect(chooseAttachment(asked, streams(false))).toEqual({ isTerminal: false, hasInput: true });
+    const requested = { tty: undefined, input: false };
+    expect(chooseAttachment(requested, streams(true))).toEqual({ isTerminal: true, hasInput: true });
+    expect(chooseAttachment(requested, streams(false))).toEqual({ isTerminal: false, hasInput: true });
     const piped = { ...streams(true), stdout: streams(false).stdout };
-    expect(chooseAttachment(asked, piped)).toEqual({ isTerminal: false, hasInput: false });
-    expect(chooseAttachment({ ...asked, input: true }, piped)).toEqual({ isTerminal: false, hasInput: true });
+    expect(chooseAttachment(requested, piped)).toEqual({ isTerminal: false, hasInput: false });
+    expect(chooseAttachment({ ...requested, input: true }, piped)).toEqual({ isTerminal: false, hasInput: true });
   });
 });

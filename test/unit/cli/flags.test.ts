@@ -12,8 +12,8 @@ const CONSENTS = ['rebuild', 'yes', 'force', 'volumes', 'prune', 'accept-data-lo
 function argvOf(example: string): string[] {
   // Quoted text may be another command. In a pipeline, only the last command is checked.
   const bare = example.replace(/'[^']*'/g, 'quoted');
-  const typed = [...bare.matchAll(/(?:^|[$<]\(|\| |^\w+=\S+ )<%= config\.bin %> ([^|)">]*)/g)].at(-1)?.[1] ?? '';
-  return (typed.split(' -- ')[0] ?? '').trim().split(/\s+/);
+  const commandLine = [...bare.matchAll(/(?:^|[$<]\(|\| |^\w+=\S+ )<%= config\.bin %> ([^|)">]*)/g)].at(-1)?.[1] ?? '';
+  return (commandLine.split(' -- ')[0] ?? '').trim().split(/\s+/);
 }
 
 const examplesOf = (command: CommandClass): { command: string; description: string }[] =>

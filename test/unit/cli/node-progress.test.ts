@@ -2,16 +2,16 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { trackNodes } from '../../../src/cli/terminal/node-progress.js';
 import { SILENT_PROGRESS, type Progress } from '../../../src/cli/terminal/progress.js';
 
-let said: string[];
+let printed: string[];
 let progress: Progress;
 beforeEach(() => {
   vi.useFakeTimers();
-  said = [];
+  printed = [];
   progress = {
     ...SILENT_PROGRESS,
-    start: (step) => said.push(`start ${step}`),
-    update: (_, note) => said.push(note),
-    end: (step, outcome, note) => said.push(`${outcome} ${step} ${note ?? ''}`),
+    start: (step) => printed.push(`start ${step}`),
+    update: (_, note) => printed.push(note),
+    end: (step, outcome, note) => printed.push(`${outcome} ${step} ${note ?? ''}`),
   };
 });
 afterEach(() => {
@@ -27,7 +27,7 @@ it('shows the count and the rate of long work', () => {
   vi.advanceTimersByTime(1500);
   onProgress(4000);
   done();
-  expect(said.filter((line) => !line.startsWith('1500'))).toEqual([
+  expect(printed.filter((line) => !line.startsWith('1500'))).toEqual([
     'start Remove /app',
     '1000 of 4000 znodes, 500/s',
     '4000 of 4000 znodes, 1000/s',
@@ -40,7 +40,7 @@ it('shows nothing for short work', () => {
   vi.advanceTimersByTime(500);
   onProgress(1000);
   done();
-  expect(said).toEqual([]);
+  expect(printed).toEqual([]);
 });
 
 it('shows how long there has been no progress', () => {
@@ -48,9 +48,9 @@ it('shows how long there has been no progress', () => {
   vi.advanceTimersByTime(2000);
   onProgress(1000);
   vi.advanceTimersByTime(8000);
-  expect(said.at(-1)).toBe('1000 znodes, 100/s, none for 8 s');
+  expect(printed.at(-1)).toBe('1000 znodes, 100/s, none for 8 s');
   done();
-  const before = said.length;
+  const before = printed.length;
   vi.advanceTimersByTime(5000);
-  expect(said).toHaveLength(before);
+  expect(printed).toHaveLength(before);
 });

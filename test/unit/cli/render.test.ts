@@ -55,7 +55,7 @@ const escape = String.fromCharCode(27);
 type Format = Exclude<OutputFormat, 'json'>;
 
 /** Returns all parts of a list as one text. */
-async function whole<Row>(
+async function complete<Row>(
   rows: readonly Row[],
   document: object,
   view: ListView<Row>,
@@ -65,7 +65,7 @@ async function whole<Row>(
   for await (const part of listParts(rows, document, view, format, PIPE)) lines.push(...part);
   return lines.join('\n');
 }
-const list = (format: Format) => whole(SUMMARIES, { clusters: SUMMARIES }, clusterList(PLAIN_STYLE), format);
+const list = (format: Format) => complete(SUMMARIES, { clusters: SUMMARIES }, clusterList(PLAIN_STYLE), format);
 
 describe('a list', () => {
   it('is a table without borders or trailing blanks', async () => {
@@ -79,7 +79,7 @@ zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
   it('is the document as YAML', async () => expect(parse(await list('yaml'))).toEqual({ clusters: SUMMARIES }));
 
   it('shows more columns only when it is wide', async () => {
-    const text = (format: Format) => whole([member(1)], {}, memberList(PLAIN_STYLE, [member(1)]), format);
+    const text = (format: Format) => complete([member(1)], {}, memberList(PLAIN_STYLE, [member(1)]), format);
     expect(await text('table')).not.toContain('zkd-zk-1:2181');
     expect(await text('wide')).toContain('zkd-zk-1:2181');
     expect(await text('wide')).toContain('1abc00000000');
@@ -87,12 +87,12 @@ zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
 
   it('of members on a swarm has the names of their hosts', async () => {
     const members = [member(1, { internalAddress: 'host1:2181' })];
-    expect(await whole(members, {}, memberList(PLAIN_STYLE, members), 'table')).toMatch(/ HOST .*\n.* host1 /);
+    expect(await complete(members, {}, memberList(PLAIN_STYLE, members), 'table')).toMatch(/ HOST .*\n.* host1 /);
   });
 
   it('that is empty has only its headings, or no output', async () => {
-    expect(await whole([], {}, clusterList(PLAIN_STYLE), 'table')).toMatch(/^NAME /);
-    expect(await whole([], {}, clusterList(PLAIN_STYLE), 'name')).toBe('');
+    expect(await complete([], {}, clusterList(PLAIN_STYLE), 'table')).toMatch(/^NAME /);
+    expect(await complete([], {}, clusterList(PLAIN_STYLE), 'name')).toBe('');
   });
 
   it('that is long comes in parts, which form one table or one document', async () => {
@@ -101,12 +101,12 @@ zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
       name: (name: string) => name,
       columns: ['A', 'B'].map((title) => ({ title, cell: (name: string) => name })),
     };
-    const lines = (await whole(names, {}, view, 'table')).split('\n');
+    const lines = (await complete(names, {}, view, 'table')).split('\n');
     expect(lines).toHaveLength(5001);
     expect(lines.at(-1)).toBe('name\\u2028-4999  name\\u2028-4999');
     expect(lines[1]).toBe('name\\u2028-0     name\\u2028-0');
     const document = { root: null, names, none: [], last: { text: 'a\n\n b\n' } };
-    expect(parse(await whole(names, document, view, 'yaml'))).toEqual(document);
+    expect(parse(await complete(names, document, view, 'yaml'))).toEqual(document);
   });
 });
 

@@ -40,7 +40,7 @@ it('writes blanks at growing intervals while idle, and keeps the next document v
   const { output, parts } = leavable();
   const stream = openResultStream(output, ' ');
   stream.write('{"a":1}\n');
-  for (let look = 1; look <= 1000; look += 1) stream.idle();
+  for (let poll = 1; poll <= 1000; poll += 1) stream.idle();
   stream.write('{"a":2}\n');
   stream.idle();
   const lines = parts.join('').split('\n');

@@ -46,11 +46,11 @@ describe('the action', () => {
       fc.property(duration, duration, duration, (validMs, graceMs, passedMs) => {
         const rules = { validMs, graceMs: Math.min(graceMs, validMs) };
         const action = evaluateDeadline(rules, at(0), at(passedMs));
-        const lookMs = msUntilNextAction(rules, at(0), at(passedMs));
-        if (action === 'kill') expect(lookMs).toBe(0);
+        const waitMs = msUntilNextAction(rules, at(0), at(passedMs));
+        if (action === 'kill') expect(waitMs).toBe(0);
         else {
-          expect(evaluateDeadline(rules, at(0), at(passedMs + lookMs))).not.toBe(action);
-          expect(evaluateDeadline(rules, at(0), at(passedMs + lookMs - 1))).toBe(action);
+          expect(evaluateDeadline(rules, at(0), at(passedMs + waitMs))).not.toBe(action);
+          expect(evaluateDeadline(rules, at(0), at(passedMs + waitMs - 1))).toBe(action);
         }
       }),
     );

@@ -19,8 +19,8 @@ function fakeClock(): Clock & { readonly slept: number[] } {
 describe('retryUntil', () => {
   it('returns the first result that is not undefined', async () => {
     const clock = fakeClock();
-    let looks = 0;
-    const found = await retryUntil(async () => (++looks === 3 ? 'there' : undefined), {
+    let polls = 0;
+    const found = await retryUntil(async () => (++polls === 3 ? 'there' : undefined), {
       timeoutMs: 100,
       intervalMs: 10,
       clock,
@@ -30,18 +30,18 @@ describe('retryUntil', () => {
   });
 
   it('polls once even with a timeout of zero, and once more at the timeout', async () => {
-    let looks = 0;
-    const look = async (): Promise<string | undefined> => {
-      looks += 1;
+    let polls = 0;
+    const poll = async (): Promise<string | undefined> => {
+      polls += 1;
       return undefined;
     };
-    expect(await retryUntil(look, { timeoutMs: 0, intervalMs: 10, clock: fakeClock() })).toBeUndefined();
-    expect(looks).toBe(1);
-    looks = 0;
+    expect(await retryUntil(poll, { timeoutMs: 0, intervalMs: 10, clock: fakeClock() })).toBeUndefined();
+    expect(polls).toBe(1);
+    polls = 0;
     const clock = fakeClock();
-    await retryUntil(look, { timeoutMs: 25, intervalMs: 10, clock });
+    await retryUntil(poll, { timeoutMs: 25, intervalMs: 10, clock });
     expect(clock.slept).toEqual([10, 10, 5]);
-    expect(looks).toBe(4);
+    expect(polls).toBe(4);
   });
 
   it('accepts a falsy result', async () => {
@@ -49,22 +49,22 @@ describe('retryUntil', () => {
   });
 
   it('rejects if a poll rejects', async () => {
-    const look = (): Promise<undefined> => Promise.reject(new Error('no engine'));
-    await expect(retryUntil(look, { timeoutMs: 10, intervalMs: 1, clock: fakeClock() })).rejects.toThrow('no engine');
+    const poll = (): Promise<undefined> => Promise.reject(new Error('no engine'));
+    await expect(retryUntil(poll, { timeoutMs: 10, intervalMs: 1, clock: fakeClock() })).rejects.toThrow('no engine');
   });
 
   it('rejects with the reason of an abort, before the next poll', async () => {
     const stop = new AbortController();
-    let looks = 0;
-    const look = async (): Promise<undefined> => {
-      looks += 1;
+    let polls = 0;
+    const poll = async (): Promise<undefined> => {
+      polls += 1;
       stop.abort(new Error('interrupted'));
       return undefined;
     };
     await expect(
-      retryUntil(look, { timeoutMs: 100, intervalMs: 10, clock: fakeClock(), signal: stop.signal }),
+      retryUntil(poll, { timeoutMs: 100, intervalMs: 10, clock: fakeClock(), signal: stop.signal }),
     ).rejects.toThrow('interrupted');
-    expect(looks).toBe(1);
+    expect(polls).toBe(1);
   });
 
   it('wakes from a real sleep as soon as the signal aborts, with its reason', async () => {
