@@ -51,9 +51,10 @@ export function readJsonShapes(sources: string): Shapes {
     const words = file.slice(folder.length, -'.ts'.length).replaceAll('/', ' ');
     const { result, classes } = commandIn(checker, program.getSourceFile(file));
     put(results, words, [result]);
-    // The last two are the base of all commands, and print what they have in common: the failure.
-    put(lines, words, writtenBy(checker, classes.slice(0, -2)));
-    base = classes.slice(-2);
+    // `ZkdCommand` and its ancestors are the base of all commands, and print what they have in common: the failure.
+    const baseIndex = classes.findIndex(({ name }) => name?.text === 'ZkdCommand');
+    put(lines, words, writtenBy(checker, classes.slice(0, baseIndex)));
+    base = classes.slice(baseIndex);
   }
   put(results, 'COMMAND that fails', writtenIn(checker, base));
   const own = program.getSourceFiles().filter(({ fileName }) => fileName.startsWith(sources));
