@@ -1,7 +1,4 @@
-/**
- * Networks and configuration changed behind zkd's back: `up` repairs what it may, tells what it leaves, and data is
- * kept.
- */
+/** Networks and configuration are changed by hand. `up` repairs what it may, warns about the rest, and keeps the data. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   belongingsOf,
@@ -32,7 +29,7 @@ beforeAll(async () => {
   await keep(cluster, '/kept', 'whatever-the-network');
 });
 
-/** The next `up` changes something and makes it whole, in the containers that were there. */
+/** Expects the next `up` to repair the ensemble without replacing its containers. */
 async function expectRepaired(): Promise<void> {
   const repaired = await up(name);
   expect(repaired.changed).toBe(true);
@@ -50,7 +47,7 @@ async function expectRepaired(): Promise<void> {
 }
 
 describe('the network', () => {
-  /** What marks it as the ensemble's, for one of the same name. */
+  /** Returns the labels that mark the network as the ensemble's, as flags of `docker network create`. */
   const labelsOfNetwork = async (): Promise<string[]> => {
     const labels = JSON.parse(await docker('network', 'inspect', '--format', '{{json .Labels}}', network())) as Record<
       string,
@@ -66,7 +63,7 @@ describe('the network', () => {
     expect(await networkId()).not.toBe(before);
   }
 
-  it('renamed under running members, and then replaced by one of the old name', async () => {
+  it('is repaired after the running members were moved to another one, and it was recreated', async () => {
     const renamed = `${name}-renamed`;
     const labels = await labelsOfNetwork();
     await docker('network', 'create', renamed);
@@ -80,14 +77,14 @@ describe('the network', () => {
     expect(seen.causes.map(({ member, cause }) => [member, cause.split(':')[0]])).toEqual(
       [1, 2, 3].map((id) => [id, 'its container is cut off']),
     );
-    // On two networks a member has two addresses of one name, and listens on one of them: zkd takes nobody off a
-    // network that is not its own.
+    // On two networks, a member's name has two addresses, and it listens on only one. zkd never disconnects a member
+    // from a network that it does not own.
     for (const container of containers()) await docker('network', 'disconnect', renamed, container);
     await docker('network', 'create', ...labels, network());
     await expectRepaired();
   });
 
-  it("replaced by somebody else's of the same name: exit 4, nothing is changed; by one with its labels: up repairs", async () => {
+  it('is a conflict if an unlabelled one replaces it, and is repaired if a labelled one does', async () => {
     const labels = await labelsOfNetwork();
     await docker('stop', ...containers());
     await docker('network', 'rm', network());
@@ -106,7 +103,7 @@ describe('the network', () => {
 });
 
 describe('a configuration that was edited', () => {
-  it('is told by up when it starts the member again, and left as it is', async () => {
+  it('causes a warning when up starts the member, and is left unchanged', async () => {
     const member = cluster.members[1] as Member;
     const path = '/conf/zoo.cfg';
     await docker('stop', member.container);

@@ -1,4 +1,4 @@
-/** A leader lacks a write while an application is busy. The short form is test/unit/cluster/actions/disputed-data. */
+/** A leader is missing a write while a client is busy. The short form is test/unit/cluster/actions/disputed-data. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
@@ -31,7 +31,7 @@ afterEach(async () => {
 const REFUSED = { exitCode: 12, code: 'refused', says: ['could copy wrong data'] };
 const container = ({ name }: Cluster, id: number): string => `zkd-${name}-${id}`;
 
-/** Member 3 lacks `/precious`, and leads. Of the other members, only `followers` run. */
+/** Returns an ensemble whose leader, member 3, is missing `/precious`. Of the other members, only `followers` run. */
 async function divergeLeader(...followers: number[]): Promise<Cluster> {
   const settings = ['--tick-time', '500ms', '--set', 'snapCount=200', '--set', 'autopurge.snapRetainCount=100'];
   const { cluster } = await up(
@@ -91,7 +91,7 @@ async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
   expect((await look(cluster.name)).causes).toEqual([]);
 }
 
-it('two good followers are not restarted, give a backup that restores, and rebuild the leader', async () => {
+it('two healthy followers are not restarted, provide a valid backup, and rebuild the leader', async () => {
   const cluster = await divergeLeader(1, 2);
   const { name } = cluster;
   await startWriter(cluster);
@@ -111,7 +111,7 @@ it('two good followers are not restarted, give a backup that restores, and rebui
     await succeed(['cluster', 'backup', fileOf(`${round}.tar.gz`), '--cluster', name]);
 });
 
-it('a stopped member is not started while one member stands against one', async () => {
+it('a stopped member is not started while the two running members disagree', async () => {
   const cluster = await divergeLeader(1);
   await startWriter(cluster);
   for (const verb of ['up', 'start', 'restart']) await expectFailure(['cluster', verb, cluster.name], REFUSED);

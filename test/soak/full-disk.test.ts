@@ -25,14 +25,14 @@ const ensembles = useEnsembles();
 afterEach(() => engine.freeDisk());
 
 it.each([0, 110_000, 130_000, 200_000, 300_000])(
-  "up exits 1 in the engine's own words with %i bytes left, and leaves nothing",
+  "up exits with 1 and the engine's message if %i bytes are left, and leaves nothing behind",
   async (free) => {
     await engine.fillDisk('root', free);
     await expectUpFindsNoSpace(ensembles.name());
   },
 );
 
-it('a backup exits 1 while the engine has no space to load it, and leaves nothing on the engine', async () => {
+it('a backup exits with 1 if the engine has no space to load it, and leaves nothing on the engine', async () => {
   const name = ensembles.name();
   await up(name, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m');
   const before = await docker('ps', '--all', '--quiet');
@@ -50,12 +50,12 @@ it('a backup exits 1 while the engine has no space to load it, and leaves nothin
   await rm(folder, { recursive: true });
 });
 
-it('a disk that fills under a running ensemble is named by status; up says the same with 7, and repairs when there is space again; data is kept', async () => {
+it('status and up report a disk that fills up under a running ensemble, and up repairs it without data loss once there is space', async () => {
   const name = ensembles.name();
   const { cluster } = await up(name, '--size', '1', '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms');
   await keep(cluster, '/kept', 'before-the-flood');
   await engine.fillDisk('others');
-  // More than the block of the transaction log that is there already: the server ends.
+  // This exceeds the space that the transaction log has preallocated, so the server exits.
   const args = ['znode', 'create', '/more', '-', '--connect', cluster.connect, '--timeout', '5s', '--json'];
   const lost = { exitCode: 6, code: 'zookeeper-unavailable', says: ['/more'] };
   expectJsonFailure(await zkd(args, { input: 'x'.repeat(500_000) }), lost);

@@ -17,7 +17,7 @@ import {
 
 const ensembles = useEnsembles();
 
-it('a lost data volume of one voter while the others are no quorum: up starts them, waits until they are in sync, and only then makes it anew', async () => {
+it('up recreates a voter that lost its data volume only after it has started the others and they are in sync', async () => {
   const { cluster } = await ensembles.share(3);
   const { name } = cluster;
   await keep(cluster, '/kept', 'by-the-others');
@@ -25,7 +25,7 @@ it('a lost data volume of one voter while the others are no quorum: up starts th
   await docker('volume', 'rm', `zkd-${name}-2-data`);
   await docker('stop', `zkd-${name}-1`, `zkd-${name}-3`);
   const repaired = await up(name);
-  // The transaction log that was left is of no use alone: ZooKeeper would not start with it.
+  // The remaining transaction log is useless by itself: ZooKeeper would not start with it.
   expect(repaired.plan[3]).toContain(`its data is gone; zkd-${name}-2-datalog is recreated too`);
   expect(repaired.plan.map((step) => step.split(':')[0])).toEqual([
     'start member 1',

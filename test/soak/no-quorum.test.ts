@@ -1,6 +1,6 @@
 /**
- * An ensemble that does not become ready: exit 7 with causes and last log lines; what was made is removed, or kept when
- * told to.
+ * If an ensemble does not become ready, `up` exits with 7 and prints the causes and the last log lines. It removes what
+ * it created, unless --keep-on-failure is passed.
  */
 import { describe, expect, it } from 'vitest';
 import {
@@ -26,10 +26,10 @@ interface CauseWithLog {
   readonly log: readonly string[];
 }
 
-it('members that cannot reach one another are exit 7 in time, each with its cause and last words, which status tells too', async () => {
+it('up exits with 7 if members cannot reach each other, and both up and status report their causes', async () => {
   const name = ensembles.name();
   const network = `${name}-mute`;
-  // On such a network the host reaches every container, but no container another one.
+  // On this network, the host can reach every container, but containers cannot reach each other.
   await docker('network', 'create', '--opt', 'com.docker.network.bridge.enable_icc=false', network);
   ensembles.later(() => docker('network', 'rm', network));
   const args = ['cluster', 'up', name, ...ARGS, '--network', network, '--timeout', '6s', '--keep-on-failure', '--json'];
@@ -41,21 +41,25 @@ it('members that cannot reach one another are exit 7 in time, each with its caus
   const causes = failure.details['causes'] as CauseWithLog[];
   // A member names a peer as soon as its first connection has timed out.
   const looking = /^looking for a leader: the election is not over(; it cannot connect to member \d at .*)?$/;
-  const wanted = [1, 2, 3].map((member) => ({ member, cause: expect.stringMatching(looking) as string }));
-  expect(causes.map(({ member, cause }) => ({ member, cause }))).toEqual(wanted);
+  const expected = [1, 2, 3].map((member) => ({ member, cause: expect.stringMatching(looking) as string }));
+  expect(causes.map(({ member, cause }) => ({ member, cause }))).toEqual(expected);
   for (const { log } of causes) {
-    // The lines tell what the member did, not that it was asked.
+    // The lines show what the member did, not the queries that it received.
     expect(log.join('\n')).toMatch(/election|Notification|Cannot open channel|QuorumCnxManager|FastLeaderElection/i);
     expect(log.join('\n')).not.toMatch(/Processing \w+ command/);
   }
   expect(await belongingsOf(name)).toEqual({ ...wholeEnsemble(name, 3), networks: [] });
-  expect(await status(name)).toMatchObject({ healthy: false, causes: wanted, cluster: { leader: null, epoch: null } });
+  expect(await status(name)).toMatchObject({
+    healthy: false,
+    causes: expected,
+    cluster: { leader: null, epoch: null },
+  });
   await succeed(['cluster', 'down', name, '--volumes']);
   await expectNothingLeft(name);
 });
 
 describe('members that crash', () => {
-  it('end the wait at once, long before the time is up, and everything is removed', async () => {
+  it('end the wait long before the timeout, and everything is removed', async () => {
     const name = ensembles.name();
     const args = ['cluster', 'up', name, ...ARGS, '--size', '1', '--set', 'initLimit=abc', '--timeout', '5m'];
     const says = [
@@ -68,7 +72,7 @@ describe('members that crash', () => {
     await expectNothingLeft(name);
   });
 
-  it('end it at once too where the engine does not restart them', async () => {
+  it('also end the wait early if the engine does not restart them', async () => {
     const name = ensembles.name();
     const args = [
       'cluster',

@@ -8,7 +8,7 @@ import { zkd } from '../support/zkd.js';
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
 
-const PATIENTLY = ['--yes', '--timeout', '5m'];
+const SLOW_CHANGE_FLAGS = ['--yes', '--timeout', '5m'];
 const POLLING = { timeout: 120_000, interval: 1000 };
 
 async function warningsOf(...target: string[]): Promise<readonly string[]> {
@@ -36,7 +36,7 @@ async function keepCopy(name: string, id: number, image: string): Promise<() => 
   };
 }
 
-it.each([IMAGE, IMAGE_3_8])('status and doctor name a former voter and a former observer of %s', async (image) => {
+it.each([IMAGE, IMAGE_3_8])('status and doctor report a former voter and a former observer of %s', async (image) => {
   const name = ensembles.name();
   await up(
     name,
@@ -50,19 +50,19 @@ it.each([IMAGE, IMAGE_3_8])('status and doctor name a former voter and a former 
     '2',
     '--observers',
     '1',
-    ...PATIENTLY,
+    ...SLOW_CHANGE_FLAGS,
   );
   const startVoter = await keepCopy(name, 2, image);
   const startObserver = await keepCopy(name, 3, image);
-  const { cluster } = await up(name, '--size', '1', '--observers', '0', ...PATIENTLY);
+  const { cluster } = await up(name, '--size', '1', '--observers', '0', ...SLOW_CHANGE_FLAGS);
   expect(await warningsOf(name)).toEqual([]);
 
   const observer = await startObserver();
-  const one = new RegExp(`^a server that is not a member .*\\(id 3, address [\\d.]+, container ${observer}\\)`);
-  await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(one)]), POLLING);
+  const oneWarning = new RegExp(`^a server that is not a member .*\\(id 3, address [\\d.]+, container ${observer}\\)`);
+  await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(oneWarning)]), POLLING);
   const voter = await startVoter();
-  const both = /^2 servers that are not members .*\(id 3, [^;]*; id 2, [^;]*\)/;
-  await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(both)]), POLLING);
+  const twoWarnings = /^2 servers that are not members .*\(id 3, [^;]*; id 2, [^;]*\)/;
+  await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(twoWarnings)]), POLLING);
   expect(await warningsOf('--connect', cluster.connect)).toEqual([expect.stringMatching(/^2 servers /)]);
   expect((await readDoctorFindings(['--connect', cluster.connect]))['non-members']).toMatch(
     /^warn: 2 servers .*id 3, .*id 2, /,
@@ -94,7 +94,19 @@ it('the doctor finds an unlisted observer of servers that allow only srvr', asyn
 
 it('status reports no non-member while members join, are replaced, and leave', async () => {
   const name = ensembles.name();
-  await up(name, '--image', IMAGE, '--client-port', 'auto', '--heap', '64m', '--size', '1', '--growable', ...PATIENTLY);
+  await up(
+    name,
+    '--image',
+    IMAGE,
+    '--client-port',
+    'auto',
+    '--heap',
+    '64m',
+    '--size',
+    '1',
+    '--growable',
+    ...SLOW_CHANGE_FLAGS,
+  );
   const changes = [
     ['--size', '3', '--observers', '1'],
     ['--heap', '72m'],
@@ -103,7 +115,9 @@ it('status reports no non-member while members join, are replaced, and leave', a
   const seen: string[] = [];
   for (const flags of changes) {
     const change = { isDone: false };
-    const applied = succeed(['cluster', 'up', name, ...flags, ...PATIENTLY]).finally(() => (change.isDone = true));
+    const applied = succeed(['cluster', 'up', name, ...flags, ...SLOW_CHANGE_FLAGS]).finally(
+      () => (change.isDone = true),
+    );
     const watched = vi.waitUntil(
       async () => {
         seen.push(...(await warningsOf(name)));

@@ -1,4 +1,4 @@
-/** Users come and go on real servers, also while a member cannot start or its host is cut off. */
+/** Users are added and removed on real servers, even while a member cannot start or its host is partitioned. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ describe('on one engine', { timeout: 900_000 }, () => {
     return openSession({ servers, tls, sessionTimeoutMs: 40_000, timeoutMs: 30_000 });
   }
 
-  it('a removed user stays out of a member that could not start', async () => {
+  it('a removed user is rejected by a member that could not start during the removal', async () => {
     const cluster = await create();
     const { name, connect: all } = cluster;
     await add(cluster);
@@ -73,7 +73,7 @@ describe('on a swarm', { timeout: 900_000 }, () => {
   const hosts = useSwarmHosts(['host1', 'host2', 'host3']);
   const { succeed: runOnHost, see } = commandsOn(hosts);
 
-  it('a removed user stays out of a host that was cut off', async () => {
+  it('a removed user is rejected by a host that was partitioned during the removal', async () => {
     await runOnHost('docker swarm init --advertise-addr 10.0.0.1');
     const token = await runOnHost('docker swarm join-token --quiet worker');
     for (const host of ['host2', 'host3']) await runOnHost(`docker swarm join --token ${token} 10.0.0.1:2377`, host);

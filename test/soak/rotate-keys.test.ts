@@ -23,7 +23,7 @@ afterEach(() => ensembles.removeAll());
 const create = async (...args: string[]) =>
   (await up(ensembles.name(), '--secure', '--client-port', 'auto', '--heap', '64m', ...args)).cluster;
 
-/** Returns the user's folder. */
+/** Adds a user, and returns the folder with its files. */
 async function addUser(cluster: string, user: string): Promise<string> {
   await succeed(['cluster', 'user', 'add', user, '--out', join(folder, cluster), '--cluster', cluster]);
   return join(folder, cluster, user);
@@ -37,7 +37,7 @@ zk.start(60)
 print(zk.get_children("/"))`;
 
 /** Connects with kazoo and with zkCli.sh of both versions. */
-async function expectToGetIn(user: string, connect: string): Promise<void> {
+async function expectClientsConnect(user: string, connect: string): Promise<void> {
   const python = ['-c', 'set -a; . ./zkd.env; python3 -c "$0"', KAZOO_CLIENT];
   expect((await execa('bash', python, { cwd: user, env: { PYTHONPATH: KAZOO } })).stdout).toContain('zookeeper');
   const container = [
@@ -52,7 +52,7 @@ async function expectToGetIn(user: string, connect: string): Promise<void> {
   for (const image of [IMAGE, IMAGE_3_8]) expect(await docker(...container, image, ...args)).toMatch(/\bzookeeper\]/);
 }
 
-/** Copies what a member takes along when it leaves. */
+/** Copies the secrets that a member still has after it leaves. */
 async function copySecrets(container: string) {
   const copy = await mkdtemp(join(folder, 'member-'));
   await docker('cp', `${container}:/conf/.`, copy);
@@ -79,7 +79,7 @@ async function expectUseless(old: Awaited<ReturnType<typeof copySecrets>>, name:
 
 const close = (name: string) => succeed(['znode', 'create', '/closed', '--acl', 'ip:192.0.2.1:r', '--cluster', name]);
 
-it.each([IMAGE, IMAGE_3_8])('loses no write of a user, and makes the old keys useless: %s', async (image) => {
+it.each([IMAGE, IMAGE_3_8])('a rotation loses no write of a user, and invalidates the old keys: %s', async (image) => {
   const { name, connect } = await create('--image', image);
   const user = await addUser(name, 'shop');
   await close(name);
@@ -92,14 +92,14 @@ it.each([IMAGE, IMAGE_3_8])('loses no write of a user, and makes the old keys us
   await until('more writes', () => writer.acknowledged() > written);
   await writer.end();
   await expectUseless(old, name, user);
-  await expectToGetIn(user, connect);
+  await expectClientsConnect(user, connect);
   expect((await status(name)).warnings).toEqual([expect.stringContaining('zkd cluster user add shop --out DIR')]);
   await addUser(name, 'shop');
   expect(await status(name)).toMatchObject({ healthy: true, warnings: [] });
-  await expectToGetIn(user, connect);
+  await expectClientsConnect(user, connect);
 });
 
-it('follows a shrink and a rescue, and the ensemble grows afterwards', async () => {
+it('a rotation follows a shrink and a rescue, and the ensemble can grow afterwards', async () => {
   const { name } = await create('--image', IMAGE, '--observers', '1');
   const user = await addUser(name, 'shop');
   await close(name);
@@ -111,10 +111,10 @@ it('follows a shrink and a rescue, and the ensemble grows afterwards', async () 
   await succeed(['cluster', 'rescue', name, '--yes']);
   await expectUseless(ofLost, name, user);
   await succeed(['cluster', 'down', name]);
-  await expectToGetIn(user, (await up(name, '--observers', '1')).cluster.connect);
+  await expectClientsConnect(user, (await up(name, '--observers', '1')).cluster.connect);
 });
 
-it('keeps the oldest user in with the longest chain, and members accept that chain', async () => {
+it('the oldest user can connect with the longest chain, and members accept that chain', async () => {
   const { name, connect } = await create('--image', IMAGE, '--size', '1', '--growable');
   const oldest = await addUser(name, 'oldest');
   for (let round = 1; round <= MAX_LINKS; round += 1) {
@@ -122,5 +122,5 @@ it('keeps the oldest user in with the longest chain, and members accept that cha
     await addUser(name, `user${round}`);
   }
   await up(name, '--observers', '1');
-  for (const user of [oldest, join(folder, name, 'user3')]) await expectToGetIn(user, connect);
+  for (const user of [oldest, join(folder, name, 'user3')]) await expectClientsConnect(user, connect);
 });

@@ -17,7 +17,7 @@ beforeAll(async () => {
   for (const host of NAMES.slice(1)) await succeed(`docker swarm join --token ${token} 10.0.0.1:2377`, host);
 });
 
-it('is converted, and every manager gets in', async () => {
+it('an ensemble is converted, and zkd can connect from every manager', async () => {
   expect(await succeed(`${CREATE} && zkd znode create /kept hello`)).toContain('--secure');
   await succeed(`${UP} --secure`);
   for (const host of NAMES) expect(await succeed('zkd cluster status', host)).toContain('healthy, secure');
@@ -25,7 +25,7 @@ it('is converted, and every manager gets in', async () => {
   expect(await succeed('docker secret ls --quiet; docker config ls --quiet; docker service ls --quiet')).toBe('');
 });
 
-it('keeps its keys and users while it grows and while it is down, and shows no key', async () => {
+it('an ensemble keeps its keys and users through a resize and a down, and exposes no key', async () => {
   await succeed(
     `${CREATE} --secure --size 1 && zkd znode create /kept hello && zkd cluster user add shop --out /run/users`,
   );
@@ -41,7 +41,7 @@ it('keeps its keys and users while it grows and while it is down, and shows no k
   await succeed('zkd cluster down zk --volumes');
 });
 
-it('gives no data to a lost host that comes back, and lets nobody write through it', async () => {
+it('a lost host that comes back receives no data, and accepts no writes', async () => {
   await succeed(`${CREATE} --secure && zkd znode create /kept hello`);
   await succeed('zkd cluster user add leaver stayer --out /run/users --timeout 3m');
   const files = await succeed('tar -C /run -cz users | base64');
@@ -63,7 +63,7 @@ it('gives no data to a lost host that comes back, and lets nobody write through 
   // The host cannot attach a container while it still removes its old part of the overlay network.
   const attempt = `docker rm --force returned; ${start} --user 1000:1000 ${mounts.join(' ')} ${IMAGE}`;
   await see(`${attempt} && echo STARTED`, 'STARTED', 'host3');
-  // It reaches the members, and they end the handshake. The exception differs, but not its stack trace.
+  // The server reaches the members, which abort the handshake. The exception varies, but its stack trace does not.
   await see('docker logs returned', 'SSLSocketImpl.startHandshake', 'host3');
 
   await succeed(`echo '${files}' | base64 -d | tar -C /run -xz`, 'host3');

@@ -1,4 +1,4 @@
-/** Secure ensembles of all shapes, through their whole life. */
+/** Secure ensembles of all shapes, through their entire life cycle. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ describe('a secure ensemble', () => {
     await succeed(['znode', 'create', '/kept', 'hello', '--cluster', cluster.name]);
     return cluster.name;
   }
-  async function expectWell(name: string): Promise<void> {
+  async function expectHealthy(name: string): Promise<void> {
     expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' }, warnings: [] });
     expect(await readAsUser(name)).toMatchObject({ stdout: 'hello' });
   }
@@ -60,7 +60,7 @@ describe('a secure ensemble', () => {
       const name = await create(...shape.split(' '));
       await up(name, '--secure', '--yes');
       await addUser(name);
-      await expectWell(name);
+      await expectHealthy(name);
     },
   );
 
@@ -73,15 +73,15 @@ describe('a secure ensemble', () => {
     // The observer has left, so the user needs the new CA.
     await addUser(name);
     await replaceData(name);
-    await expectWell(name);
+    await expectHealthy(name);
     await succeed(['cluster', 'rm', name, '--member', '1', '--member', '2', '--force', '--volumes']);
     await succeed(['cluster', 'rescue', name, '--yes']);
     await addUser(name);
-    await expectWell(name);
+    await expectHealthy(name);
     const copy = ensembles.name();
     await succeed(['cluster', 'restore', join(folder, `${name}.tar.gz`), copy, '--size', '1']);
     await addUser(copy);
-    await expectWell(copy);
+    await expectHealthy(copy);
   });
 
   it('with one ephemeral member keeps its data when users change, and stays secure when it is restored', async () => {
@@ -89,14 +89,14 @@ describe('a secure ensemble', () => {
     await addUser(name, '--valid', '1s');
     expect((await readAsUser(name)).stderr).toContain('removed or expired');
     await addUser(name, '--renew');
-    await expectWell(name);
+    await expectHealthy(name);
     await replaceData(name);
     await addUser(name);
-    await expectWell(name);
+    await expectHealthy(name);
     expect(await docker('ps', '--quiet', '--filter', `label=zkd.cluster=${name}`)).toMatch(/^\w+$/);
   });
 
-  it('is healed by up when the certificates of all members have expired', async () => {
+  it('is repaired by up when the certificates of all members have expired', async () => {
     const name = await create('--secure');
     await addUser(name);
     await Promise.all([1, 2, 3].map((id) => giveCertificate(ensembles.engine, `zkd-${name}-${id}`, -60_000)));
@@ -104,6 +104,6 @@ describe('a secure ensemble', () => {
       .poll(async () => (await status(name)).causes.map(({ cause }) => cause))
       .toEqual(Array(3).fill('its certificate has expired'));
     await up(name);
-    await expectWell(name);
+    await expectHealthy(name);
   });
 });

@@ -1,4 +1,4 @@
-/** Addresses that are not one server each, in front of real servers. */
+/** Tests addresses that do not correspond to exactly one server, such as aliases and balancers, with real servers. */
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { connect, createServer, type AddressInfo } from 'node:net';
@@ -21,7 +21,7 @@ const ensembles = useEnsembles();
 const NO_ENGINE = { env: { DOCKER_HOST: 'tcp://127.0.0.1:1' } };
 const SMALL = ['--env', 'ZK_SERVER_HEAP=64', '--env', 'ZOO_INIT_LIMIT=30', '--env', 'ZOO_SYNC_LIMIT=15'];
 let first: PlainServers;
-/** Has the same ids, and local sessions. */
+/** A second ensemble with the same ids, and with local sessions. */
 let second: PlainServers;
 
 beforeAll(async () => {
@@ -49,7 +49,8 @@ async function statusOf(...addresses: readonly (string | undefined)[]): Promise<
   return JSON.parse(stdout) as StatusDocument;
 }
 
-const adminAddresses = (): Promise<string[]> => Promise.all(first.containers.map((one) => docker('port', one, '8080')));
+const adminAddresses = (): Promise<string[]> =>
+  Promise.all(first.containers.map((container) => docker('port', container, '8080')));
 
 it('counts a server with two addresses once, and accepts local sessions', async () => {
   const alias = await balance(second.addresses.slice(0, 1));
@@ -60,7 +61,7 @@ it('counts a server with two addresses once, and accepts local sessions', async 
   });
 });
 
-it('does not take one member of each of two ensembles for one ensemble', async () => {
+it('detects that two members belong to different ensembles', async () => {
   const follower = (await statusOf(first.connect)).cluster.members.find(({ mode }) => mode === 'follower');
   const addresses = [follower?.address, second.addresses[2 - (follower?.id ?? 0)]];
   expect(await statusOf(...addresses)).toMatchObject({

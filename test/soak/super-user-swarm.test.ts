@@ -10,7 +10,7 @@ const { succeed } = commandsOn(hosts);
 const UP = 'zkd cluster up zk --yes --timeout 5m';
 const READ = 'zkd znode get /closed --timeout 1m';
 
-it('gets in from every manager, also after a rotation of keys', { timeout: 900_000 }, async () => {
+it('the super user can connect from every manager, even after a key rotation', { timeout: 900_000 }, async () => {
   await succeed('docker swarm init --advertise-addr 10.0.0.1');
   const token = await succeed('docker swarm join-token --quiet manager');
   await succeed(`docker swarm join --token ${token} 10.0.0.1:2377`, 'host2');

@@ -1,7 +1,4 @@
-/**
- * Members killed, cut off or removed behind zkd's back: `status` says which and why, the others go on without it, `up`
- * repairs.
- */
+/** Members are killed, disconnected or removed by hand. `status` reports them, the others continue, and `up` repairs. */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   belongingsOf,
@@ -24,17 +21,17 @@ const ensembles = useEnsembles();
 let name = '';
 let cluster: Cluster;
 
-/** When each container was started last: who is left alone keeps it. */
+/** Returns the id and start time of each container, which stay the same unless it is restarted or replaced. */
 const starts = async (containers: readonly string[]): Promise<string[]> =>
   (await docker('inspect', '--format', '{{.Name}} {{.Id}} {{.State.StartedAt}}', ...containers)).split('\n');
 
-/** The first status that satisfies; an election may be under way before. */
-async function statusOnce(isWanted: (seen: StatusDocument) => boolean): Promise<StatusDocument> {
+/** Returns the first status that matches. An election may be in progress before that. */
+async function waitForStatus(predicate: (seen: StatusDocument) => boolean): Promise<StatusDocument> {
   let last: StatusDocument | undefined;
   const found = await retryUntil(
     async () => {
       last = await look(name);
-      return isWanted(last) ? last : undefined;
+      return predicate(last) ? last : undefined;
     },
     { timeoutMs: 60_000, intervalMs: 200 },
   );
@@ -51,15 +48,20 @@ beforeAll(async () => {
 });
 
 afterEach(async () => {
-  cluster = (await statusOnce(({ healthy }) => healthy)).cluster;
+  cluster = (await waitForStatus(({ healthy }) => healthy)).cluster;
 });
 
-/** Breaks one member, sees `status` name it and only it, and `up` repair it without touching the others. */
-async function story(member: Member, cause: string, breakIt: () => Promise<unknown>, step: RegExp): Promise<void> {
+/** Breaks one member, and expects `status` to report only that one, and `up` to repair it without touching others. */
+async function breakAndRepair(
+  member: Member,
+  cause: string,
+  breakIt: () => Promise<unknown>,
+  step: RegExp,
+): Promise<void> {
   const others = cluster.members.filter(({ id }) => id !== member.id).map(({ container }) => container);
   const before = await starts(others);
   await breakIt();
-  const seen = await statusOnce(
+  const seen = await waitForStatus(
     ({ causes }) => causes.length === 1 && causes[0]?.member === member.id && causes[0].cause === cause,
   );
   expect(seen.cluster.members[member.id - 1]).toMatchObject({ error: cause, mode: null });
@@ -76,18 +78,19 @@ async function story(member: Member, cause: string, breakIt: () => Promise<unkno
   const repaired = await up(name);
   expect(repaired.changed).toBe(true);
   expect(repaired.plan.join('\n')).toMatch(step);
-  const well = await look(name);
-  expect(well).toMatchObject({ healthy: true });
-  for (const each of well.cluster.members) expect(each).toMatchObject({ epoch: well.cluster.epoch, lag: idleLag() });
+  const healthy = await look(name);
+  expect(healthy).toMatchObject({ healthy: true });
+  for (const each of healthy.cluster.members)
+    expect(each).toMatchObject({ epoch: healthy.cluster.epoch, lag: idleLag() });
   expect(await starts(others)).toEqual(before);
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
 }
 
 describe('a member', () => {
-  it('that was killed, the leader', async () => {
+  it('that was killed as the leader is reported and repaired', async () => {
     const member = leaderOf(cluster);
     const cause = 'not running: exited with code 137 (killed)';
-    await story(
+    await breakAndRepair(
       member,
       cause,
       () => docker('kill', member.container),
@@ -95,14 +98,19 @@ describe('a member', () => {
     );
   });
 
-  it('that is paused, the leader', async () => {
+  it('that was paused as the leader is reported and repaired', async () => {
     const member = leaderOf(cluster);
-    await story(member, 'paused', () => docker('pause', member.container), new RegExp(`^unpause member ${member.id}$`));
+    await breakAndRepair(
+      member,
+      'paused',
+      () => docker('pause', member.container),
+      new RegExp(`^unpause member ${member.id}$`),
+    );
   });
 
-  it('whose network was cut, a follower', async () => {
+  it('that was disconnected from the network is reported and repaired', async () => {
     const member = followerOf(cluster);
-    await story(
+    await breakAndRepair(
       member,
       'its container is cut off: not attached to the network of the ensemble',
       () => docker('network', 'disconnect', `zkd-${name}`, member.container),
@@ -113,9 +121,9 @@ describe('a member', () => {
     );
   });
 
-  it('whose container was removed, the leader', async () => {
+  it('whose container was removed is reported and repaired', async () => {
     const member = leaderOf(cluster);
-    await story(
+    await breakAndRepair(
       member,
       'its container is gone',
       () => docker('rm', '--force', '--volumes', member.container),
@@ -128,7 +136,7 @@ describe('a member', () => {
     for (const time of [1, 2]) {
       const pid = await docker('inspect', '--format', '{{.State.Pid}}', member.container);
       process.kill(Number(pid), 'SIGKILL');
-      const back = await statusOnce(
+      const back = await waitForStatus(
         ({ healthy, cluster: seen }) => healthy && (seen.members[member.id - 1]?.restarts ?? 0) >= time,
       );
       expect(back.cluster.members[member.id - 1]).toMatchObject({ restarts: time, error: null });
@@ -137,14 +145,14 @@ describe('a member', () => {
   });
 });
 
-it('all containers and their network, removed behind its back, are recreated with the data that was in them', async () => {
+it('containers and a network that were removed by hand are recreated with their data', async () => {
   await keep(cluster, '/kept', 'through-the-fire');
   await docker('rm', '--force', '--volumes', ...cluster.members.map(({ container }) => container));
   const seen = await look(name);
   expect(seen.causes).toEqual([1, 2, 3].map((member) => ({ member, cause: 'its container is gone' })));
   await docker('network', 'rm', `zkd-${name}`);
-  const risen = await up(name);
-  expect(risen).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
+  const recreated = await up(name);
+  expect(recreated).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
   expect(await readFrom(cluster.members[2] as Member, '/kept')).toBe('through-the-fire');
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
 });

@@ -1,4 +1,4 @@
-/** Files of real members are deleted or put back, and the ways out that zkd names are followed. */
+/** Deletes or replaces the files of real members, and then runs the fixes that zkd suggests. */
 import { afterEach, expect, it } from 'vitest';
 import { damage, expectCure } from '../../support/damage.js';
 import { itInSoak } from '../../support/run/long-forms.js';
@@ -22,23 +22,23 @@ afterEach(() => ensembles.removeAll());
 const ALL = [1, 2, 3];
 const REMOVE_LOGS = 'rm /datalog/version-2/log.*';
 const REMOVE_NEWEST_LOG = 'rm $(ls -t /datalog/version-2/log.* | head -n 1)';
-const FORGET = 'rm /conf/zkd-progress';
+const REMOVE_PROGRESS = 'rm /conf/zkd-progress';
 
 let name = '';
 const containers = (ids: readonly number[]): string[] => ids.map((id) => `zkd-${name}-${id}`);
 const cluster = (verb: string, ...flags: string[]): Promise<unknown> => succeed(['cluster', verb, name, ...flags]);
-const expectRefusal = (verb: string, ...says: string[]): Promise<unknown> =>
+const expectRejected = (verb: string, ...says: string[]): Promise<unknown> =>
   expectFailure(['cluster', verb, name], { exitCode: 12, code: 'refused', says });
 
 async function start(...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
-  const usual = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC];
-  const { cluster: created } = await up(name, ...usual, ...settings);
+  const defaults = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC];
+  const { cluster: created } = await up(name, ...defaults, ...settings);
   await keep(created, '/first', 'precious');
   return created;
 }
 
-async function inside(ids: readonly number[], script: string): Promise<void> {
+async function execInMembers(ids: readonly number[], script: string): Promise<void> {
   for (const container of containers(ids)) await docker('exec', container, 'sh', '-c', script);
 }
 
@@ -68,27 +68,27 @@ async function expectZnodes(...names: string[]): Promise<void> {
   expect(stdout.split('\n').sort()).toEqual([...names, 'zookeeper']);
 }
 
-it('a single server saves its memory after its log was deleted, and does not start without the next one', async () => {
+it('a single server saves its in-memory data after its log was deleted, and does not start without its newest log', async () => {
   const created = await start('--size', '1', '--set', 'snapCount=1000');
-  await inside([1], REMOVE_LOGS);
-  await expectRefusal('stop', 'only in memory', 'log.1');
+  await execInMembers([1], REMOVE_LOGS);
+  await expectRejected('stop', 'only in memory', 'log.1');
   await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
   await keep(created, '/second', 'precious');
   await cluster('down');
   await inVolumes([1], REMOVE_NEWEST_LOG);
-  await expectRefusal('up', 'had committed');
+  await expectRejected('up', 'had committed');
   await cluster('up', '--accept-data-loss');
   await expectZnodes('first');
 });
 
-itInSoak('the logs are missed although a snapshot is newer than the record', async () => {
+itInSoak('a missing log is detected even if a snapshot is newer than the record', async () => {
   const created = await start('--size', '1');
   await docker('restart', ...containers([1]));
   await keep(created, '/second', 'precious');
   await docker('stop', ...containers([1]));
   await succeed(['cluster', 'up', name, '--dry-run']);
   await inVolumes([1], REMOVE_NEWEST_LOG);
-  await expectRefusal('up', 'is incomplete');
+  await expectRejected('up', 'is incomplete');
 });
 
 itInSoak('an observer with the only copy is rescued', async () => {
@@ -100,12 +100,12 @@ itInSoak('an observer with the only copy is rescued', async () => {
   await expectZnodes('first');
 });
 
-itInSoak('members save their memory after the files of one, and then of all were deleted', async () => {
+itInSoak('members save their in-memory data after the files of one member, and then of all, were deleted', async () => {
   await start();
-  await inside([1], 'rm /data/version-2/snapshot.*');
+  await execInMembers([1], 'rm /data/version-2/snapshot.*');
   await expectCure(name, /all snapshots/, `zkd cluster up ${name}`);
-  await inside(ALL, REMOVE_LOGS);
-  for (const verb of ['stop', 'down', 'restart']) await expectRefusal(verb, 'only in memory');
+  await execInMembers(ALL, REMOVE_LOGS);
+  for (const verb of ['stop', 'down', 'restart']) await expectRejected(verb, 'only in memory');
   await expectFailure(['cluster', 'backup', '--cluster', name], { exitCode: 12, code: 'refused', says: ['miss data'] });
   expect((await zkd(['doctor', '--cluster', name])).stdout).toContain('only in memory');
   await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
@@ -116,27 +116,27 @@ itInSoak('members save their memory after the files of one, and then of all were
 
 itInSoak('the last running member passes on data that is only in its memory', async () => {
   await start();
-  await inside(ALL, REMOVE_LOGS);
+  await execInMembers(ALL, REMOVE_LOGS);
   await docker('stop', '--time', '0', ...containers([2, 3]));
   await expect.poll(async () => (await look(name)).cluster.leader, { timeout: 60_000 }).toBeNull();
-  await expectRefusal('up', 'members 2, 3');
-  await expectRefusal('rescue', 'only in memory');
+  await expectRejected('up', 'members 2, 3');
+  await expectRejected('rescue', 'only in memory');
   await cluster('up', '--accept-data-loss');
   await cluster('stop');
   await cluster('start');
   await expectZnodes('first');
 });
 
-itInSoak('older files are repaired for one member, and need consent for all', async () => {
+itInSoak('outdated files are repaired on one member, but need consent on all members', async () => {
   const created = await start();
-  await inside(ALL, 'cp -a /datalog/version-2 /datalog/older');
+  await execInMembers(ALL, 'cp -a /datalog/version-2 /datalog/older');
   await keep(created, '/second', 'precious');
   await cluster('stop');
   const putBack = 'rm -r /datalog/version-2; cp -a /datalog/older /datalog/version-2';
   await inVolumes(ALL, `cp -a /datalog/version-2 /datalog/newer; ${putBack}`);
-  for (const verb of ['up', 'start', 'restart']) await expectRefusal(verb, 'members 1, 2, 3', 'had committed');
+  for (const verb of ['up', 'start', 'restart']) await expectRejected(verb, 'members 1, 2, 3', 'had committed');
   await inVolumes([1], 'rm -r /datalog/version-2; cp -a /datalog/newer /datalog/version-2');
-  await expectRefusal('up', 'members 2, 3');
+  await expectRejected('up', 'members 2, 3');
   await inVolumes([2], 'rm -r /datalog/version-2; cp -a /datalog/newer /datalog/version-2');
   await inVolumes([3], REMOVE_LOGS);
   await cluster('up');
@@ -154,7 +154,7 @@ for (const ids of [[1], ALL])
     await cluster('wait');
     expect((await look(name)).causes[0]?.cause).toContain('writes are lost');
     await cluster('down');
-    await expectRefusal('up', 'has lost data');
+    await expectRejected('up', 'has lost data');
     await cluster('up', '--accept-data-loss');
     await cluster('restart');
     // Only the leader of the first reboot has a snapshot with /first, and the two others may elect one of them.
@@ -166,7 +166,7 @@ itInSoak('without a record, the removal of the newest log is noticed, but an unu
   name = ensembles.name();
   const { cluster: created } = await up(name, '--image', IMAGE, '--client-port', 'auto', '--no-wait');
   const hasEpoch = (): Promise<unknown> =>
-    inside(ALL, 'grep -q 1 /data/version-2/currentEpoch').then(
+    execInMembers(ALL, 'grep -q 1 /data/version-2/currentEpoch').then(
       () => true,
       () => false,
     );
@@ -178,8 +178,8 @@ itInSoak('without a record, the removal of the newest log is noticed, but an unu
   await cluster('start');
   await keep(created, '/second', 'precious');
   await cluster('stop');
-  await inVolumes(ALL, `${FORGET}; ${REMOVE_NEWEST_LOG}`);
-  await expectRefusal('up', 'members 1, 2, 3');
+  await inVolumes(ALL, `${REMOVE_PROGRESS}; ${REMOVE_NEWEST_LOG}`);
+  await expectRejected('up', 'members 1, 2, 3');
   await cluster('up', '--accept-data-loss');
   await expectZnodes('first');
 });

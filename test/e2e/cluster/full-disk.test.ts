@@ -1,4 +1,4 @@
-/** No space left on the engine's disk before an ensemble is there. Under a running one: test/soak/full-disk.test.ts. */
+/** The engine's disk is full before an ensemble is created. For a running one, see test/soak/full-disk.test.ts. */
 // @module-tag root
 import { afterEach, describe, expect, it } from 'vitest';
 import { expectUpFindsNoSpace, usePrivateEngine } from '../../support/machines/private-engine.js';
@@ -12,17 +12,16 @@ const ARGS = ['--image', IMAGE, '--heap', '64m', '--tick-time', '500ms'] as cons
 afterEach(() => engine.freeDisk());
 
 describe('up on a full disk', () => {
-  // Where it fails differs: at the container's layer, at its volumes, at what is written into them. More:
-  // test/soak/full-disk.test.ts.
-  it("exits 1 in the engine's own words, and leaves nothing", async () => {
+  // It may fail at the container's layer, at its volumes, or at their files. test/soak/full-disk.test.ts covers more.
+  it("exits with 1 and the engine's message, and leaves nothing behind", async () => {
     await engine.fillDisk('root', 200_000);
     await expectUpFindsNoSpace(ensembles.name());
   });
 
-  it('exits 7 with the cause where only its server has no space, and leaves nothing', async () => {
+  it('exits with 7 and the cause if only the server has no space, and leaves nothing behind', async () => {
     const name = ensembles.name();
     await engine.fillDisk('others');
-    // One that can grow is started as those of larger ensembles are.
+    // A growable member starts in the same way as the members of larger ensembles.
     const failure = expectJsonFailure(
       await zkd(['cluster', 'up', name, ...ARGS, '--size', '1', '--growable', '--timeout', '5m', '--json']),
       {

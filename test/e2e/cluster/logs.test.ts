@@ -1,6 +1,4 @@
-/**
- * The logs of real members: interleaved, followed through all that happens to them, and exported with everything else.
- */
+/** The logs of real members are merged, followed through restarts and outages, and exported. */
 import { mkdir, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,40 +49,40 @@ const parse = (text: string): Line[] =>
     .filter(Boolean)
     .map((line) => JSON.parse(line) as Line);
 
-/** What the engine itself has of a member's log, by time. */
-async function known(member: number): Promise<string[]> {
+/** Returns a member's log as `docker logs` prints it, sorted by time. */
+async function readEngineLog(member: number): Promise<string[]> {
   const { all } = await execa('docker', ['logs', '--timestamps', container(member)], { all: true });
   return all.split('\n').filter(Boolean).sort();
 }
-const of = (lines: readonly Line[], member: number): string[] =>
+const linesOfMember = (lines: readonly Line[], member: number): string[] =>
   lines
     .filter((line) => line.member === member)
     .map(({ time, line }) => `${time} ${line}`.trimEnd())
     .sort();
 const trimmed = (lines: readonly string[]): string[] => lines.map((line) => line.trimEnd());
 
-/** Follows as a child process. */
+/** Follows the logs in a child process. */
 function follow(args: readonly string[] = [], env: Readonly<Record<string, string>> = {}) {
   const child = startZkd(['cluster', 'logs', name, '--follow', '--json', ...args], { env });
   let text = '';
   child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
-  let talk = '';
-  child.stderr.on('data', (chunk: Buffer) => (talk += chunk.toString()));
+  let stderr = '';
+  child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const lines = (): Line[] => parse(text.slice(0, text.lastIndexOf('\n') + 1));
   return {
     child,
     lines,
-    talk: () => talk,
-    sees: (what: (lines: readonly Line[]) => boolean) =>
-      expect.poll(() => what(lines()), { timeout: 60_000, interval: 100 }).toBe(true),
+    stderr: () => stderr,
+    waitFor: (predicate: (lines: readonly Line[]) => boolean) =>
+      expect.poll(() => predicate(lines()), { timeout: 60_000, interval: 100 }).toBe(true),
   };
 }
 
-/** Lets a member log something: it notes every four-letter word it is asked. */
+/** Makes the members log something: they log every four-letter word that they receive. */
 const makeNoise = (): Promise<unknown> => look(name);
 
 describe('the logs of an ensemble', () => {
-  it('are all there, in order of time, with their members', async () => {
+  it('are complete, sorted by time, and prefixed with their members', async () => {
     const { stdout, exitCode } = await zkd(['cluster', 'logs', name, '--json']);
     expect(exitCode).toBe(0);
     const lines = parse(stdout);
@@ -93,9 +91,9 @@ describe('the logs of an ensemble', () => {
       times.length / 50,
     );
     for (const member of [1, 2]) {
-      const own = trimmed(await known(member));
-      expect(own.length).toBeGreaterThan(50);
-      expect(own.slice(0, of(lines, member).length)).toEqual(of(lines, member));
+      const engineLines = trimmed(await readEngineLog(member));
+      expect(engineLines.length).toBeGreaterThan(50);
+      expect(engineLines.slice(0, linesOfMember(lines, member).length)).toEqual(linesOfMember(lines, member));
     }
     const switches = lines.filter(({ member }, index) => index > 0 && lines[index - 1]?.member !== member).length;
     expect(switches).toBeGreaterThan(5);
@@ -108,7 +106,7 @@ describe('the logs of an ensemble', () => {
     ).toEqual([...['member-1 | ', 'member-1 | '], ...['member-2 | ', 'member-2 | ']]);
   });
 
-  it('are those since a time, to the nanosecond', async () => {
+  it('can be limited to the lines since a time, to the nanosecond', async () => {
     const { stdout } = await zkd(['cluster', 'logs', name, '--json', '--member', '1']);
     const lines = parse(stdout);
     const middle = lines[Math.floor(lines.length / 2)]?.time ?? '';
@@ -117,7 +115,7 @@ describe('the logs of an ensemble', () => {
     expect((await zkd(['cluster', 'logs', name, '--since', '2100-01-01'])).stdout).toBe('');
   });
 
-  it('end well where nobody reads to the end', async () => {
+  it('exit with 0 if stdout is closed early', async () => {
     const { stdout } = await execa('bash', [
       '-c',
       `${ZKD} cluster logs ${name} | head -1 >/dev/null; echo \${PIPESTATUS[0]}`,
@@ -142,39 +140,40 @@ describe('the logs of an ensemble', () => {
   });
 });
 
-describe('following', () => {
-  it('goes through a restart of a member without a line lost or doubled, until Ctrl-C', async () => {
-    const { child, lines, sees } = follow(['--member', '1']);
-    await sees((all) => all.length > 50);
+describe('following the logs', () => {
+  it('continues through a restart without losing or repeating a line, until Ctrl-C', async () => {
+    const { child, lines, waitFor } = follow(['--member', '1']);
+    await waitFor((all) => all.length > 50);
     await docker('restart', '--time', '5', container(1));
-    await sees((all) => all.filter(({ line }) => /binding to port/.test(line)).length >= 2);
+    await waitFor((all) => all.filter(({ line }) => /binding to port/.test(line)).length >= 2);
     await docker('stop', container(1));
-    const whole = trimmed(await known(1));
-    await sees((all) => all.length >= whole.length);
-    expect(of(lines(), 1)).toEqual(whole);
+    const complete = trimmed(await readEngineLog(1));
+    await waitFor((all) => all.length >= complete.length);
+    expect(linesOfMember(lines(), 1)).toEqual(complete);
     child.kill('SIGINT');
     expect((await child).exitCode).toBe(130);
     await start('--no-wait');
   });
 
-  itInSoak('goes through the replacement of all containers, and ends when the ensemble is taken down', async () => {
-    const { child, lines, sees } = follow();
-    await sees((all) => all.some(({ member }) => member === 2));
+  itInSoak('continues through the replacement of all containers, and ends when the ensemble is removed', async () => {
+    const { child, lines, waitFor } = follow();
+    await waitFor((all) => all.some(({ member }) => member === 2));
     const before = lines().length;
     await docker('rm', '--force', '--volumes', container(1));
     await start('--no-wait');
-    await sees((all) => all.slice(before).some(({ member, line }) => member === 1 && /binding to port/.test(line)));
+    await waitFor((all) => all.slice(before).some(({ member, line }) => member === 1 && /binding to port/.test(line)));
     await succeed(['cluster', 'down', name]);
     const seen = lines().length;
     await start('--no-wait');
     const isUp = (all: readonly Line[], id: number): boolean =>
       all.slice(seen).some(({ member, line }) => member === id && /binding to port/.test(line));
-    await sees((all) => isUp(all, 1) && isUp(all, 2));
-    const newest = async (): Promise<string[]> => trimmed([...(await known(1)), ...(await known(2))].sort());
+    await waitFor((all) => isUp(all, 1) && isUp(all, 2));
+    const newest = async (): Promise<string[]> =>
+      trimmed([...(await readEngineLog(1)), ...(await readEngineLog(2))].sort());
     await docker('stop', container(1), container(2));
-    const wanted = await newest();
-    const have = (): Set<string> => new Set(lines().map(({ time, line }) => `${time} ${line}`.trimEnd()));
-    await expect.poll(() => wanted.filter((line) => !have().has(line)), { timeout: 30_000 }).toEqual([]);
+    const expected = await newest();
+    const received = (): Set<string> => new Set(lines().map(({ time, line }) => `${time} ${line}`.trimEnd()));
+    await expect.poll(() => expected.filter((line) => !received().has(line)), { timeout: 30_000 }).toEqual([]);
     const all = lines().map(({ time, member, line }) => `${member} ${time} ${line}`);
     expect(new Set(all).size).toBe(all.length);
     await succeed(['cluster', 'down', name]);
@@ -182,22 +181,24 @@ describe('following', () => {
     await start('--no-wait');
   });
 
-  it('goes through an engine that is away', { tags: ['linux'] }, async () => {
-    let isAway = false;
-    const door = await openDoor((socket) => (isAway ? socket.destroy() : toEngine(socket)));
+  it('continues through an engine outage', { tags: ['linux'] }, async () => {
+    let isUnavailable = false;
+    const door = await openDoor((socket) => (isUnavailable ? socket.destroy() : toEngine(socket)));
     ensembles.later(async () => door.close());
-    const { child, lines, talk, sees } = follow(['--member', '1'], { DOCKER_HOST: `tcp://127.0.0.1:${door.port}` });
-    await sees((all) => all.length > 20);
-    isAway = true;
+    const { child, lines, stderr, waitFor } = follow(['--member', '1'], {
+      DOCKER_HOST: `tcp://127.0.0.1:${door.port}`,
+    });
+    await waitFor((all) => all.length > 20);
+    isUnavailable = true;
     for (const socket of door.sockets) socket.destroy();
-    await expect.poll(talk, { timeout: 30_000 }).toContain('The container engine is unavailable');
+    await expect.poll(stderr, { timeout: 30_000 }).toContain('The container engine is unavailable');
     await makeNoise();
-    isAway = false;
-    await expect.poll(talk, { timeout: 30_000 }).toContain('The container engine is available again');
+    isUnavailable = false;
+    await expect.poll(stderr, { timeout: 30_000 }).toContain('The container engine is available again');
     await docker('stop', container(1));
-    const whole = trimmed(await known(1));
-    await sees((all) => all.length >= whole.length);
-    expect(of(lines(), 1)).toEqual(whole);
+    const complete = trimmed(await readEngineLog(1));
+    await waitFor((all) => all.length >= complete.length);
+    expect(linesOfMember(lines(), 1)).toEqual(complete);
     child.kill('SIGTERM');
     expect((await child).exitCode).toBe(143);
     await start('--no-wait');
@@ -210,15 +211,15 @@ describe('an export', () => {
     return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   };
 
-  it('of an ensemble with a dead member has the rest, notes the gaps, and holds no secret', async () => {
+  it('lists the missing files of a dead member, and contains the rest without secrets', async () => {
     await start();
     const credential = await docker('exec', container(1), 'cat', '/conf/zkd-super');
     const digest = /superDigest=(\S+)/.exec(await docker('exec', container(1), 'cat', '/conf/zoo.cfg'))?.[1] ?? '';
     expect(credential.length).toBeGreaterThan(20);
     expect(digest.length).toBeGreaterThan(20);
-    const whole = join(folder, 'whole');
-    await succeed(['cluster', 'logs', name, '--export', whole]);
-    expect(await readFile(join(whole, 'member-2', 'mntr.txt'), 'utf8')).toContain('zk_server_state');
+    const complete = join(folder, 'whole');
+    await succeed(['cluster', 'logs', name, '--export', complete]);
+    expect(await readFile(join(complete, 'member-2', 'mntr.txt'), 'utf8')).toContain('zk_server_state');
 
     await docker('kill', container(2));
     const dir = join(folder, 'bundle');
@@ -241,7 +242,7 @@ describe('an export', () => {
     expect(await readFile(join(dir, 'member-2', 'log.txt'), 'utf8')).toMatch(/ stdout .*binding to port/);
   });
 
-  it('for which there is no room is exit 1, says so, and leaves nothing', { tags: ['root'] }, async () => {
+  it('exits with 1 on a full disk, and leaves nothing behind', { tags: ['root'] }, async () => {
     const small = join(folder, 'small');
     await mkdir(small);
     await execa('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'tmpfs', small]);

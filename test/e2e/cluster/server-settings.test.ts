@@ -1,4 +1,4 @@
-/** Settings of the servers, and whether they take effect there. */
+/** Checks that settings take effect in real servers. */
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -10,7 +10,7 @@ import { zkd } from '../../support/zkd.js';
 const ensembles = useEnsembles();
 const SMALL = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', '--tick-time', '500ms'];
 
-async function ask(address: string, word: string): Promise<string> {
+async function query(address: string, word: string): Promise<string> {
   const [host, port] = address.split(':');
   const socket = connect({ host, port: Number(port) });
   socket.write(word);
@@ -19,13 +19,13 @@ async function ask(address: string, word: string): Promise<string> {
 
 it('a Java property, Java options and a four-letter word reach the server; an unknown name gets a hint', async () => {
   const name = ensembles.name();
-  const given = ['--set', 'jute.maxbuffer=3000000', '--set', '4lw.commands.whitelist=isro', '--set', 'snapcount=9'];
+  const settings = ['--set', 'jute.maxbuffer=3000000', '--set', '4lw.commands.whitelist=isro', '--set', 'snapcount=9'];
   const options = ['--java-options=-Dzkd.test=a -Dzkd.test.other=b'];
-  const made = await zkd(['cluster', 'up', name, '--size', '1', ...SMALL, ...given, ...options]);
-  expect(made, made.stderr).toMatchObject({ exitCode: 0 });
-  expect(made.stderr).toContain('has no setting "snapcount"; did you mean "snapCount"?');
+  const result = await zkd(['cluster', 'up', name, '--size', '1', ...SMALL, ...settings, ...options]);
+  expect(result, result.stderr).toMatchObject({ exitCode: 0 });
+  expect(result.stderr).toContain('has no setting "snapcount"; did you mean "snapCount"?');
   const { cluster } = await look(name);
-  expect(await ask(cluster.connect, 'isro')).toBe('rw');
+  expect(await query(cluster.connect, 'isro')).toBe('rw');
   const command = await docker('exec', `zkd-${name}-1`, 'sh', '-c', "tr '\\0' ' ' </proc/1/cmdline");
   expect(command).toContain('-Djute.maxbuffer=3000000 -Dzkd.test=a -Dzkd.test.other=b');
   const large = await zkd(['znode', 'create', '/large', '-', '--cluster', name], { input: 'x'.repeat(2_000_000) });
@@ -47,7 +47,7 @@ it('a member with a large heap listens only on its client port', async () => {
   expect(await listeningPorts(`zkd-${cluster.name}-1`)).toEqual([Number(cluster.connect.split(':')[1])]);
 });
 
-it('a server starts with all settings that the manual shows, but for those that need another image', async () => {
+it('a server starts with all settings in the manual, except those that need another image', async () => {
   const manual = await readFile(new URL('../../../docs/ensembles.md', import.meta.url), 'utf8');
   const rows = manual.split('\n').filter((line) => line.startsWith('|') && !line.includes('needs the official image'));
   const flags = rows.flatMap(

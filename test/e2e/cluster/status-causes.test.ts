@@ -1,7 +1,4 @@
-/**
- * Every cause `status` knows, made true on a real ensemble: one member, one cause, in plain words. The other two serve
- * on.
- */
+/** Provokes each cause of `status` on one member of a real ensemble, while the other two keep serving. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { itInSoak } from '../../support/run/long-forms.js';
@@ -22,17 +19,17 @@ async function readFile(id: number, path: string): Promise<string> {
 
 type Causes = Readonly<Record<number, RegExp>>;
 
-/** Looks until each of these members, and nobody else, has the cause. */
-async function lookUntil(wanted: Causes, read: typeof look = look): Promise<StatusDocument> {
+/** Polls until exactly these members have the expected causes. */
+async function pollCauses(expected: Causes, read: typeof look = look): Promise<StatusDocument> {
   let last: StatusDocument | undefined;
   const found = await retryUntil(
     async () => {
       last = await read(name);
       const { causes } = last;
-      const isAsWanted =
-        causes.length === Object.keys(wanted).length &&
-        causes.every(({ member, cause }) => wanted[member]?.test(cause));
-      return isAsWanted ? last : undefined;
+      const isAsExpected =
+        causes.length === Object.keys(expected).length &&
+        causes.every(({ member, cause }) => expected[member]?.test(cause));
+      return isAsExpected ? last : undefined;
     },
     { timeoutMs: 60_000, intervalMs: 200 },
   );
@@ -40,16 +37,16 @@ async function lookUntil(wanted: Causes, read: typeof look = look): Promise<Stat
   return found;
 }
 
-/** The same, and then by the command. */
-async function expectCauses(wanted: Causes): Promise<StatusDocument> {
-  await lookUntil(wanted);
-  return lookUntil(wanted, status);
+/** Waits for the causes, and then checks that the command reports them too. */
+async function expectCauses(expected: Causes): Promise<StatusDocument> {
+  await pollCauses(expected);
+  return pollCauses(expected, status);
 }
 
-/** Whom everything befalls: a follower, since the leader's own configuration would be handed to all. */
+/** The member that is broken. It is a follower, because the leader's configuration would be sent to all members. */
 let victim = 0;
 let port = '';
-/** What it is started from, by path. */
+/** The original contents of its files, by path. */
 const originals = new Map<string, string>();
 let dynamicFile = '';
 
@@ -59,7 +56,7 @@ const write = (files: ReadonlyMap<string, string>): Promise<void> =>
     [...files].map(([path, content]) => ({ path, content, mode: 0o644, ...OWNER })),
   );
 
-/** Starts it again with this one file changed, whatever was changed before. */
+/** Restarts the member with this one file edited, and all others restored. */
 async function startWith(path: string, edit: (text: string) => string): Promise<void> {
   const original = originals.get(path) ?? '';
   const edited = edit(original);
@@ -81,14 +78,14 @@ beforeAll(async () => {
   for (const path of [dynamicFile, '/data/myid']) originals.set(path, await readFile(victim, path));
 });
 
-/** Whoever has the ensemble next starts it again. */
+/** The next test file that shares the ensemble starts the member again. */
 afterAll(async () => {
   await docker('stop', container(victim));
   if (originals.size === 3) await write(originals);
 });
 
-describe('status says', () => {
-  it('that a member does not answer', async () => {
+describe('status reports', () => {
+  it('that a member does not respond', async () => {
     await docker('kill', '--signal', 'STOP', container(victim));
     try {
       await expectCauses({ [victim]: /does not answer on its client port/ });
@@ -97,7 +94,7 @@ describe('status says', () => {
     }
   });
 
-  it('that the quorum is lost, with the numbers, and the exit code of a member that does not run', async () => {
+  it('a lost quorum with its numbers, and the exit code of a stopped member', async () => {
     const [other = 0, last = 0] = [1, 2, 3].filter((id) => id !== victim);
     await docker('stop', container(victim), container(other));
     const seen = await expectCauses({
@@ -110,7 +107,7 @@ describe('status says', () => {
     await expectCauses({ [victim]: /^not running: exited with code 143$/ });
   });
 
-  it('out of memory', async () => {
+  it('that a member ran out of memory', async () => {
     const limit = (restart: string, memory: string): Promise<string> =>
       docker('update', '--restart', restart, '--memory', memory, '--memory-swap', memory, container(victim));
     // The next file gets the same ensemble, and `cluster up` does not notice a changed limit.
@@ -121,11 +118,11 @@ describe('status says', () => {
     await limit('unless-stopped', before);
   });
 
-  it('crash loop, with the exit code and the reason; up ends with 7 early and leaves all as it is', async () => {
+  it('a crash loop with its exit code and reason, and up exits early with 7 without changing anything', async () => {
     await startWith('/conf/zoo.cfg', (text) => text.replace(/^syncLimit=.*$/m, 'syncLimit=many'));
     const cause = /^crash loop: restarted \d+ times, last exit code [1-9]\d*: its configuration is not valid .*many/;
-    // The engine tells the exit code only between two attempts, which may be a short while.
-    await lookUntil({ [victim]: cause });
+    // The engine reports the exit code only between two starts, which may be a short time.
+    await pollCauses({ [victim]: cause });
     await expectCauses({ [victim]: /^crash loop/ });
     const failure = expectJsonFailure(await zkd(['cluster', 'up', name, '--timeout', '5m', '--json']), {
       exitCode: 7,
@@ -141,7 +138,7 @@ describe('status says', () => {
     await expectCauses({ [victim]: /not in the peer list/ });
   });
 
-  itInSoak('that a member has a myid nobody has', async () => {
+  itInSoak('that a member has an unknown myid', async () => {
     await startWith('/data/myid', () => '9\n');
     await expectCauses({ [victim]: /wrong myid: .*\b9\b/ });
   });

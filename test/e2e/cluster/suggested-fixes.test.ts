@@ -1,4 +1,4 @@
-/** Causes that `status` names are produced on real servers, and cured by the commands that it prints. */
+/** Provokes causes of `status` on real servers, and fixes them with the commands that it suggests. */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
@@ -32,14 +32,14 @@ const start = (...settings: string[]): Promise<Cluster> => startWithImage(IMAGE,
 
 async function startWithImage(image: string, ...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
-  const usual = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
-  const { cluster } = await up(name, ...usual, ...settings);
+  const defaults = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
+  const { cluster } = await up(name, ...defaults, ...settings);
   await keep(cluster, '/first', 'precious');
   return cluster;
 }
 
 async function expectKept(): Promise<void> {
-  for (const one of (await look(name)).cluster.members) expect(await readFrom(one, '/first')).toBe('precious');
+  for (const server of (await look(name)).cluster.members) expect(await readFrom(server, '/first')).toBe('precious');
 }
 
 async function connect({ connect: servers }: Cluster) {
@@ -48,7 +48,7 @@ async function connect({ connect: servers }: Cluster) {
   return session;
 }
 
-it('a member that lacks a write is rebuilt, and two emptied members do not outvote the third', async () => {
+it('a member that is missing a write is rebuilt, and two emptied members do not outvote the third', async () => {
   await start();
   await succeed(['cluster', 'restart', name, '--member', '1']);
   await damage(DAMAGE.gap, member(1));
@@ -65,7 +65,7 @@ it('a member that lacks a write is rebuilt, and two emptied members do not outvo
   await expectKept();
 });
 
-itInSoak('a leader that lacks a write is rebuilt, and no other member from it', async () => {
+itInSoak('a leader that is missing a write is rebuilt, and is not the source of another rebuild', async () => {
   await start();
   await succeed(['cluster', 'restart', name, '--member', '3']);
   await succeed(['cluster', 'stop', name]);
@@ -79,13 +79,13 @@ itInSoak('a leader that lacks a write is rebuilt, and no other member from it', 
   await expectKept();
 });
 
-for (const [what, script, cause] of [
+for (const [description, script, cause] of [
   ['a damaged log', DAMAGE.log, /its transaction log is damaged/],
   ['damaged snapshots', DAMAGE.snapshots, /its snapshots are damaged/],
   ['a wrong epoch file', DAMAGE.epoch, /its epoch files do not fit/],
   ['the myid of another', 'echo 9 >/data/myid', /wrong myid/],
 ] as const)
-  itInSoak(`a member with ${what} is rebuilt`, async () => {
+  itInSoak(`a member with ${description} is rebuilt`, async () => {
     await start();
     await damage(script, member(1));
     await expectCure(name, cause, rebuild(1));
@@ -109,7 +109,7 @@ for (const [image, cause] of [
     await expectKept();
   });
 
-itInSoak('one emptied member gets the data again by itself', async () => {
+itInSoak('a single emptied member resyncs automatically', async () => {
   await start('--observers', '1');
   await damage(DAMAGE.emptied, member(1), member(4));
   await succeed(['cluster', 'wait', name]);
@@ -117,7 +117,7 @@ itInSoak('one emptied member gets the data again by itself', async () => {
 });
 
 // One member: if several crash in turn, ZooKeeper can leave a write on one of them that was never acknowledged.
-itInSoak('a full heap ends the server, and is doubled', async () => {
+itInSoak('a full heap makes the server exit, and the fix doubles the heap', async () => {
   const session = await connect(await start('--size', '1', '--heap', '64m'));
   const fill = async (): Promise<void> => {
     for (let count = 0; count < 200; count += 1) await session.create(`/${count}`, Buffer.alloc(500_000));
@@ -128,7 +128,7 @@ itInSoak('a full heap ends the server, and is doubled', async () => {
   await expectKept();
 });
 
-itInSoak('the limit is raised for a transaction that is too large for it', async () => {
+itInSoak('jute.maxbuffer is raised for a transaction that exceeds it', async () => {
   const session = await connect(await start('--size', '1'));
   await session.create('/large', Buffer.alloc(900_000));
   await succeed(['cluster', 'down', name]);
@@ -152,7 +152,7 @@ itInSoak('a member that hangs is restarted', async () => {
   await expectCure(name, /does not answer/, `zkd cluster restart ${name} --member 1`);
 });
 
-itInSoak('a steady writer raises no alarm, and a watch writes nothing', async () => {
+itInSoak('a steady writer causes no false alarm, and a watch writes nothing', async () => {
   const cluster = await start();
   const session = await connect(cluster);
   const over = new AbortController();
@@ -177,12 +177,12 @@ itInSoak('a steady writer raises no alarm, and a watch writes nothing', async ()
   expect(await zxids()).toEqual(before);
 });
 
-itInSoak('servers that demand authentication, or are at their limit of connections, are healthy', async () => {
+itInSoak('servers that require authentication, or are at their connection limit, are healthy', async () => {
   const cluster = await start('--set', 'maxClientCnxns=5', '--set', 'localSessionsEnabled=true');
   for (let count = 0; count < 5; count += 1) await connect({ ...cluster, connect: cluster.members[0]?.address ?? '' });
   expect(await look(name)).toMatchObject({ healthy: true, cluster: { members: [{ inSync: null }, {}, {}] } });
-  const demand = ['--set', 'enforce.auth.enabled=true', '--set', 'enforce.auth.schemes=digest'];
-  const secured = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...demand);
+  const requireAuth = ['--set', 'enforce.auth.enabled=true', '--set', 'enforce.auth.schemes=digest'];
+  const secured = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...requireAuth);
   expect((await zkd(['znode', 'ls', '/', '--connect', secured.cluster.connect])).exitCode).not.toBe(0);
   expect((await look(secured.cluster.name)).causes).toEqual([]);
 });

@@ -1,6 +1,4 @@
-/**
- * Two that only look: `wait` until somebody has brought about what is waited for, `status --watch` while things happen.
- */
+/** Tests `cluster wait` and `cluster status --watch` while other commands change a real ensemble. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm, symlink, unlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -37,7 +35,7 @@ beforeAll(async () => {
   container = `zkd-${name}-1`;
 });
 
-/** Starts `wait`; `work` begins once it waits. */
+/** Starts `cluster wait`, and runs `work` as soon as it is waiting. */
 async function waitWhile(state: string, work: () => Promise<unknown>, ensemble = name): Promise<unknown> {
   const child = startZkd(['cluster', 'wait', ensemble, '--for', state, '--timeout', '120s', '--json']);
   await new Promise<void>((resolve) => {
@@ -56,8 +54,8 @@ interface Watch {
   /** All documents so far. */
   readonly documents: readonly (StatusDocument & { readonly time: string })[];
   readonly stderr: () => string;
-  /** Waits for the first document from the `from`-th on that is as wanted; answers its place. */
-  until(what: string, isWanted: (document: StatusDocument) => boolean, from?: number): Promise<number>;
+  /** Waits for the first matching document at index `from` or later, and returns its index. */
+  until(description: string, predicate: (document: StatusDocument) => boolean, from?: number): Promise<number>;
   end(signal: NodeJS.Signals): Promise<{ readonly exitCode: number; readonly last: unknown }>;
 }
 
@@ -65,9 +63,9 @@ function startWatch(env: Readonly<Record<string, string>> = {}): Watch {
   const child = startZkd(['cluster', 'status', name, '--watch', '--interval', '200ms', '--json'], { env });
   ensembles.later(async () => child.kill('SIGKILL'));
   let text = '';
-  let complaint = '';
+  let stderrText = '';
   child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
+  child.stderr.on('data', (chunk: Buffer) => (stderrText += chunk.toString()));
   const documents = (): (StatusDocument & { readonly time: string })[] =>
     text
       .split('\n')
@@ -77,14 +75,14 @@ function startWatch(env: Readonly<Record<string, string>> = {}): Watch {
     get documents() {
       return documents();
     },
-    stderr: () => complaint,
-    async until(what, isWanted, from = 0) {
+    stderr: () => stderrText,
+    async until(description, predicate, from = 0) {
       const find = async (): Promise<number | undefined> => {
-        const found = documents().findIndex((document, index) => index >= from && isWanted(document));
+        const found = documents().findIndex((document, index) => index >= from && predicate(document));
         return found === -1 ? undefined : found;
       };
       const found = await retryUntil(find, { timeoutMs: 60_000, intervalMs: 50 });
-      if (found === undefined) throw new Error(`never seen: ${what}\n${text}\n${complaint}`);
+      if (found === undefined) throw new Error(`never seen: ${description}\n${text}\n${stderrText}`);
       return found;
     },
     async end(signal) {
@@ -96,13 +94,13 @@ function startWatch(env: Readonly<Record<string, string>> = {}): Watch {
 }
 
 describe('wait', () => {
-  it('ends at once where it is so already, and says how long it took', async () => {
+  it('returns immediately if the state is already reached, and reports the duration', async () => {
     const { exitCode, stdout, stderr } = await zkd(['cluster', 'wait', name]);
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(new RegExp(`^${name}: ready after `));
   });
 
-  it('sees an ensemble stop, and come back', async () => {
+  it('detects that an ensemble stops and starts again', async () => {
     const waited = { cluster: name, tookMs: expect.any(Number) as number };
     expect(await waitWhile('stopped', () => zkd(['cluster', 'stop', name]))).toEqual({ ...waited, for: 'stopped' });
     expect(await waitWhile('ready', () => zkd(['cluster', 'start', name, '--no-wait']))).toEqual({
@@ -112,7 +110,7 @@ describe('wait', () => {
     expect(await succeed<StatusDocument>(['cluster', 'status', name])).toMatchObject({ healthy: true });
   });
 
-  it('ends at SIGINT with 130 and at SIGTERM with 143', async () => {
+  it('exits with 130 on SIGINT and with 143 on SIGTERM', async () => {
     for (const [signal, exitCode] of [['SIGINT', 130] as const, ['SIGTERM', 143] as const]) {
       const child = startZkd(['cluster', 'wait', name, '--for', 'gone']);
       child.stderr.on('data', (chunk: Buffer) => {
@@ -124,7 +122,7 @@ describe('wait', () => {
 });
 
 describe('status --watch', () => {
-  it('sees a member killed and coming back, a line at each change, and ends with 130', async () => {
+  it('prints a line when a member is killed and when it is back, and exits with 130', async () => {
     const watch = startWatch();
     const created = await watch.until('the start', ({ healthy }) => healthy);
     expect(created).toBe(0);
@@ -148,7 +146,7 @@ describe('status --watch', () => {
     expect(last).toMatchObject({ error: { code: 'interrupted' } });
   });
 
-  it('prints nothing more while nothing but counters changes', async () => {
+  it('prints nothing while only counters change', async () => {
     const engine = await openCountingEngine();
     ensembles.later(() => engine.close());
     const watch = startWatch({ DOCKER_HOST: engine.url });
@@ -157,14 +155,14 @@ describe('status --watch', () => {
     const before = await zxid();
     await keep(cluster, '/counted', 'x');
     expect(await zxid()).not.toEqual(before);
-    // The watch looks at least once more before it is told to end.
-    const looks = engine.calls.length;
-    await expect.poll(() => engine.calls.length).toBeGreaterThan(looks + 10);
+    // Wait until the watch has checked at least once more.
+    const callCount = engine.calls.length;
+    await expect.poll(() => engine.calls.length).toBeGreaterThan(callCount + 10);
     expect(watch.documents).toHaveLength(1);
     expect((await watch.end('SIGTERM')).exitCode).toBe(143);
   });
 
-  it('ends by itself when its reader has gone', async () => {
+  it('exits when stdout is closed', async () => {
     const line = `${ZKD} cluster status ${name} --watch --interval 200ms`;
     const watch = (rest: string) =>
       execa('bash', ['-c', `${line} ${rest}; echo "\${PIPESTATUS[0]}"`], { timeout: 20_000, all: true });
@@ -196,7 +194,7 @@ describe('status --watch', () => {
     expect(text).not.toContain('Error');
   });
 
-  it('outlives the engine: says that it is away and that it is back, once each', async () => {
+  it('continues through an engine outage, and reports its start and end once', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-watch.'));
     ensembles.later(() => rm(folder, { recursive: true, force: true }));
     const socket = join(folder, 'docker.sock');
@@ -221,7 +219,7 @@ describe('status --watch', () => {
     await second.close();
   });
 
-  it('ends with 3 when the ensemble is gone, which wait sees too', async () => {
+  it('exits with 3 when the ensemble is removed, which wait detects too', async () => {
     const brief = ensembles.name();
     await up(brief, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--no-wait');
     const watched = startZkd(['cluster', 'status', brief, '--watch', '--interval', '200ms', '--json']);

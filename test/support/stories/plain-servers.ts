@@ -1,4 +1,4 @@
-/** Servers that are started with plain `docker run`, as tutorials do it, and what the doctor says of them. */
+/** Starts servers with plain `docker run`, as tutorials do, and reads the doctor's findings about them. */
 import { expect } from 'vitest';
 import type { CheckResult } from '../../../src/doctor/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -13,7 +13,7 @@ export interface PlainServers {
   open(sessionTimeoutMs?: number): Promise<ZooKeeperSession>;
 }
 
-/** Waits until they are ready. `options`: of `docker run`. */
+/** Starts the servers, and waits until they are ready. `options` are passed to `docker run`. */
 export async function runPlainServers(
   ensembles: Pick<Ensembles, 'name' | 'later'>,
   count: number,
@@ -62,7 +62,7 @@ export async function runPlainServers(
   return { containers, addresses, connect, open };
 }
 
-/** By id: the status, a colon, the message and the cures. */
+/** Runs the doctor, and returns the status, message and fixes of each check as one string, by check id. */
 export async function readDoctorFindings(
   args: readonly string[],
   options?: ZkdOptions,

@@ -1,4 +1,4 @@
-/** An ensemble is converted while applications write, and then lets exactly its users in. */
+/** Converts an ensemble to TLS while applications write, and checks that it then accepts only its users. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Clus
 import { zkd } from '../zkd.js';
 import { startSidecar } from './sidecar-recipe.js';
 
-/** With one member, the conversion has outages, and a second member joins at the end. */
+/** Defines the tests. With one member, the conversion causes outages, and a second member joins at the end. */
 export function testSecuring(image: string, size: 1 | 3): void {
   const ensembles = useEnsembles();
   const writers = useWriters(ensembles);
@@ -58,43 +58,47 @@ export function testSecuring(image: string, size: 1 | 3): void {
     ({ cluster } = await up(name, ...shape, ...settings));
   });
 
-  it('halfway, plain clients and users work side by side, and no write is lost', { timeout: 400_000 }, async () => {
-    const plain = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/plain' });
-    await writesMore(plain);
-    const asked = await run(['cluster', 'up', name, '--secure']);
-    expect([asked.exitCode, JSON.stringify(asked.document)]).toEqual([
-      2,
-      expect.stringMatching(/sessions now: 0x\w+ from /),
-    ]);
-    expect((await up(name, '--secure', '--allow-plain', ...consent)).cluster.security).toBe('converting');
-    const added = await user('add', 'shop', 'bob', '--out', join(folder, 'users'));
-    // The image of 3.8 is older than 3.8.5, which is the first to reload.
-    expect(added).toMatchObject({ outages: { length: image === IMAGE_3_8 ? size : 0 } });
-    secureWriter = writers.start({
-      connect: cluster.connect,
-      tracker: 'no-tracker',
-      root: '/secure',
-      properties: await readFile(fileOf('shop', 'java.properties'), 'utf8'),
-    });
-    await Promise.all([writesMore(plain), writesMore(secureWriter)]);
-    await plain.end();
-  });
+  it(
+    'plain clients and users both work during the conversion, and no write is lost',
+    { timeout: 400_000 },
+    async () => {
+      const plain = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/plain' });
+      await writesMore(plain);
+      const unconfirmed = await run(['cluster', 'up', name, '--secure']);
+      expect([unconfirmed.exitCode, JSON.stringify(unconfirmed.document)]).toEqual([
+        2,
+        expect.stringMatching(/sessions now: 0x\w+ from /),
+      ]);
+      expect((await up(name, '--secure', '--allow-plain', ...consent)).cluster.security).toBe('converting');
+      const added = await user('add', 'shop', 'bob', '--out', join(folder, 'users'));
+      // The image of 3.8 is older than 3.8.5, which is the first to reload.
+      expect(added).toMatchObject({ outages: { length: image === IMAGE_3_8 ? size : 0 } });
+      secureWriter = writers.start({
+        connect: cluster.connect,
+        tracker: 'no-tracker',
+        root: '/secure',
+        properties: await readFile(fileOf('shop', 'java.properties'), 'utf8'),
+      });
+      await Promise.all([writesMore(plain), writesMore(secureWriter)]);
+      await plain.end();
+    },
+  );
 
-  it('users write on while the plain ports close', async () => {
+  it('users keep writing while the plain ports close', async () => {
     await up(name, '--secure', '--yes');
     await writesMore(secureWriter);
     await secureWriter.end();
     expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' }, warnings: [] });
   });
 
-  it('zkd needs no further flag, also with variables from before the conversion', async () => {
+  it('zkd needs no additional flag, even with variables from before the conversion', async () => {
     const before = { ZKD_CLUSTER: name, ZKD_CONNECT: cluster.connect };
     for (const env of [{ ZKD_CLUSTER: name }, await succeed<Record<string, string>>(['cluster', 'env', name]), before])
       expect((await zkd(['znode', 'ls', '/'], { env })).stdout).toContain('secure');
     expect((await zkd(['cluster', 'shell', name], { input: 'ls /\n' })).stdout).toContain('[plain, secure, zookeeper]');
   });
 
-  it('the Python client of the manual gets in', async () => {
+  it('the Python client of the manual can connect', async () => {
     const [, program = ''] =
       /```python\n(.*?)```/s.exec(await readFile(new URL('../../../docs/security.md', import.meta.url), 'utf8')) ?? [];
     const { stdout } = await execa('bash', ['-c', 'set -a; . users/shop/zkd.env; python3 -c "$0"', program], {
@@ -112,7 +116,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
     await kazoo.end();
   });
 
-  it('zkCli.sh gets in from a container that has the files of a user', async () => {
+  it('zkCli.sh can connect from a container that has the files of a user', async () => {
     const app = `${name}-app`;
     ensembles.later(() => docker('rm', '--force', '--volumes', app));
     const { exitCode, stderr } = await zkd([
@@ -139,9 +143,13 @@ export function testSecuring(image: string, size: 1 | 3): void {
     await docker('rm', '--force', '--volumes', app);
   });
 
-  it('refuses plain clients and words, and clients with no, another or an expired certificate', async () => {
+  it('rejects plain clients, plain four-letter words, and clients with a missing, unknown or expired certificate', async () => {
     const { ca } = await tlsOf('shop');
-    const showing = ({ key, certificate }: Identity) => ({ ca, key: Buffer.from(key), cert: Buffer.from(certificate) });
+    const presenting = ({ key, certificate }: Identity) => ({
+      ca,
+      key: Buffer.from(key),
+      cert: Buffer.from(certificate),
+    });
     const keys = await requireKeys(ensembles.engine, await observe(ensembles.engine, name));
     const others = [
       (await issueKeys(name)).client,
@@ -151,25 +159,25 @@ export function testSecuring(image: string, size: 1 | 3): void {
     expect((await failureOf(connect(undefined))).message).toContain('requires TLS');
     expect((await failureOf(connect({ ca }))).message).toContain('requires a client certificate');
     for (const identity of others)
-      expect((await failureOf(connect(showing(identity)))).message).toContain('rejects the client certificate');
+      expect((await failureOf(connect(presenting(identity)))).message).toContain('rejects the client certificate');
     for (const server of parseConnectString(cluster.connect).servers)
       expect((await failureOf(queryServer(server, 'dump\n', { timeoutMs: 20_000 }))).details.reason).toBe('closed');
   });
 
-  it('the port for elections takes the key of a member, and not that of a user', async () => {
+  it('the election port accepts the key of a member, but not that of a user', async () => {
     const container = `zkd-${name}-1`;
     const host = (await ensembles.engine.findContainer(container))?.networks[0]?.address ?? '';
-    const own = await ensembles.engine.readFile(container, TLS_FILE.member);
+    const memberPem = await ensembles.engine.readFile(container, TLS_FILE.member);
     const shop = { ...(await tlsOf('shop')), serverName: container };
-    // The word is no vote, so a server that has let it in only waits for more.
+    // A four-letter word is not a vote, so a server that has accepted the connection waits for more data.
     const reasonOf = async (tls: TlsOptions) =>
       (await failureOf(queryServer({ host, port: 3888, tls }, 'srvr', { timeoutMs: tls === shop ? 20_000 : 2000 })))
         .details.reason;
     expect(['tls-failed', 'closed']).toContain(await reasonOf(shop));
-    expect(await reasonOf({ ...shop, cert: own, key: own })).toBe('silent');
+    expect(await reasonOf({ ...shop, cert: memberPem, key: memberPem })).toBe('silent');
   });
 
-  it('a removed user is out, also with an open connection, and other sessions live on', async () => {
+  it('a removed user is disconnected and rejected, while other sessions continue', async () => {
     const shop = await connect(await tlsOf('shop'));
     const bob = await connect(await tlsOf('bob'));
     ensembles.later(() => Promise.all([shop.close(), bob.close()]));
