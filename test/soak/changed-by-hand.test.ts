@@ -75,7 +75,7 @@ describe('the network', () => {
     await docker('network', 'rm', network());
     const seen = await look(name);
     expect(seen.causes.map(({ member, cause }) => [member, cause.split(':')[0]])).toEqual(
-      [1, 2, 3].map((id) => [id, 'its container is cut off']),
+      [1, 2, 3].map((id) => [id, 'its container is not attached to the network of the ensemble']),
     );
     // On two networks, a member's name has two addresses, and it listens on only one. zkd never disconnects a member
     // from a network that it does not own.

@@ -123,7 +123,7 @@ it('a fresh copy of the leader does not outvote the last good member', async () 
   await startWriter(cluster);
   await docker('start', container(cluster, 2));
   const causes = async () => (await look(cluster.name)).causes.map(({ cause }) => cause).join();
-  await expect.poll(causes, { timeout: 60_000 }).toContain('member 2 has a fresh copy');
+  await expect.poll(causes, { timeout: 60_000 }).toContain('member 2 recently copied its data');
   expect((await run(['cluster', 'up', cluster.name, '--rebuild', '1'])).exitCode).toBe(12);
   expect(await holders(cluster)).toEqual([1]);
   await keepDataOf(cluster, 1);

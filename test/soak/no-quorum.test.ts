@@ -40,7 +40,7 @@ it('up exits with 7 if members cannot reach each other, and both up and status r
   });
   const causes = failure.details['causes'] as CauseWithLog[];
   // A member names a peer as soon as its first connection has timed out.
-  const looking = /^looking for a leader: the election is not over(; it cannot connect to member \d at .*)?$/;
+  const looking = /^it is looking for a leader: the election is not over(; it cannot connect to member \d at .*)?$/;
   const expected = [1, 2, 3].map((member) => ({ member, cause: expect.stringMatching(looking) as string }));
   expect(causes.map(({ member, cause }) => ({ member, cause }))).toEqual(expected);
   for (const { log } of causes) {

@@ -66,13 +66,13 @@ it('detects that two members belong to different ensembles', async () => {
   const addresses = [follower?.address, second.addresses[2 - (follower?.id ?? 0)]];
   expect(await statusOf(...addresses)).toMatchObject({
     healthy: false,
-    causes: [{ cause: `it belongs to another ensemble than ${follower?.address}` }],
+    causes: [{ cause: `it belongs to a different ensemble than ${follower?.address}` }],
   });
   expect(await readDoctorFindings(['--connect', addresses.join()], NO_ENGINE)).toMatchObject(
     objectMatching({ 'one-ensemble': /^fail: .*2 separate ensembles/, 'same-data': /^unknown/ }),
   );
   expect(await statusOf(await balance(addresses.map(String)))).toMatchObject({
-    causes: [{ cause: 'the servers behind this address are not one ensemble' }],
+    causes: [{ cause: 'the servers behind this address do not belong to one ensemble' }],
   });
 });
 

@@ -102,7 +102,7 @@ describe('a member', () => {
     const member = leaderOf(cluster);
     await breakAndRepair(
       member,
-      'paused',
+      'its container is paused',
       () => docker('pause', member.container),
       new RegExp(`^unpause member ${member.id}$`),
     );
@@ -112,7 +112,7 @@ describe('a member', () => {
     const member = followerOf(cluster);
     await breakAndRepair(
       member,
-      'its container is cut off: not attached to the network of the ensemble',
+      'its container is not attached to the network of the ensemble',
       () => docker('network', 'disconnect', `zkd-${name}`, member.container),
       new RegExp(`^reconnect member ${member.id} to network`),
     );

@@ -88,7 +88,7 @@ describe('status reports', () => {
   it('that a member does not respond', async () => {
     await docker('kill', '--signal', 'STOP', container(victim));
     try {
-      await expectCauses({ [victim]: /does not answer on its client port/ });
+      await expectCauses({ [victim]: /does not respond on its client port/ });
     } finally {
       await docker('kill', '--signal', 'CONT', container(victim));
     }
@@ -100,7 +100,7 @@ describe('status reports', () => {
     const seen = await expectCauses({
       [victim]: /^not running: exited with code 143$/,
       [other]: /^not running: exited with code 143$/,
-      [last]: /^no quorum: 1 of 3 voting members run, 2 are needed$/,
+      [last]: /^no quorum: 1 of 3 voting members are running, but 2 are needed$/,
     });
     expect(seen.cluster).toMatchObject({ leader: null, epoch: null });
     await docker('start', container(other));
@@ -114,7 +114,7 @@ describe('status reports', () => {
     const before = await docker('inspect', '--format', '{{.HostConfig.Memory}}', container(victim));
     await limit('no', '24m');
     await docker('start', container(victim));
-    await expectCauses({ [victim]: /^out of memory: the engine ended it at its memory limit$/ });
+    await expectCauses({ [victim]: /^out of memory: it was killed because it reached its memory limit$/ });
     await limit('unless-stopped', before);
   });
 
@@ -148,7 +148,7 @@ describe('status reports', () => {
     await startWith('/data/myid', () => `${other}\n`);
     await expectCauses({ [victim]: new RegExp(`wrong myid: .*\\b${other}\\b`) });
     await docker('stop', container(victim));
-    const says = [`/data/myid says ${other}`];
+    const says = [`/data/myid contains ${other}`];
     expectJsonFailure(await zkd(['cluster', 'up', name, '--json']), { exitCode: 12, code: 'refused', says });
   });
 

@@ -82,7 +82,7 @@ itInSoak('a leader that is missing a write is rebuilt, and is not the source of 
 for (const [description, script, cause] of [
   ['a damaged log', DAMAGE.log, /its transaction log is damaged/],
   ['damaged snapshots', DAMAGE.snapshots, /its snapshots are damaged/],
-  ['a wrong epoch file', DAMAGE.epoch, /its epoch files do not fit/],
+  ['a wrong epoch file', DAMAGE.epoch, /its epoch files do not match/],
   ['the myid of another', 'echo 9 >/data/myid', /wrong myid/],
 ] as const)
   itInSoak(`a member with ${description} is rebuilt`, async () => {
@@ -149,7 +149,7 @@ itInSoak('a second network that has taken the port is disconnected', async () =>
 itInSoak('a member that hangs is restarted', async () => {
   await start();
   await docker('kill', '--signal', 'STOP', member(1));
-  await expectCure(name, /does not answer/, `zkd cluster restart ${name} --member 1`);
+  await expectCure(name, /does not respond/, `zkd cluster restart ${name} --member 1`);
 });
 
 itInSoak('a steady writer causes no false alarm, and a watch writes nothing', async () => {

@@ -211,7 +211,9 @@ describe('status --watch', () => {
     await expect.poll(() => watch.stderr()).toContain('trying again until it answers');
     await docker('pause', container);
     const second = await open();
-    await watch.until('what happened meanwhile', ({ causes }) => causes.some(({ cause }) => cause === 'paused'));
+    await watch.until('what happened meanwhile', ({ causes }) =>
+      causes.some(({ cause }) => cause === 'its container is paused'),
+    );
     expect(watch.stderr().match(/trying again/g)).toHaveLength(1);
     expect(watch.stderr().match(/answers again/g)).toHaveLength(1);
     await docker('unpause', container);
