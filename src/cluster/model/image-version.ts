@@ -8,8 +8,8 @@ const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
 
 /**
  * Reads the version from zkd's label, from the release folder in the official image's PATH
- * (`/apache-zookeeper-3.9.3-bin/bin`), or from the most exact tag, which may lack the patch release. Null if none of
- * them contains one.
+ * (`/apache-zookeeper-3.9.3-bin/bin`), or from the most specific tag, which may have no patch number. Returns null if
+ * none of them contains a version.
  */
 export function imageVersion(image: ImageSummary | undefined): string | null {
   if (!image) return null;

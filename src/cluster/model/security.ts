@@ -1,7 +1,7 @@
 /**
  * Defines the TLS state and users in the record of a secure ensemble (docs/adr/0026). It holds no private keys. Pure.
  */
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 
 /**
  * The steps from a plain ensemble to a secure one. Members at two adjacent steps can work together.
@@ -80,8 +80,5 @@ export const ZKD_USER = 'zkd';
 export function parseUserName(input: string): string {
   if (input.toLowerCase() === ZKD_USER) throw new ZkdError('usage', `User name "${input}" is reserved for zkd itself`);
   if (/^[A-Za-z0-9][\w.@-]{0,63}$/.test(input)) return input;
-  throw new ZkdError(
-    'usage',
-    `User name ${JSON.stringify(input)} is not valid: use up to 64 letters, digits, ".", "_", "@" and "-"`,
-  );
+  throw invalidValue('User name', input, 'up to 64 letters, digits, ".", "_", "@" and "-"');
 }

@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { UserCertificate } from './security.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** Precedes the certificates that the server is not yet known to have loaded. */
 const UNVERIFIED_MARKER = '# zkd: not verified\n';
@@ -32,7 +33,8 @@ const certificatesIn = (text: string): string[] =>
 function subjectOf(certificate: string): string | undefined {
   try {
     return new X509Certificate(certificate).subject;
-  } catch {
+  } catch (error) {
+    logIgnoredError('An unreadable certificate belongs to no user', error);
     return undefined;
   }
 }

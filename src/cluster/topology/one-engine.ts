@@ -16,6 +16,7 @@ import {
   type Reachability,
   type ClientLocation,
 } from './client-location.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 const ANY_ADDRESS = '0.0.0.0';
 
@@ -32,7 +33,7 @@ export const ONE_ENGINE: Topology = {
   hostsEntry,
   findPortHolders,
   addressableContainers: (containers) => containers,
-  suggestStoppingNonMembers: (_cluster, count) => (count === 1 ? 'Stop it' : 'Stop them'),
+  suggestStoppingNonMembers: (_cluster, count) => `Stop ${pluralize(count, 'it', 'them')}`,
 
   certificateNamesFor: (engineName) => [engineName],
   readStoredKeys: async () => undefined,

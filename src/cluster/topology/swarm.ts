@@ -8,6 +8,7 @@ import { resolvesTo } from './host-names.js';
 import { readTrustFromLabels } from './member-trust.js';
 import { readSwarmSecret } from './swarm-secrets.js';
 import type { MemberFilter, Topology } from './topology.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export const SWARM: Topology = {
   // The files are on other hosts, and a stopped member has no container.
@@ -35,7 +36,7 @@ export const SWARM: Topology = {
   findPortHolders: async () => new Map(),
   addressableContainers: () => undefined,
   suggestStoppingNonMembers: (cluster, count) =>
-    `Look for containers named zkd-${cluster}-ID on former hosts, and stop ${count === 1 ? 'it' : 'them'}`,
+    `Look for containers named zkd-${cluster}-ID on former hosts, and stop ${pluralize(count, 'it', 'them')}`,
 
   // zkd connects to a member by the name or address of its host, which the certificate already contains.
   certificateNamesFor: () => [],

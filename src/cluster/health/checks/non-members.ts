@@ -15,6 +15,7 @@ import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from '../view.js';
 import { addressOf } from '../../observe/addresses.js';
 import { topologyOf } from '../../topology/topology-of.js';
+import { pluralize } from '../../../runtime/text/plural.js';
 
 export interface NonMembers {
   readonly count: number;
@@ -142,7 +143,7 @@ export const STOP_NON_MEMBER_ADVICE =
 
 /** Suggests how to disconnect the non-members. A plain ensemble cannot reject them, so they have to be stopped. */
 export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
-  const pronoun = count === 1 ? 'it' : 'them';
+  const pronoun = pluralize(count, 'it', 'them');
   if (record?.security) return advice`To lock ${pronoun} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;
   const containers = learners.flatMap(({ container }) => container ?? []);
   if (containers.length === count) return advice`To stop ${pronoun}: ${cmd`docker stop ${containers}`}`;
