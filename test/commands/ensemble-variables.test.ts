@@ -64,7 +64,7 @@ describe('a ZKD_CONNECT that points to another ensemble than ZKD_CLUSTER', () =>
     const { run } = await createTwoEnsembles();
     const { exitCode, stdout, stderr } = await run('znode get /app', env);
     expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: 'old' });
-    expect(stderr).toMatch(/^Warning: ZKD_CONNECT leads to .* This command reads "live"\n$/);
+    expect(stderr).toMatch(/^Warning: ZKD_CONNECT points to .* This command reads "live"\n$/);
   });
 
   it.each([

@@ -62,7 +62,7 @@ describe('a rejected flag or argument', () => {
     ['cluster backup --connect zoo:2181', 'zkd cluster restore NAME --from-container CONTAINER'],
     [
       'cluster down --connect zoo:2181',
-      'There is no --connect, because this command works only on ensembles managed by zkd',
+      '--connect is not supported, because this command works only on ensembles managed by zkd',
     ],
     ['cluster up -v old:/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],

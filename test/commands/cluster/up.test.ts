@@ -161,7 +161,7 @@ describe('cluster up', () => {
     await world.up();
     await world.rm({ members: [1, 2], force: true, volumes: true });
     const { stderr } = await runCommand('cluster:up', ['--heap', '512m'], world);
-    expect(stderr).toContain('The same command with --accept-data-loss');
+    expect(stderr).toContain('the same command with --accept-data-loss');
     expect((await runCommand('cluster:up', ['--heap', '512m', '--accept-data-loss'], world)).exitCode).toBe(0);
   });
 

@@ -206,7 +206,7 @@ describe('if ps is slow or fails at the end,', () => {
     const { tree, child } = await startListed(() => BROKEN.list());
     tree[method]();
     await expectEnd(child);
-    expect(tree.uncertainty).toBe('ps exited with 1');
+    expect(tree.uncertainty).toBe('ps exited with code 1');
   });
 
   it('a process that has reused the id of a member is continued and not killed', async () => {
@@ -236,7 +236,7 @@ describe('if the process table cannot be read,', () => {
     tree.setCommand({ pid, hasOwnGroup: true });
     tree.kill();
     await expectEnd(pid, ...pids);
-    expect(tree.listError).toBe('ps exited with 1');
+    expect(tree.listError).toBe('ps exited with code 1');
   });
 
   it('a process and a group that exist count as running', async () => {

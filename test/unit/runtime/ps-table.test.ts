@@ -49,7 +49,7 @@ describe('the table from ps', () => {
 
   it.each([
     ['no-such-ps', 'ps is not installed'],
-    ['false', 'ps exited with 1'],
+    ['false', 'ps exited with code 1'],
     ['true', 'ps printed an incomplete list'],
   ])('is an error and not empty if the program is "%s"', (program, message) => {
     expect(() => psTable(program).list()).toThrow(message);

@@ -30,7 +30,7 @@ describe('durations', () => {
     'rejects %j, naming what is allowed',
     (input) =>
       expect(() => parseDurationMs(input, 'Timeout')).toThrow(
-        `Timeout ${JSON.stringify(input)} is not valid: use a duration such as`,
+        `Timeout ${JSON.stringify(input)} is not valid: use a duration`,
       ),
   );
 
