@@ -51,7 +51,7 @@ describe('containers diff', () => {
     ]);
     const human = await world.run('diff', []);
     expect(human.exitCode).toBe(10);
-    expect(human.stdout).toContain(`unregistered api/${idOf(late)} (api-new): runs, but is not registered\n`);
+    expect(human.stdout).toContain(`unregistered api/${idOf(late)} (api-new): is running, but is not registered\n`);
   });
 
   it('reports unusable records, and ignores nodes that are not records', async () => {

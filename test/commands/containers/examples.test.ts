@@ -68,6 +68,6 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     id === 'run'
       ? (expect.stringMatching(/^Using --network .*\nPulling [^]*\nnext: zkd containers ls (web|files)\n$/) as string)
       : '';
-  expect([exitCode, stderr]).toEqual([0, isHeld ? 'Container "web-1" has exited\n' : said]);
+  expect([exitCode, stderr]).toEqual([0, isHeld ? 'Container "web-1" has exited, so its record is removed\n' : said]);
   expect(stdout).not.toBe('');
 });

@@ -68,12 +68,15 @@ describe('containers ls', () => {
     world.engine.failNext('listContainers', new ZkdError('engine-unavailable', 'No engine answers'));
     const { stdout, stderr, exitCode } = await world.run('ls', []);
     expect([exitCode, stdout]).toEqual([0, expect.stringContaining('web-1') as string]);
-    expect(stderr).toContain('the state of the containers is unknown: No engine answers');
+    expect(stderr).toContain('state of the containers is unknown: No engine answers');
   });
 
   it('rejects flags that select two engines', async () => {
     const { exitCode, stderr } = await world.run('ls', ['--docker-host', 'tcp://a:1', '--context', 'b']);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Two engines are named') as string]);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringContaining('--docker-host cannot be used with --context') as string,
+    ]);
   });
 
   it('exits with 9 if a service may not be read, and shows the others', async () => {

@@ -224,8 +224,8 @@ describe('containers run', () => {
     [['--replicas', '101', 'web:1'], 'Number of replicas "101"'],
     [['--replicas', '2', '--publish', '8080:80', 'web:1'], 'Only one of 2 replicas can use host port 8080'],
     [['--replicas', '2', '--id', 'x', 'web:1'], '--id cannot be used with several replicas'],
-    [['--env', '=x', 'web:1'], 'Variable without a name'],
-    [['--env', 'NOT_SET_ANYWHERE', 'web:1'], 'Variable "NOT_SET_ANYWHERE" is not set here'],
+    [['--env', '=x', 'web:1'], 'Variable has no name'],
+    [['--env', 'NOT_SET_ANYWHERE', 'web:1'], 'Variable "NOT_SET_ANYWHERE" is not set'],
     [['--env', 'A B=secret', 'web:1'], 'Variable "A B" is not valid'],
     [['--env', 'ZOOKEEPER_CONNECT=x', 'web:1'], 'Variable "ZOOKEEPER_CONNECT" cannot be set'],
     [['--env', 'ZK=x', '--connect-env', 'ZK', 'web:1'], 'Variable "ZK" cannot be set'],
@@ -236,8 +236,8 @@ describe('containers run', () => {
     [['--publish', ':80', 'web:1'], 'Published port'],
     [['--publish', 'localhost:80:80', 'web:1'], 'Published port'],
     [['--publish', '1.2.3.4:5:80:80', 'web:1'], 'Published port'],
-    [['--publish', '53:53/udp', 'web:1'], 'use a TCP port; zkd publishes no others'],
-    [['--publish', '8000-8002:80-82', 'web:1'], '--publish once for each port of a range'],
+    [['--publish', '53:53/udp', 'web:1'], 'use a TCP port'],
+    [['--publish', '8000-8002:80-82', 'web:1'], 'for each port of a range'],
     [['--publish', '[::1]:80:80', 'web:1'], 'use an IPv4 address'],
     [['--publish', '80:70000', 'web:1'], 'Published port'],
     [['--volume', 'data', 'web:1'], 'Volume "data" is not valid'],
@@ -248,7 +248,7 @@ describe('containers run', () => {
     [['--memory', '1m', 'web:1'], 'Memory "1m" is not valid'],
     [['--cpus', 'all', 'web:1'], 'Number of CPUs'],
     [['--restart', 'always', 'web:1'], '--restart'],
-    [['--label', '=x', 'web:1'], 'Label without a name'],
+    [['--label', '=x', 'web:1'], 'Label has no name'],
     [['--label', 'zkd.cluster=zk', 'web:1'], 'Label "zkd.cluster" cannot be set'],
     [['--health-interval', '1s', 'web:1'], '--health-cmd'],
     [['--health-cmd', ' ', 'web:1'], 'Health check'],
@@ -268,7 +268,7 @@ describe('containers run', () => {
     [['web:1', 'more'], 'more'],
     [['Not An Image'], 'Image "Not An Image" is not valid'],
     [[], 'image'],
-    [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], 'Two ensembles are named'],
+    [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], '--connect cannot be used with --cluster'],
   ])('rejects %j before it calls the engine', async (argv, message) => {
     const callsBefore = world.engine.calls.length;
     const { exitCode, stdout, stderr } = await run(argv);
@@ -542,7 +542,7 @@ describe('a failed start', () => {
       error: {
         code: 'partial',
         message: expect.stringContaining(
-          'Only some of the 3 containers of service "web" run: web-1, web-3\n  web-2: Cannot start container: no such program',
+          'Only some of the 3 containers of service "web" are running: web-1, web-3\n  web-2: Cannot start container: no such program',
         ) as string,
         details: {
           containers: [

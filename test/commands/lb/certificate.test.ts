@@ -72,7 +72,7 @@ describe('lb up --certificate', () => {
     const wrong = await world.run('up', ['web', '--certificate', pasted]);
     expect(wrong).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('give the path of a PEM file') as string,
+      stderr: expect.stringContaining('the path of a PEM file') as string,
     });
     const { spec } = world.container();
     const commands = world.engine.calls.map(

@@ -96,7 +96,7 @@ describe('lb sync', () => {
     const before = world.servers('small');
     await world.serve('web', 'web-3');
     const { stdout } = await world.run('sync', ['small']);
-    expect(stdout).toBe(`small: added ${await server('web-3')} (by a reload) (on ${CONNECT})\n`);
+    expect(stdout).toBe(`small: added ${await server('web-3')} (by reloading) (on ${CONNECT})\n`);
     expect(world.servers('small').slice(0, 2)).toEqual(before);
     expect(world.haproxy.changes).toEqual(['reload', 'runtime']);
   });

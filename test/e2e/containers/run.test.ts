@@ -260,7 +260,11 @@ describe('containers run with an obstacle', () => {
     await document(args);
     await docker('stop', '--time', '0', `${service}-2`);
     await rm(folder, { recursive: true });
-    const says = [`Only some of the 2 containers of service "${service}" run: ${service}-1`, `${service}-2: `, folder];
+    const says = [
+      `Only some of the 2 containers of service "${service}" are running: ${service}-1`,
+      `${service}-2: `,
+      folder,
+    ];
     const failure = await expectFailure(args, { exitCode: 9, code: 'partial', says }, only);
     expect(failure.details).toMatchObject({
       containers: [{ name: `${service}-1`, action: 'kept' }],
