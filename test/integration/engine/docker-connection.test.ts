@@ -169,7 +169,7 @@ describe('an engine that cannot be reached', () => {
       const error = await rejection(engine, engine.info(), 'permission-denied');
       expect(error.code).toBe('engine-unavailable');
       expect(error.message).toBe(
-        `Permission denied to use the container engine at unix://${path} (--docker-host) to get its version`,
+        `Permission denied while connecting to the container engine at unix://${path} (--docker-host) to get its version`,
       );
       expect(error.suggestions).toEqual(['sudo usermod -aG docker "$USER"', 'newgrp docker']);
     } finally {

@@ -50,7 +50,7 @@ describe.each(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])('with a key o
   });
 
   it.each([
-    ['me.pem me.pem other.key', 'other.key', 'the key of another certificate'],
+    ['me.pem me.pem other.key', 'other.key', 'a key that does not match the certificate'],
     ['me.pem me.key me.pem', 'me.key', 'are swapped'],
     ['me.pem me.pem', 'me.pem', 'has no private key'],
     ['me.key', 'me.key', 'has no certificate'],
