@@ -34,7 +34,7 @@ const RECONNECT_INTERVAL_MS = 1000;
  * `down` that is immediately followed by an `up`.
  */
 const REMOVED_AFTER_MS = 5000;
-/** Reading a log may fail while its container is removed. This many failures in a row are reported as an error. */
+/** The number of consecutive read errors that ends the command. A few are normal while a container is being removed. */
 const MAX_FAILURES = 10;
 
 const LIFECYCLE_ACTIONS = /^(?:create|start|die|destroy|rename)$/;

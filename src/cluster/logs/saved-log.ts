@@ -47,7 +47,7 @@ const MAX_SOURCE_CHARS = 8 * MIB;
 const MAX_FILE_CHARS = 32 * MIB;
 /** The memory that a kept line needs in addition to its text. */
 const LINE_OVERHEAD = 100;
-/** `tail` and `head` print this before each of several files. */
+/** Matches the heading that `tail` and `head` print before each of several files. */
 const FILE_HEADING = /^==> (.+) <==$/;
 
 /** Returns the name of a log file, worded for the start of an error message. */

@@ -9,7 +9,7 @@ import { splitLines, detectUtf16 } from '../../runtime/text/decode-text.js';
 const MAX_LINE_LENGTH = 16 * 1024;
 /** The format is detected from this many bytes. */
 const HEAD_BYTES = 4096;
-/** Logs are mostly ASCII in any language. Binary data is not, even if it happens to be valid UTF-16. */
+/** Matches characters that are not ASCII text. Logs have few of them, unlike binary data that is valid UTF-16. */
 const NOT_ASCII_TEXT = /[^\t\n\r\x1b -~]/g;
 const MAX_NON_ASCII_SHARE = 0.3;
 

@@ -115,7 +115,7 @@ export async function issueNextKeys(current: Keys, inUse: ReadonlySet<number>): 
   return { generation: current.generation + 1, authority, client, former };
 }
 
-/** Whether the CA limits the length of chains, as those of zkd 0.2.0 do. */
+/** Returns whether a CA limits the length of certificate chains, as the CAs of zkd 0.2.0 do. */
 export function limitsPathLength({ certificate }: Identity): boolean {
   const constraints = new x509.X509Certificate(certificate).getExtension(x509.BasicConstraintsExtension);
   return constraints?.pathLength !== undefined;

@@ -18,7 +18,7 @@ const CONF = volumeTarget('conf');
 const COPIED_LIST = `${CONF}/zkd-image-files`;
 const LIST_VERSION = 1;
 const EMPTY = Buffer.alloc(0);
-/** zkServer.sh runs these before it starts Java. */
+/** The scripts that zkServer.sh runs before it starts Java. */
 const START_SCRIPTS = [`${CONF}/java.env`, `${CONF}/zookeeper-env.sh`];
 
 interface CopiedList {

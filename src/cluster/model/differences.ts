@@ -30,7 +30,7 @@ function formatCurrentValue(key: keyof Settings, record: EnsembleRecord): string
   return formatSetting(key, record.settings[key]);
 }
 
-/** Compares zoo.cfg settings key by key. Keys that were not given keep their values. */
+/** Compares zoo.cfg settings key by key. Keys that the user did not specify keep their values. */
 function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set']): SettingDifference[] {
   return Object.entries(explicit).flatMap(([key, desired]): SettingDifference[] => {
     const is = Object.hasOwn(current, key) ? current[key] : undefined;

@@ -37,7 +37,7 @@ export interface Loss {
 export interface Progress {
   readonly version: number;
   readonly ensemble: string;
-  /** Of several copies, the one with the highest revision is valid. */
+  /** The revision of the record. If copies differ, the one with the highest revision is valid. */
   readonly revision: number;
   /** The time of the record, by the engine's clock. */
   readonly recordedAt: string;
@@ -60,7 +60,7 @@ export const emptyProgress = (ensemble: string, revision: number): Progress => (
 
 export const formatProgress = (progress: Progress): string => `${JSON.stringify(progress)}\n`;
 
-/** Whether a copy was written by a newer zkd, and so must not be overwritten. */
+/** Returns whether a copy was written by a newer zkd, and so must not be overwritten. */
 export const isNewerProgress = (copy: Uint8Array | string): boolean =>
   newerFormatError(PROGRESS_FILE, { version: parseStoredObject(copy)?.['version'], known: VERSION }) !== undefined;
 
@@ -100,7 +100,7 @@ export const committedZxid = ({ members }: Progress): bigint =>
 /** How often a record is rewritten if only its zxids have changed. */
 const REFRESH_INTERVAL_MS = 60_000;
 
-/** Whether `next` differs only in its zxids from a record that was written shortly before. */
+/** Returns whether `stored` is recent, and `next` differs from it only in its zxids. */
 export function isMinorUpdate(stored: Progress, next: Progress): boolean {
   const essentials = ({ members, loss, suspects, agreedZxid }: Progress): string => {
     const files = Object.entries(members).map(([id, member]) => [id, { ...member, zxid: undefined }]);
@@ -110,6 +110,6 @@ export function isMinorUpdate(stored: Progress, next: Progress): boolean {
   return isRecent && essentials(stored) === essentials(next);
 }
 
-/** Whether data of this epoch comes from a restore or rescue after the record was written. */
+/** Returns whether data of this epoch comes from a restore or rescue that happened after the record was written. */
 export const isSuperseded = (progress: Progress, epoch: number): boolean =>
   epoch >= epochOf(committedZxid(progress)) + EPOCH_JUMP;

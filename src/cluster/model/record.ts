@@ -35,7 +35,7 @@ export interface EnsembleRecord {
   readonly membership?: Membership;
   /** The TLS state and the users. Set only for a secure ensemble. */
   readonly security?: Security;
-  /** See {@link LABEL.run}. */
+  /** The process of `cluster run` that owns the ensemble. See {@link LABEL.run}. */
   readonly owner?: string | undefined;
 }
 
@@ -123,7 +123,7 @@ export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefi
 
 const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA, ALIAS_SCHEMA, SECURE_V2_SCHEMA];
 
-/** Whether this zkd can read labels of this format version. */
+/** Returns whether this version of zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
   KNOWN_SCHEMAS.includes(labels[LABEL.schema] ?? '') || isRestoreMark(labels);
 

@@ -4,7 +4,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchEnsemble, type ObservedEnsemble, type ObservedMember } from './observe.js';
 import { membersOf } from './addresses.js';
 
-/** Whether the ensemble has, or should have, this member. Its container may be missing. */
+/** Returns whether the ensemble has, or should have, this member. Its container may be missing. */
 const isKnown = (observed: ObservedEnsemble, id: number): boolean =>
   observed.members.has(id) || membersOf(observed).some((member) => member.id === id);
 

@@ -60,7 +60,7 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly orphans: readonly ObservedMember[];
   /** The sidecar containers of an injected network fault. */
   readonly partitionContainers?: readonly ContainerSummary[];
-  /** Networks created for this ensemble, oldest first. There may be several if two zkd created one at the same time. */
+  /** The ensemble's networks, oldest first. There may be several if two zkd processes created one at the same time. */
   readonly networks: readonly NetworkSummary[];
   /** The network the members use if it was not created by zkd. */
   readonly externalNetwork: NetworkSummary | undefined;
@@ -314,7 +314,9 @@ export function noSuchEnsemble(name: string): ZkdError {
 export const createdAtOf = ({ container }: Pick<ObservedMember, 'container'>): string =>
   container.labels[LABEL.since] ?? container.createdAt;
 
-/** Whether no member has ever run: the creation was interrupted, and there is no data to lose. */
+/**
+ * Returns whether no member has ever run, which means that the creation was interrupted and there is no data to lose.
+ */
 export function isNeverStarted(observed: ObservedEnsemble): boolean {
   const containers = [...observed.members.values()];
   if (containers.length === 0 || containers.some(({ details }) => details === undefined || details.startedAt !== null))

@@ -6,7 +6,7 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** Earlier releases disabled JMX only up to this heap size. */
+/** The heap size up to which earlier releases disabled JMX. */
 const MAX_HEAP_WITHOUT_JMX = 1024 * MIB;
 
 interface InspectedMember {

@@ -9,7 +9,7 @@ import { DEFAULT_CLUSTER, LABEL, parseClusterName, parseContainerName, type Name
 export interface Selection {
   /** The NAME argument. */
   readonly argument: string | undefined;
-  /** `--cluster` or `ZKD_CLUSTER`. */
+  /** The value of `--cluster` or `ZKD_CLUSTER`. */
   readonly flag: string | undefined;
   /** Whether `--cluster` was on the command line. The variable has lower priority than the argument. */
   readonly isFlagExplicit: boolean;

@@ -118,8 +118,8 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
 }
 
 /**
- * Returns a probe that commits two transactions. In another, idle ensemble, a pair of zxids cannot happen to fall
- * between those of two consecutive writes.
+ * Returns a probe that commits two transactions. With only one, the zxid of another ensemble could happen to fit into
+ * the gap between two writes of an idle ensemble, and the two would look like one.
  */
 const createWriter =
   ({ probe, timeoutMs, signal }: VerifyOptions): WriteProbe =>

@@ -13,7 +13,7 @@ export type StatusUpdate =
   | {
       readonly kind: 'status';
       readonly status: StatusResult;
-      /** True for the first status, and if anything other than counters has changed. */
+      /** Whether this is the first status, or anything other than the counters has changed. */
       readonly isNew: boolean;
     }
   /** The engine has stopped responding. This is reported once. */

@@ -6,7 +6,7 @@ import type { MemberProgress } from '../../model/progress.js';
 import LIST_FILES from './list-files.sh';
 
 export interface RunningFiles {
-  /** See `MemberProgress.process`. */
+  /** The identity of the server's process. See `MemberProgress.process`. */
   readonly process: string;
   readonly listedAt: string;
   /** The newest snapshot that has been written completely. */

@@ -58,7 +58,7 @@ export class StoredFiles {
     return this.#data;
   }
 
-  /** Whether the files have everything up to the recorded transaction. */
+  /** Returns whether the files contain every transaction up to the recorded one. */
   async reaches(recorded: MemberProgress): Promise<boolean> {
     if (await this.#hasRecordedFiles(recorded)) return true;
     const { snapshot, ranges } = await this.data();
@@ -89,7 +89,9 @@ export class StoredFiles {
     return !hasGap && epochOf(zxid) < epoch && (await this.hasRemovedLog(newestLog));
   }
 
-  /** Whether the log after the newest snapshot is gone. Reads no folder if `recordedLog` is the newest. */
+  /**
+   * Returns whether the log after the newest snapshot was removed. Reads no folder if `recordedLog` is the newest log.
+   */
   async isLastLogMissing(recordedLog: string | undefined): Promise<boolean> {
     const hasRecordedLog = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
     if (!(await this.hasRemovedLog(hasRecordedLog ? recordedLog : undefined))) return false;

@@ -146,7 +146,7 @@ export async function isResponding(
   }
 }
 
-/** Whether a server is part of a quorum, determined with a single query; false without an address. */
+/** Returns whether a server is part of a quorum, using a single query. Returns false if it has no address. */
 export async function isServing(
   address: Address | undefined,
   { probe, timeoutMs, signal }: ProbeOptions,
