@@ -44,6 +44,6 @@ export function isElecting(members: readonly MemberView[]): boolean {
     ({ health }) => health.probeFailure === null || health.probeFailure === 'not-serving',
   );
   const serving = responding.filter(({ health }) => health.status?.mode);
-  const needed = quorumOf(voters.length);
-  return serving.length < needed && responding.length >= needed;
+  const quorum = quorumOf(voters.length);
+  return serving.length < quorum && responding.length >= quorum;
 }

@@ -24,14 +24,14 @@ export async function correctMembership(
   const isGone = ({ id }: MemberEntry): boolean => !containers.has(id);
   if (!record.membership && !members.some(isGone)) return observed;
   const view = await viewMembers(engine, observed, probe);
-  const listed = findLeader(view.members)?.health.servers;
-  if (!listed) return observed;
-  const known = new Set([...members, ...joining, ...leaving].map(({ id }) => id));
-  const unrecorded = [...listed]
+  const leaderServers = findLeader(view.members)?.health.servers;
+  if (!leaderServers) return observed;
+  const recordedIds = new Set([...members, ...joining, ...leaving].map(({ id }) => id));
+  const unrecorded = [...leaderServers]
     .map(([id, line]) => ({ entry: entryOf(id, line), host: line.split(':')[0] }))
-    .filter(({ entry, host }) => !known.has(entry.id) && host === desiredMember(record, entry).container)
+    .filter(({ entry, host }) => !recordedIds.has(entry.id) && host === desiredMember(record, entry).container)
     .map(({ entry }) => entry);
-  const departed = members.filter((member) => isGone(member) && !listed.has(member.id));
+  const departed = members.filter((member) => isGone(member) && !leaderServers.has(member.id));
   if (unrecorded.length + departed.length === 0) return observed;
   const staying = members.filter((member) => !departed.includes(member));
   const count = (role: MemberEntry['role']): number => staying.filter((member) => member.role === role).length;

@@ -115,8 +115,8 @@ async function findObstacle(path: string): Promise<string | undefined> {
   let entries: string[];
   try {
     // Mark folders with a trailing slash.
-    const found = await readdir(path, { recursive: true, withFileTypes: true });
-    entries = found.map(
+    const dirents = await readdir(path, { recursive: true, withFileTypes: true });
+    entries = dirents.map(
       (entry) => `${relative(path, join(entry.parentPath, entry.name))}${entry.isDirectory() ? '/' : ''}`,
     );
   } catch (error) {

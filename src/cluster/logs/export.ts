@@ -107,8 +107,8 @@ class Exporter {
   async write(): Promise<readonly ExportGap[]> {
     const { engine, probe, signal } = this.#context;
     const { name, members: requestedIds } = this.#request;
-    const known = new Set([...membersOf(this.#observed).map(({ id }) => id), ...this.#observed.members.keys()]);
-    const ids = [...known].filter((id) => requestedIds.length === 0 || requestedIds.includes(id));
+    const allIds = new Set([...membersOf(this.#observed).map(({ id }) => id), ...this.#observed.members.keys()]);
+    const ids = [...allIds].filter((id) => requestedIds.length === 0 || requestedIds.includes(id));
     const configurations = await Promise.all(ids.map((id) => this.#readConfiguration(id)));
     // Use one redactor for all members, because a secret of one member may appear in the files of another.
     const redactor = new Redactor(configurations.flatMap((files) => findSecrets(files)));

@@ -39,11 +39,11 @@ export function unwrapLine(saved: string): UnwrappedLine {
   line = line.replaceAll('\u00a0', ' ');
   if (line.includes('\x1b')) line = stripVTControlCharacters(line);
   for (const prefix of PREFIXES) {
-    const found = prefix.exec(line);
-    if (found === null) continue;
-    source = found.groups?.['source'] ?? source;
-    timestamp = found.groups?.['timestamp'] ?? timestamp;
-    line = line.slice(found[0].length);
+    const match = prefix.exec(line);
+    if (match === null) continue;
+    source = match.groups?.['source'] ?? source;
+    timestamp = match.groups?.['timestamp'] ?? timestamp;
+    line = line.slice(match[0].length);
   }
   return { source, timestamp, line: line.trimEnd() };
 }

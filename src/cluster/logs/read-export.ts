@@ -66,8 +66,8 @@ async function* readLog(file: string, member: number): AsyncGenerator<MemberLine
     const pattern = /^(\S+Z) std(?:out|err) (.*)$/gm;
     const lines: MemberLine[] = [];
     // This is much faster than `matchAll`, and a log has hundreds of thousands of lines.
-    for (let found = pattern.exec(text); found !== null; found = pattern.exec(text))
-      lines.push({ time: found[1] ?? '', member, stream: 'stdout', line: found[2] ?? '' });
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
+      lines.push({ time: match[1] ?? '', member, stream: 'stdout', line: match[2] ?? '' });
     return lines;
   };
   for await (const piece of (await open(file)).createReadStream({ encoding: 'utf8' }) as AsyncIterable<string>) {

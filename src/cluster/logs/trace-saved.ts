@@ -55,9 +55,9 @@ export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest,
   const members: MemberLog[] = [];
   const obstacles: string[] = [];
   for (const log of logs) {
-    const found = identifyMember(log);
-    if (typeof found === 'number') members.push({ member: found, log });
-    else obstacles.push(`${log.source.name} ${found}`);
+    const idOrReason = identifyMember(log);
+    if (typeof idOrReason === 'number') members.push({ member: idOrReason, log });
+    else obstacles.push(`${log.source.name} ${idOrReason}`);
   }
   if (members.length === 0) throw new ZkdError('usage', `No log can be traced: ${obstacles.join('; ')}`);
   for (const obstacle of obstacles) output.warn(`A log was skipped: ${obstacle}`);
@@ -109,14 +109,15 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
         `${duplicate.log.source.name} and ${log.source.name} both have id ${member} at the same time: they are copies of one log, or two servers use this id`,
       );
   }
-  const present = new Set(members.map(({ member }) => member));
+  const presentIds = new Set(members.map(({ member }) => member));
   const mentioned = new Set(members.flatMap(({ log }) => [...log.reader.peers]));
-  const missing = [...mentioned].filter((id) => !present.has(id)).sort((a, b) => a - b);
+  const missing = [...mentioned].filter((id) => !presentIds.has(id)).sort((a, b) => a - b);
   if (missing.length > 0)
     limitations.push(`No log of ${formatMemberIds(missing)} was passed, so the timeline is incomplete`);
   const local = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
   if (local.length > 0) limitations.push(`The times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
-  if (present.size > 1) limitations.push("The order of different members' events is only as accurate as their clocks");
+  if (presentIds.size > 1)
+    limitations.push("The order of different members' events is only as accurate as their clocks");
   return limitations;
 }
 

@@ -29,7 +29,7 @@ const SYNC_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'Truncating log': 'TRUNC, discards its transactions after',
 };
 
-type Rule = readonly [RegExp, (found: readonly string[], thread: string) => ZabStep | undefined];
+type Rule = readonly [RegExp, (match: readonly string[], thread: string) => ZabStep | undefined];
 
 export class ZabReader {
   /** The members that the log mentions. */
@@ -136,8 +136,8 @@ export class ZabReader {
     const peer = PEER.exec(message)?.[1];
     if (peer !== undefined) this.peers.add(Number(peer));
     for (const [pattern, toStep] of this.#rules) {
-      const found = pattern.exec(message);
-      if (found) return toStep(found.slice(1), thread);
+      const match = pattern.exec(message);
+      if (match) return toStep(match.slice(1), thread);
     }
     return undefined;
   }

@@ -102,11 +102,11 @@ export async function issueKeys(cluster: string, generation = FIRST_GENERATION):
 export async function issueNextKeys(current: Keys, inUse: ReadonlySet<number>): Promise<Keys> {
   const { subjectName: subject } = new x509.X509Certificate(current.authority.certificate);
   const authority = await issueCa(subject);
-  const needed = current.former.filter(({ generation }) => inUse.has(generation));
-  const kept = [{ ...current.authority, generation: current.generation }, ...needed].slice(0, MAX_LINKS);
+  const formerInUse = current.former.filter(({ generation }) => inUse.has(generation));
+  const signers = [{ ...current.authority, generation: current.generation }, ...formerInUse].slice(0, MAX_LINKS);
   const former = await Promise.all(
-    kept.map(async (signer, index): Promise<FormerCa> => {
-      const { publicKey } = new x509.X509Certificate((kept[index - 1] ?? authority).certificate);
+    signers.map(async (signer, index): Promise<FormerCa> => {
+      const { publicKey } = new x509.X509Certificate((signers[index - 1] ?? authority).certificate);
       const request = { subject, publicKey, validMs: CA_VALIDITY_MS, extensions: caExtensions() };
       return { ...signer, link: await sign(request, await createSigner(signer)) };
     }),

@@ -52,11 +52,11 @@ export interface ConfigureRequest {
 export async function configureMember(engine: Engine, request: ConfigureRequest): Promise<readonly string[]> {
   const { member, members } = request;
   const credential = await request.secrets.credential();
-  const found = request.isNew ? undefined : await inspectConfiguration(engine, request, credential);
-  if (found?.wrongMyid) throw wrongMyidError(member, found.wrongMyid);
-  if (found && canKeepConfiguration(found, members)) {
-    await updateConfiguration(engine, request, found);
-    return found.edited;
+  const existing = request.isNew ? undefined : await inspectConfiguration(engine, request, credential);
+  if (existing?.wrongMyid) throw wrongMyidError(member, existing.wrongMyid);
+  if (existing && canKeepConfiguration(existing, members)) {
+    await updateConfiguration(engine, request, existing);
+    return existing.edited;
   }
   // The member has never run: its configuration is missing, incomplete, or has another zkd process's credential.
   await writeMemberFiles(engine, request);
@@ -65,26 +65,26 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
 }
 
 /** Returns whether to keep the existing zoo.cfg, because ZooKeeper has started with it or it is correct. */
-function canKeepConfiguration(found: ConfigurationState, members: readonly DesiredMember[]): boolean {
-  if (found.zooCfg === undefined) return false;
+function canKeepConfiguration(existing: ConfigurationState, members: readonly DesiredMember[]): boolean {
+  if (existing.zooCfg === undefined) return false;
   // `hasBooted` is never true for a standalone server, which gets no dynamicConfigFile.
-  if (found.hasBooted || members.length === 1) return true;
-  return !found.missing && found.edited.length === 0;
+  if (existing.hasBooted || members.length === 1) return true;
+  return !existing.missing && existing.edited.length === 0;
 }
 
 /** Writes missing files and changed settings, and otherwise keeps zoo.cfg as ZooKeeper has rewritten it. */
 async function updateConfiguration(
   engine: Engine,
   request: ConfigureRequest,
-  found: ConfigurationState,
+  existing: ConfigurationState,
 ): Promise<void> {
   const files = [
-    ...(found.missing ? dataFiles(request.member) : []),
-    ...found.pendingFiles,
-    ...(found.update.changed.length > 0 ? found.updateFiles : []),
+    ...(existing.missing ? dataFiles(request.member) : []),
+    ...existing.pendingFiles,
+    ...(existing.update.changed.length > 0 ? existing.updateFiles : []),
   ];
   if (files.length > 0) await engine.writeFiles(request.containerId, files);
-  for (const warning of found.imageWarnings) request.warn?.(warning);
+  for (const warning of existing.imageWarnings) request.warn?.(warning);
 }
 
 /** Verifies that zoo.cfg is complete. It is written last, so all other files are then complete too. */
@@ -149,14 +149,14 @@ async function planImageConfUpdate(
 export async function isConfigured(engine: Engine, request: ConfigureRequest): Promise<boolean> {
   // A secure member gets a new certificate each time.
   if (request.record.security) return false;
-  const found = await inspectConfiguration(engine, request, await request.secrets.credential());
+  const existing = await inspectConfiguration(engine, request, await request.secrets.credential());
   return (
-    found.hasBooted &&
-    !found.wrongMyid &&
-    !found.missing &&
-    found.pendingFiles.length === 0 &&
-    found.edited.length === 0 &&
-    found.update.changed.length === 0
+    existing.hasBooted &&
+    !existing.wrongMyid &&
+    !existing.missing &&
+    existing.pendingFiles.length === 0 &&
+    existing.edited.length === 0 &&
+    existing.update.changed.length === 0
   );
 }
 

@@ -71,16 +71,16 @@ export function planImageConf(
   for (const path of new Set([...desired.keys(), ...Object.keys(copied)])) {
     if (isManaged(path, record)) continue;
     const content = desired.get(path);
-    const old = present.get(path) ?? EMPTY;
-    if (old.length > 0 && digestOf(old) !== copied[path]) {
-      const isUpdate = content !== undefined && ![copied[path], digestOf(old)].includes(digestOf(content));
+    const oldContent = present.get(path) ?? EMPTY;
+    if (oldContent.length > 0 && digestOf(oldContent) !== copied[path]) {
+      const isUpdate = content !== undefined && ![copied[path], digestOf(oldContent)].includes(digestOf(content));
       if (isUpdate)
         warnings.push(
           `${path} was edited in a member, so that member does not use the version from ${record.image.used}`,
         );
     } else if (content) {
       files.push(privateFile(path, content));
-    } else if (old.length > 0) {
+    } else if (oldContent.length > 0) {
       // An engine cannot delete a file of a stopped container.
       files.push(privateFile(path, EMPTY));
       warnings.push(`${path} is emptied in the members, because image ${record.image.used} does not provide it`);

@@ -28,10 +28,10 @@ export async function readImageConf(engine: Engine, record: ImageOfEnsemble): Pr
   if (STOCK_IMAGE.test(used)) return new Map();
   const cache = cachesByEngine.get(engine) ?? new Map<string, Promise<ConfContents | undefined>>();
   cachesByEngine.set(engine, cache);
-  const reading = cache.get(id) ?? readUnlessGone(engine, record);
-  cache.set(id, reading);
+  const pendingRead = cache.get(id) ?? readUnlessGone(engine, record);
+  cache.set(id, pendingRead);
   try {
-    return await reading;
+    return await pendingRead;
   } catch (error) {
     cache.delete(id);
     throw error;

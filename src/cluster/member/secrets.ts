@@ -37,8 +37,8 @@ export function createSecrets(engine: Engine, record: EnsembleRecord, sources: S
   const knownCredential = new Lazy<string>();
   let isIssued = false;
   const findOrIssue = async (): Promise<Keys> => {
-    const found = await findCurrentKeys(engine, record, sources.keyContainers());
-    if (found) return found;
+    const existing = await findCurrentKeys(engine, record, sources.keyContainers());
+    if (existing) return existing;
     isIssued = true;
     const { issueKeys } = await import('./certificates.js');
     const issued = await issueKeys(record.cluster, keyStateOf(record.security).generation);
@@ -54,8 +54,8 @@ export function createSecrets(engine: Engine, record: EnsembleRecord, sources: S
 
 async function readOrCreateCredential(engine: Engine, containers: readonly string[]): Promise<string> {
   for (const id of containers) {
-    const found = (await engine.readFile(id, CREDENTIAL_FILE))?.toString('utf8').trim();
-    if (found) return found;
+    const existing = (await engine.readFile(id, CREDENTIAL_FILE))?.toString('utf8').trim();
+    if (existing) return existing;
   }
   return superCredential(randomBytes(CREDENTIAL_BYTES));
 }
@@ -71,8 +71,8 @@ async function findCurrentKeys(
   containers: readonly string[],
 ): Promise<Keys | undefined> {
   const { cluster, security } = record;
-  const found = await findKeys(engine, record, containers);
-  if (!found || found.generation === keyStateOf(security).generation) return found;
+  const existing = await findKeys(engine, record, containers);
+  if (!existing || existing.generation === keyStateOf(security).generation) return existing;
   throw new ZkdError('conflict', `The keys of ensemble "${cluster}" were rotated after this change was planned`, {
     suggestions: ['Run the same command again'],
     details: { cluster },

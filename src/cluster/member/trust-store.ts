@@ -27,8 +27,8 @@ export async function replaceTrustStore(
 
 /** Makes a stopped member trust exactly these users. A member without a trust store accepts nobody, and is skipped. */
 export async function writeUsers(engine: Engine, container: string, users: readonly UserCertificate[]): Promise<void> {
-  const present = await engine.readFile(container, TLS_FILE.users);
-  if (!present?.length) return;
-  const content = withOnlyUsers(present.toString(), users);
+  const currentContent = await engine.readFile(container, TLS_FILE.users);
+  if (!currentContent?.length) return;
+  const content = withOnlyUsers(currentContent.toString(), users);
   await engine.writeFiles(container, [{ path: TLS_FILE.users, content, mode: 0o644, ...FILE_OWNER }]);
 }

@@ -114,8 +114,8 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
 /** Returns the static settings that all members share, without the digest. */
 export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
   const [member] = desiredMembers(record);
-  const all = member ? staticSettings(serverSettings(record, member), '') : [];
-  return Object.fromEntries([...all].filter(([key]) => key !== DIGEST_KEY && key !== 'secureClientPort'));
+  const entries = member ? staticSettings(serverSettings(record, member), '') : [];
+  return Object.fromEntries([...entries].filter(([key]) => key !== DIGEST_KEY && key !== 'secureClientPort'));
 }
 
 // Escape backslashes: ZooKeeper drops a single one, and at the end of a line it would join the next line.
@@ -158,27 +158,27 @@ export function updateZooCfg(
   written: string,
   desired: string,
 ): { readonly text: string; readonly changed: readonly string[] } {
-  const found = parseProperties(text);
+  const actual = parseProperties(text);
   const last = parseProperties(written);
   const next = parseProperties(desired);
-  const isInDynamicFile = (key: string): boolean => key.startsWith('server.') && !found.has(key);
+  const isInDynamicFile = (key: string): boolean => key.startsWith('server.') && !actual.has(key);
   // ZooKeeper itself removes the port while the server list names one, so its absence is not a manual edit.
-  const isEdited = (key: string): boolean => key !== PORT_KEY && found.get(key) !== last.get(key);
+  const isEdited = (key: string): boolean => key !== PORT_KEY && actual.get(key) !== last.get(key);
   const changed = [...new Set([...last.keys(), ...next.keys()])].filter(
-    (key) => !isEdited(key) && found.get(key) !== next.get(key) && !isInDynamicFile(key),
+    (key) => !isEdited(key) && actual.get(key) !== next.get(key) && !isInDynamicFile(key),
   );
-  const kept = text.split(/\r?\n/).filter((line) => {
+  const keptLines = text.split(/\r?\n/).filter((line) => {
     const key = KEY_OF_LINE.exec(line)?.[1];
     return line !== '' && (key === undefined || !changed.includes(key));
   });
   const added = changed.flatMap((key) => (next.has(key) ? [formatProperty([key, next.get(key) ?? ''])] : []));
-  return { text: `${[...kept, ...added].join('\n')}\n`, changed };
+  return { text: `${[...keptLines, ...added].join('\n')}\n`, changed };
 }
 
 /** Returns zoo.cfg with this plain client port. */
 export function withClientPort(text: string, port: number): string {
-  const others = text.split(/\r?\n/).filter((line) => line !== '' && KEY_OF_LINE.exec(line)?.[1] !== PORT_KEY);
-  return `${[...others, `${PORT_KEY}=${port}`].join('\n')}\n`;
+  const otherLines = text.split(/\r?\n/).filter((line) => line !== '' && KEY_OF_LINE.exec(line)?.[1] !== PORT_KEY);
+  return `${[...otherLines, `${PORT_KEY}=${port}`].join('\n')}\n`;
 }
 
 /** The problems of a member's configuration. */
@@ -196,9 +196,9 @@ export function checkConfiguration(
   read: { readonly zooCfg: string | undefined; readonly myid: string | undefined },
   desired: { readonly id: number; readonly settings: ServerSettings; readonly credential: string },
 ): ConfigurationCheck {
-  const found = parseProperties(read.zooCfg ?? '');
+  const actual = parseProperties(read.zooCfg ?? '');
   const edited = [...staticSettings(desired.settings, desired.credential)]
-    .filter(([key, value]) => found.get(key) !== value)
+    .filter(([key, value]) => actual.get(key) !== value)
     .map(([key]) => key);
   const myid = read.myid?.trim();
   return {

@@ -36,9 +36,9 @@ export class Redactor {
   }
 
   text(text: string): string {
-    const known = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), text);
+    const withoutKnownSecrets = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), text);
     // Keep only the first group, the name; the pattern's other groups are not needed.
-    const assigned = known.replace(ASSIGNMENT, (...found: string[]) => `${found[1] ?? ''}${REDACTED}`);
+    const assigned = withoutKnownSecrets.replace(ASSIGNMENT, (...found: string[]) => `${found[1] ?? ''}${REDACTED}`);
     return assigned.replace(URL_PASSWORD, REDACTED);
   }
 

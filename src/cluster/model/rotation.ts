@@ -48,9 +48,9 @@ const caGenerationsOf = (user: UserCertificate): readonly number[] => user.caGen
 
 /** Returns a user's entry after `ca.pem` of this generation was written. Copies of the previous file may be in use. */
 export function withCaGeneration(user: UserCertificate, generation: number): UserCertificate {
-  const known = caGenerationsOf(user);
-  if (known.includes(generation)) return user;
-  return { ...user, caGenerations: [...known.slice(-1), generation] };
+  const writtenGenerations = caGenerationsOf(user);
+  if (writtenGenerations.includes(generation)) return user;
+  return { ...user, caGenerations: [...writtenGenerations.slice(-1), generation] };
 }
 
 /** Returns the generations of `ca.pem` that users may have. */
@@ -60,8 +60,8 @@ export const caGenerationsInUse = ({ users }: Security): Set<number> => new Set(
  * Returns the users whose newest `ca.pem` will be too old for the members' certificate chain after the next rotation.
  */
 export function usersBeyondChain(security: Security): string[] {
-  const needed = new Set([keyStateOf(security).generation, ...caGenerationsInUse(security)]);
-  const reached = [...needed].sort((a, b) => b - a).slice(0, MAX_LINKS);
+  const neededGenerations = new Set([keyStateOf(security).generation, ...caGenerationsInUse(security)]);
+  const reached = [...neededGenerations].sort((a, b) => b - a).slice(0, MAX_LINKS);
   return usersWithoutCa(security, reached);
 }
 

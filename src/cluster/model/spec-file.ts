@@ -156,14 +156,14 @@ function readFields(fields: unknown, report: ReportProblem): SpecFile {
 
 function readZooSettings(entries: unknown, report: ReportProblem): Settings['set'] {
   if (!isMapping(entries)) report(['set'], `"set": use ${SETTINGS.set.allowed}`);
-  const read = Object.entries(isMapping(entries) ? entries : {}).flatMap(([key, value]) => {
+  const pairs = Object.entries(isMapping(entries) ? entries : {}).flatMap(([key, value]) => {
     const kind = {
       allowed: 'one value, as in zoo.cfg',
       parse: (input: string) => [parseZooSetting(`${key}=${input}`)],
     };
     return readValue(['set', key], value, kind, report) ?? [];
   });
-  return Object.fromEntries(read);
+  return Object.fromEntries(pairs);
 }
 
 function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, report: ReportProblem): T | undefined {

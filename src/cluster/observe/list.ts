@@ -57,8 +57,8 @@ async function listLabelled(engine: Engine, onUnreadable?: (name: string) => voi
   ]);
   const labelsByName = new Map<string, Labels[]>();
   // Volumes left by an ephemeral ensemble's containers do not count as an ensemble.
-  const kept = volumes.filter(({ labels }) => readRecord(labels)?.settings.ephemeral !== true);
-  for (const { labels } of [...containers, ...kept]) {
+  const persistentVolumes = volumes.filter(({ labels }) => readRecord(labels)?.settings.ephemeral !== true);
+  for (const { labels } of [...containers, ...persistentVolumes]) {
     const name = labels[LABEL.cluster];
     // Other label formats may store the settings differently.
     const isEnsemble =
@@ -69,8 +69,8 @@ async function listLabelled(engine: Engine, onUnreadable?: (name: string) => voi
     .sort(([a], [b]) => compare(a, b))
     .flatMap(([name, labels]) => {
       const [first] = labels;
-      const known = labels.filter((labelSet) => labelSet[LABEL.ensemble] === first?.[LABEL.ensemble]);
-      const record = known.every(isKnownSchema) ? latestRecord(known) : undefined;
+      const ensembleLabels = labels.filter((labelSet) => labelSet[LABEL.ensemble] === first?.[LABEL.ensemble]);
+      const record = ensembleLabels.every(isKnownSchema) ? latestRecord(ensembleLabels) : undefined;
       if (!record) onUnreadable?.(name);
       const memberContainers = containers.filter(
         (container) => container.labels[LABEL.cluster] === name && LABEL.member in container.labels,

@@ -117,9 +117,9 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   checkSchemas(name, containers, [...networks, ...volumes]);
   const { members, orphans } = await observeMembers(engine, name, containers, options.details ?? false);
   const labelled = recordOf(members, volumes, name);
-  const present = Array.from(members.values(), ({ container }) => container);
+  const memberContainers = Array.from(members.values(), ({ container }) => container);
   const newest =
-    labelled && (await findNewestRecord(engine, { record: labelled, containers: present, volumes }, options));
+    labelled && (await findNewestRecord(engine, { record: labelled, containers: memberContainers, volumes }, options));
   const record = newest?.record;
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
@@ -200,9 +200,9 @@ function observeRestore(
   const marks = volumes.filter(({ labels }) => labels[LABEL.cluster] === name && isRestoreMark(labels));
   const isStarted = ({ container }: ObservedMember, { id }: RestoreMark): boolean =>
     container.labels[LABEL.restore] === id && container.state !== 'created';
-  const all = marks.map(({ labels }) => readRestoreMark(labels));
-  const filled = all.find((mark) => members.some((member) => isStarted(member, mark)));
-  const mark = filled ?? all[0];
+  const restoreMarks = marks.map(({ labels }) => readRestoreMark(labels));
+  const filled = restoreMarks.find((mark) => members.some((member) => isStarted(member, mark)));
+  const mark = filled ?? restoreMarks[0];
   return mark && { ...mark, volumes: marks, isFilled: filled !== undefined };
 }
 
@@ -291,15 +291,15 @@ function recordOf(
   const containers = [...members.values()].map(({ container }) => container);
   // Volumes left by ephemeral containers do not count as an ensemble.
   const isRelevant = (labels: Labels): boolean => containers.length > 0 || !isEphemeral(labels);
-  const kept = volumes
+  const volumeLabels = volumes
     .filter(({ labels }) => labels[LABEL.cluster] === name && labels[LABEL.volume] !== undefined && isRelevant(labels))
     .sort((a, b) => compare(a.createdAt, b.createdAt) || compare(a.name, b.name))
     .map(({ labels }) => labels);
-  if (containers.length === 0) for (const labels of kept) checkSchema(labels);
+  if (containers.length === 0) for (const labels of volumeLabels) checkSchema(labels);
   const containerRecord = containers.length === 0 ? undefined : recordOfContainers(containers, name);
-  const ensemble = containerRecord?.ensemble ?? kept[0]?.[LABEL.ensemble];
-  const known = [...containers.map(({ labels }) => labels), ...kept];
-  return latestRecord(known.filter((labels) => labels[LABEL.ensemble] === ensemble));
+  const ensemble = containerRecord?.ensemble ?? volumeLabels[0]?.[LABEL.ensemble];
+  const allLabels = [...containers.map(({ labels }) => labels), ...volumeLabels];
+  return latestRecord(allLabels.filter((labels) => labels[LABEL.ensemble] === ensemble));
 }
 
 /** Returns the `not-found` error for an ensemble that does not exist on the engine. */

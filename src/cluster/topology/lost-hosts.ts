@@ -20,8 +20,10 @@ interface ObservedHosts {
 export function findLostHosts({ record, hosts }: ObservedHosts): LostHost[] {
   if (!record || !hosts) return [];
   return desiredMembers(record).flatMap((member) => {
-    const found = hosts.find(({ id }) => id === member.host?.id);
-    return member.host && (!found || isHostUnavailable(found)) ? [{ member, host: member.host, isGone: !found }] : [];
+    const swarmHost = hosts.find(({ id }) => id === member.host?.id);
+    return member.host && (!swarmHost || isHostUnavailable(swarmHost))
+      ? [{ member, host: member.host, isGone: !swarmHost }]
+      : [];
   });
 }
 
@@ -34,16 +36,17 @@ export function chooseReplacementHosts(
   { record, hosts = [] }: ObservedHosts,
 ): ReadonlyMap<string, SwarmHost> {
   const used = hosts.filter(({ id }) => Object.values(record?.hosts ?? {}).some((host) => host.id === id));
-  const free = hosts.filter((host) => host.unavailableReason === null && !used.includes(host));
+  const freeHosts = hosts.filter((host) => host.unavailableReason === null && !used.includes(host));
   const chosen = new Map(
-    lost.flatMap(({ id, name }) => free.filter((host) => host.name === name).map((host) => [id, host] as const)),
+    lost.flatMap(({ id, name }) => freeHosts.filter((host) => host.name === name).map((host) => [id, host] as const)),
   );
   const zoneOf = ({ labels }: SwarmHost): string | undefined => labels[record?.settings.spread ?? ''];
   for (const { id } of lost.filter((host) => !chosen.has(host.id))) {
-    const taken = [...used.filter((host) => !isHostUnavailable(host)), ...chosen.values()];
-    const countInZone = (host: SwarmHost): number => taken.filter((other) => zoneOf(other) === zoneOf(host)).length;
-    const [next] = free
-      .filter((host) => taken.every(({ name }) => name !== host.name))
+    const takenHosts = [...used.filter((host) => !isHostUnavailable(host)), ...chosen.values()];
+    const countInZone = (host: SwarmHost): number =>
+      takenHosts.filter((other) => zoneOf(other) === zoneOf(host)).length;
+    const [next] = freeHosts
+      .filter((host) => takenHosts.every(({ name }) => name !== host.name))
       .sort((a, b) => countInZone(a) - countInZone(b));
     if (next) chosen.set(id, next);
   }
@@ -54,12 +57,12 @@ export function chooseReplacementHosts(
  * Returns the commands that remove the hosts that are down. They use ids, because a new host may have the same name.
  */
 export function suggestRemovingLostHosts(observed: ObservedHosts): Suggestion[] {
-  const down = findLostHosts(observed)
+  const downHosts = findLostHosts(observed)
     .filter(({ isGone }) => !isGone)
     .map(({ host }) => host);
-  const names = down.map(({ name }) => name).join(', ');
-  const ids = down.map(({ id }) => id);
-  return down.length === 0
+  const names = downHosts.map(({ name }) => name).join(', ');
+  const ids = downHosts.map(({ id }) => id);
+  return downHosts.length === 0
     ? []
     : [`If ${names} will not come back:`, cmd`docker node demote ${ids}`, cmd`docker node rm --force ${ids}`];
 }

@@ -12,7 +12,8 @@ export function findPortHolder(
   address: string,
   port: number,
 ): ContainerSummary | undefined {
-  const overlaps = (other: string): boolean => other === address || other === ANY_ADDRESS || address === ANY_ADDRESS;
+  const overlaps = (holderCluster: string): boolean =>
+    holderCluster === address || holderCluster === ANY_ADDRESS || address === ANY_ADDRESS;
   return containers.find(({ ports }) =>
     ports.some((binding) => binding.hostPort === port && overlaps(binding.hostAddress)),
   );
@@ -28,7 +29,7 @@ export function suggestPortConflictFixes(record: EnsembleRecord, holder: Contain
     return [cmd`zkd cluster up ${cluster} --client-port PORT`];
   const up = cmd`zkd cluster up ${cluster}`;
   if (!holder) return [up];
-  const other = holder.labels[LABEL.cluster];
-  const stop = other === undefined ? cmd`docker stop ${holder.name}` : cmd`zkd cluster stop ${other}`;
+  const holderCluster = holder.labels[LABEL.cluster];
+  const stop = holderCluster === undefined ? cmd`docker stop ${holder.name}` : cmd`zkd cluster stop ${holderCluster}`;
   return [stop, up];
 }

@@ -83,9 +83,11 @@ export async function checkProgress(
   const copies = running.map(({ files }) => files.progress);
   const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
-  const known = acceptsLoss || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
-  const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
-  const progress = advanceProgress(known, checked, findLoss(checked, members));
+  const baseline = acceptsLoss || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
+  const checked = await Promise.all(
+    running.map((member) => checkStarts(engine, member, baseline, isStandalone(record))),
+  );
+  const progress = advanceProgress(baseline, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
   const canBeStored = topologyOf(record.settings).hasFileAccess && !copies.some(isNewerProgress);
   return {
@@ -126,15 +128,15 @@ async function listMemberFiles(engine: Engine, view: MemberView): Promise<Runnin
 async function checkStarts(
   engine: Engine,
   member: RunningMember,
-  known: Progress,
+  baseline: Progress,
   isStandaloneServer: boolean,
 ): Promise<CheckedMember> {
   const { view, container, files } = member;
-  const recorded = known.members[view.id];
-  const committed = committedZxid(known);
+  const recorded = baseline.members[view.id];
+  const committed = committedZxid(baseline);
   if (committed === 0n || recorded?.process === files.process)
     return { ...member, recorded, loss: undefined, hasGap: recorded?.hasGap === true };
-  const starts = (await attempt(readLaterStarts(engine, container, known.recordedAt))) ?? [];
+  const starts = (await attempt(readLaterStarts(engine, container, baseline.recordedAt))) ?? [];
   const hasGap = starts.at(-1)?.hasMismatch === true && missingFiles(files, recorded).length > 0;
   const incompleteStarts = starts.filter((start) => start.zxid < committed);
   // A leader has all committed transactions, unless they were lost.
@@ -176,22 +178,22 @@ function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: b
 }
 
 /** Returns the next revision of the record. It does not advance past a loss. Pure. */
-function advanceProgress(known: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
-  const revision = known.revision + 1;
-  const loss = known.loss ?? found;
-  if (loss) return { ...known, revision, loss };
+function advanceProgress(baseline: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
+  const revision = baseline.revision + 1;
+  const loss = baseline.loss ?? found;
+  if (loss) return { ...baseline, revision, loss };
   const serving = checked.flatMap((member) => {
     const zxid = zxidOf(member.view);
     return zxid !== undefined && isTransaction(zxid) ? [{ ...member, zxid }] : [];
   });
   // Record the zxid of the slowest voter, which all voters have reached and have had time to log.
   const [slowest] = serving.filter(({ view }) => isVoter(view)).sort((a, b) => Number(a.zxid - b.zxid));
-  if (!slowest) return { ...known, revision };
+  if (!slowest) return { ...baseline, revision };
   const entries = serving.map(({ view, files, recorded, zxid, hasGap }): [number, MemberProgress] => {
     const reached = zxid < slowest.zxid ? zxid : slowest.zxid;
-    const needed = neededFiles(files, recorded, reached);
-    return [view.id, { zxid: formatHex(reached), ...needed, process: files.process, ...(hasGap && { hasGap }) }];
+    const requiredFiles = neededFiles(files, recorded, reached);
+    return [view.id, { zxid: formatHex(reached), ...requiredFiles, process: files.process, ...(hasGap && { hasGap }) }];
   });
-  const members = { ...known.members, ...Object.fromEntries(entries) };
-  return { ...known, revision, recordedAt: slowest.files.listedAt, members };
+  const members = { ...baseline.members, ...Object.fromEntries(entries) };
+  return { ...baseline, revision, recordedAt: slowest.files.listedAt, members };
 }

@@ -37,11 +37,11 @@ export async function withDigests(
   const isUnchanged = mismatching.every(
     ({ health }, index) => previous[index]?.health.mismatches === health.mismatches,
   );
-  const read = async (): Promise<Digest[] | undefined> => {
+  const readDigests = async (): Promise<Digest[] | undefined> => {
     const addresses = await Promise.all([leader, ...mismatching].map(resolveAddress));
     return addresses.every((address) => address !== undefined) ? readAtNextZxid(leader, addresses, options) : undefined;
   };
-  const digests = isUnchanged ? previous.map((member) => member?.digest) : await read();
+  const digests = isUnchanged ? previous.map((member) => member?.digest) : await readDigests();
   return members.map((member) => {
     const digest = digests?.[mismatching.indexOf(member)];
     return digest ? { ...member, digest } : member;
@@ -79,9 +79,9 @@ async function writeUntil(zxid: bigint, { health }: MemberView, address: Address
 
 /** Returns the recent digests of each server, or undefined if a server does not respond or does not allow `hash`. */
 async function readHistories(addresses: readonly Address[], options: ViewOptions): Promise<Digest[][] | undefined> {
-  const read = async (address: Address): Promise<Digest[]> =>
+  const readHistory = async (address: Address): Promise<Digest[]> =>
     parseDigests(await options.probe(address, 'hash', options));
-  return Promise.all(addresses.map(read)).catch(
+  return Promise.all(addresses.map(readHistory)).catch(
     ignoreError('The members can be compared without their digests', {
       only: (error) => hasCode(error, 'zookeeper-unavailable'),
     }),

@@ -41,18 +41,18 @@ interface ExaminedVoter extends VoterFiles {
 }
 
 export async function examineVoters(voters: readonly VoterFiles[], record: EnsembleRecord): Promise<EmptiedMembers> {
-  const read = await Promise.all(
+  const readings = await Promise.all(
     voters.map(async (voter) => {
       const [copy = '', epoch] = await Promise.all([voter.files.read(PROGRESS_FILE), voter.files.epoch()]);
       return { voter, copy, epoch };
     }),
   );
   const stored = latestProgress(
-    read.map(({ copy }) => copy),
+    readings.map(({ copy }) => copy),
     record,
   );
-  const progress = stored && !read.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
-  const examined = await Promise.all(read.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
+  const progress = stored && !readings.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
+  const examined = await Promise.all(readings.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
   const quorum = quorumOf(desiredMembers(record).filter(({ role }) => role === 'participant').length);
   const found = await Promise.all(
     examined.map(async (voter): Promise<EmptiedMember[]> => {

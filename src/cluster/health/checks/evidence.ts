@@ -47,9 +47,9 @@ async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evi
     readLog(engine, member).catch(ignoreError('A cause can be reported without the log', { fallback: [] })),
     engine.readFile(container.id, MYID_FILE).catch(ignoreError('A cause can be reported without the myid')),
   ]);
-  const tail = (logLines: readonly LogLine[]): string[] => logLines.slice(-LOG_TAIL_LINES).map(({ line }) => line);
+  const takeTail = (logLines: readonly LogLine[]): string[] => logLines.slice(-LOG_TAIL_LINES).map(({ line }) => line);
   const startedAt = Date.parse(details?.startedAt ?? '');
-  const lastCrash = details?.restarts ? tail(lines.filter(({ time }) => Date.parse(time) < startedAt)) : [];
+  const lastCrash = details?.restarts ? takeTail(lines.filter(({ time }) => Date.parse(time) < startedAt)) : [];
   const nowMs = await engine.readClock().catch(ignoreError('The time of the last log line is used instead'));
   const { findings } = analyzeLog(lines, { nowMs });
   const isAtConnectionLimit = findings.some(
@@ -62,7 +62,7 @@ async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evi
       ignoreError('The disk is assumed to be still full', { fallback: false }),
     ));
   return {
-    logTail: tail(lines),
+    logTail: takeTail(lines),
     lastCrash,
     findings,
     myid: myid?.toString('utf8').trim() ?? null,
@@ -84,6 +84,6 @@ async function readLog(engine: Engine, { container, details }: ObservedMember): 
 
 async function checkFreeSpace(engine: Engine, id: string): Promise<boolean> {
   const { stdout } = await engine.exec(id, { command: ['df', '-Pk', '/data', '/datalog'] });
-  const free = Array.from(stdout.toString().matchAll(/(\d+) +\d+% /g), ([, kib]) => Number(kib));
-  return free.length > 0 && free.every((kib) => kib >= MIN_FREE_KIB);
+  const freeKib = Array.from(stdout.toString().matchAll(/(\d+) +\d+% /g), ([, kib]) => Number(kib));
+  return freeKib.length > 0 && freeKib.every((kib) => kib >= MIN_FREE_KIB);
 }

@@ -14,11 +14,11 @@ export async function markFreshCopies(engine: Engine, view: EnsembleView): Promi
   const { record } = view.observed;
   const progress = record && (await readProgress(engine, record));
   const agreedZxid = BigInt(progress?.agreedZxid ?? 0);
-  const mark = async (member: MemberView): Promise<MemberView> => {
+  const markMember = async (member: MemberView): Promise<MemberView> => {
     const copiedZxid = member.observed && (await findLastCopy(engine, member.observed.container.id));
     return copiedZxid !== undefined && copiedZxid >= agreedZxid ? { ...member, isFreshCopy: true } : member;
   };
-  return { ...view, members: await Promise.all(view.members.map(mark)) };
+  return { ...view, members: await Promise.all(view.members.map(markMember)) };
 }
 
 /** Returns the zxid of the last snapshot that the server has received, as far as its log can be read. */

@@ -14,11 +14,11 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 /** Reads the progress record from the members' containers. Returns undefined if none has it, as on a swarm. */
 export async function readProgress(engine: Engine, record: EnsembleRecord): Promise<Progress | undefined> {
   if (!topologyOf(record.settings).hasFileAccess) return undefined;
-  const read = (id: number): Promise<Buffer | undefined> =>
+  const readCopy = (id: number): Promise<Buffer | undefined> =>
     engine
       .readFile(containerName(record.cluster, id), PROGRESS_FILE)
       .catch(ignoreError('Other members have a copy of the progress record'));
-  const copies = await Promise.all(desiredMembers(record).map(({ id }) => read(id)));
+  const copies = await Promise.all(desiredMembers(record).map(({ id }) => readCopy(id)));
   return latestProgress(
     copies.filter((copy) => copy !== undefined),
     record,

@@ -49,9 +49,12 @@ export async function findEmptiedMembers(
   try {
     if (withoutContainer.length === 0) return await examineVoters(withContainer, record);
     const container = await createReaderContainer(engine, observed, withoutContainer);
-    const read = withoutContainer.map((id) => ({ id, files: new StoredFiles(engine, container, `/member-${id}`) }));
+    const throughReader = withoutContainer.map((id) => ({
+      id,
+      files: new StoredFiles(engine, container, `/member-${id}`),
+    }));
     try {
-      return await examineVoters([...withContainer, ...read], record);
+      return await examineVoters([...withContainer, ...throughReader], record);
     } finally {
       await engine.removeContainer(container, { anonymousVolumes: true });
     }

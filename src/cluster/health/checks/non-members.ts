@@ -133,8 +133,8 @@ export function describeNonMembers({ count, learners = [] }: NonMembers): string
 }
 
 function describeLearner({ id, address, container }: Learner): string {
-  const known = Object.entries({ id, address, container }).filter(([, value]) => value !== undefined);
-  return known.map(([label, value]) => `${label} ${value}`).join(', ');
+  const knownFields = Object.entries({ id, address, container }).filter(([, value]) => value !== undefined);
+  return knownFields.map(([label, value]) => `${label} ${value}`).join(', ');
 }
 
 /** The advice for external ensembles, where zkd cannot know whether somebody is adding the server. */

@@ -132,9 +132,9 @@ async function verifyAll(
   uncheckedCount: number,
   probe: VerifyOptions,
 ): Promise<ExternalMember[]> {
-  const listed = listedServers(identified);
+  const serverLines = listedServers(identified);
   const members = identified.map(({ server, health, id }): ExternalMember => {
-    const role = health.status?.mode === 'observer' ? 'observer' : roleOfLine(listed.get(id) ?? '');
+    const role = health.status?.mode === 'observer' ? 'observer' : roleOfLine(serverLines.get(id) ?? '');
     // Servers may list different addresses for the same member, such as 0.0.0.0 for themselves, so keep only the roles.
     const servers = health.servers && new Map([...health.servers].map(([other, line]) => [other, roleOfLine(line)]));
     const view: MemberView = {

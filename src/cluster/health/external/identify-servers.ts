@@ -35,7 +35,7 @@ export async function probeServers(
   earlier: readonly ProbedServer[] = [],
 ): Promise<ProbedServer[]> {
   const readMembership = createSessionReader(connection, options);
-  const probe = async (server: DistinctServer): Promise<ProbedServer> => {
+  const probeServer = async (server: DistinctServer): Promise<ProbedServer> => {
     const target = { id: 0, role: 'participant', address: server.address } as const;
     const health = await probeMember(target, { ...options, probe: connection.probe }, ['conf']);
     const mayBeMember = server.isBalanced || (health.status?.mode && health.status.mode !== 'standalone');
@@ -51,11 +51,11 @@ export async function probeServers(
       };
     return { server, health: { ...health, ...membership } };
   };
-  const probed = await Promise.all(servers.map(probe));
+  const probed = await Promise.all(servers.map(probeServer));
   const lists = probed.flatMap(({ health }) => (health.servers ? [...health.servers.keys()].sort().join() : []));
   if (new Set(lists).size <= 1 || earlier.length > 0) return probed;
   await pause(RECONFIGURATION_MS, options.signal ?? new AbortController().signal);
-  return Promise.all(servers.map(probe));
+  return Promise.all(servers.map(probeServer));
 }
 
 type Membership = Pick<MemberHealth, 'servers' | 'serverId'>;
@@ -116,9 +116,9 @@ export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServ
  * Assigns an id to each server. One that reports none gets an unused id: that of its host's line, or else the lowest.
  */
 export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
-  const listed = listedServers(probed);
+  const serverLines = listedServers(probed);
   const reported = probed.map(({ health }) => health.serverId);
-  const taken = new Set(reported);
+  const usedIds = new Set(reported);
   const identify = ({ server, health }: ProbedServer, index: number): IdentifiedServer => {
     const { serverId } = health;
     if (serverId !== null && reported.indexOf(serverId) === index)
@@ -126,14 +126,14 @@ export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
     const { host, port } = server.address;
     const similarity = (line: string): number =>
       Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
-    const [best] = [...listed]
-      .filter(([id]) => !taken.has(id))
+    const [best] = [...serverLines]
+      .filter(([id]) => !usedIds.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
     // If members are also listed directly, a balancer must not take the id of a missing member.
     const isExtra = server.isBalanced && probed.some((other) => !other.server.isBalanced);
-    let id = isExtra ? Math.max(probed.length - 1, ...listed.keys()) + 1 : (best?.[0] ?? 1);
-    while (taken.has(id)) id += 1;
-    taken.add(id);
+    let id = isExtra ? Math.max(probed.length - 1, ...serverLines.keys()) + 1 : (best?.[0] ?? 1);
+    while (usedIds.has(id)) id += 1;
+    usedIds.add(id);
     return { server, health, id, isGuess: !server.isBalanced && health.status?.mode !== 'standalone' };
   };
   return probed.map(identify);

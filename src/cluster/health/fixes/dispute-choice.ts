@@ -9,11 +9,11 @@ import type { EnsembleView } from '../view.js';
 /** Suggests commands to compare the versions of the data, and to keep one. zkd never makes this choice for the user. */
 export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
   const { name } = view.observed;
-  const all = dispute.groups.flat().sort((a, b) => a - b);
+  const disputedIds = dispute.groups.flat().sort((a, b) => a - b);
   const hasVoter = (group: readonly number[]): boolean =>
     view.members.some((member) => group.includes(member.id) && isVoter(member));
   const choices = dispute.groups.filter(hasVoter).map((kept) => {
-    const rebuilds = all.filter((id) => !kept.includes(id)).flatMap((id) => ['--rebuild', id]);
+    const rebuilds = disputedIds.filter((id) => !kept.includes(id)).flatMap((id) => ['--rebuild', id]);
     const command = cmd`zkd cluster up ${name} ${rebuilds} --accept-data-loss`;
     return advice`To keep the data of ${formatMemberIds(kept)}: ${command}`;
   });

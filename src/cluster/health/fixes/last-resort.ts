@@ -12,8 +12,8 @@ const MAX_BASE_NAME_LENGTH = 27;
 
 /** Suggests a rescue if an observer may still have the data, and a restore otherwise. */
 export function suggestLastResort(view: EnsembleView): Suggestion[] {
-  const lost = findLostMembers(view);
-  const hasObserver = view.members.some((member) => !isVoter(member) && !member.change && !lost.includes(member.id));
+  const lostIds = findLostMembers(view);
+  const hasObserver = view.members.some((member) => !isVoter(member) && !member.change && !lostIds.includes(member.id));
   if (hasObserver) return [cmd`zkd cluster rescue ${view.observed.name}`];
   return view.members.some(isUnloadable) ? suggestRestore(view) : suggestLossRecovery(view.observed.name);
 }
@@ -27,11 +27,11 @@ export function suggestRestore({ observed: { name, record }, members }: Ensemble
   const sourceFlags = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
   // The damaged files are removed only after a second ensemble is running with their intact part.
   const copy = `${name.slice(0, MAX_BASE_NAME_LENGTH)}-copy`;
-  const recover = cmd`zkd cluster restore ${copy} ${sourceFlags} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
+  const restoreCopy = cmd`zkd cluster restore ${copy} ${sourceFlags} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
   const copyBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;
   return [
     fromBackup,
-    advice`Without a backup, load the intact data into a second ensemble: ${recover}`,
+    advice`Without a backup, load the intact data into a second ensemble: ${restoreCopy}`,
     advice`Check its data, then: ${copyBack}`,
   ];
 }

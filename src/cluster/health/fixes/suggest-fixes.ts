@@ -27,21 +27,21 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   const votersLeft = voters - (isNeverStarted(observed) ? 0 : findLostVoters(view).length);
   if (votersLeft === 0) return suggestLastResort(view);
   if (votersLeft < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
-  const lost = findLostHosts(observed).filter(({ member }) =>
+  const lostHosts = findLostHosts(observed).filter(({ member }) =>
     readiness.causes.some((cause) => cause.member === member.id),
   );
-  const down = lost.filter(({ member, isGone }) => !isGone && member.role === 'participant');
-  if (votersLeft - down.length < quorumOf(voters))
+  const downHosts = lostHosts.filter(({ member, isGone }) => !isGone && member.role === 'participant');
+  if (votersLeft - downHosts.length < quorumOf(voters))
     return [...suggestRemovingLostHosts(observed), cmd`zkd cluster rescue ${name}`];
   // The fixes for undisputed members would start them, which has to wait until the dispute is resolved.
   const disputed = readiness.dispute?.groups.flat();
   const memberFixes = readiness.evaluations
-    .filter(({ id }) => lost.every(({ member }) => member.id !== id))
+    .filter(({ id }) => lostHosts.every(({ member }) => member.id !== id))
     .flatMap(({ id, problem }) => (problem ? [{ id, remedy: problem.remedy }] : []))
     .filter(({ id }) => disputed?.includes(id) ?? true)
     .sort((a, b) => LAST_ACTIONS.indexOf(a.remedy.action) - LAST_ACTIONS.indexOf(b.remedy.action))
     .flatMap(({ id, remedy }) => suggestCommands(remedy, id, view, readiness));
-  const fixes = [...memberFixes, ...suggestReplacingLostHosts(lost, observed)];
+  const fixes = [...memberFixes, ...suggestReplacingLostHosts(lostHosts, observed)];
   return fixes.length > 0 ? uniqueSuggestions(fixes) : [cmd`zkd cluster logs ${name} --tail 50`];
 }
 
@@ -56,9 +56,9 @@ function suggestCommands(
 ): Suggestion[] {
   const { name, record } = view.observed;
   const { size, heapBytes, memoryBytes } = record?.settings ?? DEFAULT_SETTINGS;
-  const up = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
+  const upCommand = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
   // With one or two voters, a change causes a short outage, which the user has to confirm.
-  const change = (...flags: string[]): Advice[] => [up(...flags, ...(size > 2 ? [] : ['--yes']))];
+  const suggestChange = (...flags: string[]): Advice[] => [upCommand(...flags, ...(size > 2 ? [] : ['--yes']))];
   const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + NON_HEAP_MEMORY_BYTES))];
   // All rebuilds go into one command, because a rebuild waits until all other members are healthy.
   const rebuilds = evaluations.flatMap((evaluation) =>
@@ -66,7 +66,7 @@ function suggestCommands(
   );
   switch (remedy.action) {
     case 'up':
-      return [up()];
+      return [upCommand()];
     case 'restart':
       return [cmd`zkd cluster restart ${name} --member ${id} ${size > 2 ? [] : ['--force']}`];
     case 'other-leader':
@@ -74,15 +74,15 @@ function suggestCommands(
     case 'choice':
       return dispute ? suggestChoice(view, dispute) : [];
     case 'rebuild':
-      return [up(...rebuilds)];
+      return [upCommand(...rebuilds)];
     case 'free-space':
-      return [cmd`docker system df`, advice`Free up disk space, then: ${up()}`];
+      return [cmd`docker system df`, advice`Free up disk space, then: ${upCommand()}`];
     case 'heap':
-      return change('--heap', formatBytes(2 * heapBytes), ...(memoryBytes === null ? [] : memory));
+      return suggestChange('--heap', formatBytes(2 * heapBytes), ...(memoryBytes === null ? [] : memory));
     case 'memory':
-      return change(...memory);
+      return suggestChange(...memory);
     case 'maxbuffer':
-      return change('--set', `jute.maxbuffer=${bufferSizeFor(remedy.bytes)}`);
+      return suggestChange('--set', `jute.maxbuffer=${bufferSizeFor(remedy.bytes)}`);
     case 'disconnect':
       return remedy.networks.map((network) => cmd`docker network disconnect ${network} ${containerName(name, id)}`);
     case 'logs':

@@ -66,10 +66,10 @@ const THREAD_WITHOUT_PORTS = /QuorumPeer\[myid=\d+\]\(plain=disabled\)\(secure=d
 const CLIENT_PORT_IN_USE = /(?:binding|bound) to port|\((?:plain|secure)=(?!disabled)|Processing \w{4} command/;
 
 function hasNoClientPort(lines: readonly string[]): boolean {
-  const has = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
-  if (has(THREAD_WITHOUT_PORTS)) return true;
+  const hasLine = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
+  if (hasLine(THREAD_WITHOUT_PORTS)) return true;
   // A server binds its client ports before its election port.
-  return has(/\bclientPort is not set/) && has(/election bind port/) && !has(CLIENT_PORT_IN_USE);
+  return hasLine(/\bclientPort is not set/) && hasLine(/election bind port/) && !hasLine(CLIENT_PORT_IN_USE);
 }
 
 /** Faults with which a server keeps running. Any other fatal fault takes precedence over them. */

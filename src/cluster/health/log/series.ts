@@ -21,13 +21,13 @@ export function findSeries(
   entries: readonly LogEntry[],
   applies: (pattern: LogPattern) => boolean = () => true,
 ): MatchSeries[] {
-  const taken = new Set<LogEntry>();
+  const matchedEntries = new Set<LogEntry>();
   return patterns.flatMap((pattern) => {
-    const matches = entries.flatMap((entry) => (taken.has(entry) ? [] : match(pattern, entry)));
+    const matches = entries.flatMap((entry) => (matchedEntries.has(entry) ? [] : match(pattern, entry)));
     if (matches.length === 0 || !applies(pattern)) return [];
     const bySubject = new Map<string | undefined, MatchSeries>();
     for (const last of matches) {
-      taken.add(last.entry);
+      matchedEntries.add(last.entry);
       const subject = last.captures['peer'] ?? last.captures['client'];
       const earlier = bySubject.get(subject);
       bySubject.set(subject, { first: earlier?.first ?? last, last, count: (earlier?.count ?? 0) + 1 });

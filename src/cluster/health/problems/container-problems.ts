@@ -42,17 +42,17 @@ export function findCrashProblem(member: MemberView): Problem | undefined {
   if (!hasCrashedRecently(member)) return undefined;
   const restarts = member.observed?.details?.restarts ?? 0;
   const lastCrash = member.evidence?.lastCrash ?? [];
-  const known = findLogProblem(lastCrash);
-  const found = {
+  const knownProblem = findLogProblem(lastCrash);
+  const crashProblem = {
     cause: `it keeps crashing (restarts: ${restarts})${describeLoggedReason(lastCrash)}`,
-    remedy: known?.remedy ?? READ_LOGS,
+    remedy: knownProblem?.remedy ?? READ_LOGS,
   };
   const isRepeated = restarts >= MIN_CRASH_LOOP_RESTARTS;
   const hasJustStarted = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
-  if (!known) return isRepeated && hasJustStarted ? found : undefined;
-  if (known.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : found;
+  if (!knownProblem) return isRepeated && hasJustStarted ? crashProblem : undefined;
+  if (knownProblem.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : crashProblem;
   // Any other cause would have kept the server from starting, so it must have been fixed.
-  return known.remedy.action === 'heap' && (isRepeated || hasJustStarted) ? found : undefined;
+  return knownProblem.remedy.action === 'heap' && (isRepeated || hasJustStarted) ? crashProblem : undefined;
 }
 
 const READ_LOGS = { action: 'logs' } as const;
@@ -67,8 +67,8 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
   // The cause of the last crash counts only while the server is starting. If it responds, it has got past that point.
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
-  const known = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);
-  return known ?? (isEmptied ? createProblem('its data is gone', 'up') : undefined);
+  const knownProblem = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);
+  return knownProblem ?? (isEmptied ? createProblem('its data is gone', 'up') : undefined);
 }
 
 export function findContainerProblem(member: MemberView): Problem | undefined {
@@ -116,8 +116,8 @@ function describeNotRunning(exitCode: number | null): string {
 /** Returns the problem of a member that has exited: the summary, followed by the reason if that is known. */
 function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 'logs'): Problem {
   const log = selectRelevantLog(member);
-  const known = findProblemInEvidence(member) ?? findLogProblem(log) ?? findExitCodeProblem(member);
-  if (known) return { cause: `${summary}: ${known.cause}`, remedy: known.remedy };
+  const knownProblem = findProblemInEvidence(member) ?? findLogProblem(log) ?? findExitCodeProblem(member);
+  if (knownProblem) return { cause: `${summary}: ${knownProblem.cause}`, remedy: knownProblem.remedy };
   return createProblem(`${summary}${describeLoggedReason(log)}`, defaultAction);
 }
 

@@ -97,8 +97,8 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
       return { sameData: false, problem: { ...createProblem(cause, 'rebuild'), kind: 'data-differs' } };
     }
     if (!differing.includes(member)) return { sameData: null };
-    const found = `its data differs from the leader's, and zkd cannot tell which is correct: ${describeDifference(member, leader)}`;
-    const cause = `${found}${describeFreshCopies([...withLeader, ...differing])}`;
+    const summary = `its data differs from the leader's, and zkd cannot tell which is correct: ${describeDifference(member, leader)}`;
+    const cause = `${summary}${describeFreshCopies([...withLeader, ...differing])}`;
     const fix = needsOtherLeader ? 'other-leader' : 'choice';
     return { sameData: null, problem: { ...createProblem(cause, fix), kind: 'data-differs' } };
   };

@@ -13,14 +13,16 @@ export const describeProgress = (progress: Progress): string =>
 
 export function describeLoss({ zxid }: Loss, progress: Progress): string {
   const isShort = zxid !== null && BigInt(zxid) < committedZxid(progress);
-  const found = isShort ? `data up to ${zxid}` : 'incomplete data';
-  return `it restarted with incomplete files, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
+  const servedData = isShort ? `data up to ${zxid}` : 'incomplete data';
+  return `it restarted with incomplete files, so writes are lost: it has served ${servedData}, but ${describeProgress(progress)}`;
 }
 
 export function listProgressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {
-  const lost = progress?.loss ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }] : [];
+  const lossCauses = progress?.loss
+    ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }]
+    : [];
   const others = unsaved.filter(({ id }) => id !== progress?.loss?.member);
-  return [...lost, ...others.map((member) => ({ member: member.id, cause: describeUnsaved(member) }))];
+  return [...lossCauses, ...others.map((member) => ({ member: member.id, cause: describeUnsaved(member) }))];
 }
 
 export const suggestBackup = (name: string): Suggestion =>

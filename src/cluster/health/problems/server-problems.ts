@@ -82,18 +82,18 @@ function findConfigurationProblem({ id, health: { serverId, probeFailure } }: Me
 
 /** Adds what the member's log says about its peers, or its last exception. A peer that is down has its own cause. */
 function withLoggedCause(
-  found: Problem,
+  baseProblem: Problem,
   { evidence }: MemberView,
   { members, runningVoters, voters, leader }: Context,
 ): Problem {
-  if (runningVoters < quorumOf(voters)) return found;
+  if (runningVoters < quorumOf(voters)) return baseProblem;
   const isDown = (peer: number | undefined): boolean =>
     members.some((member) => member.id === peer && findContainerProblem(member) !== undefined);
-  const logged = evidence?.findings?.find(({ explainsOutage, peer }) => explainsOutage && !isDown(peer));
-  if (!logged) return found;
+  const finding = evidence?.findings?.find(({ explainsOutage, peer }) => explainsOutage && !isDown(peer));
+  if (!finding) return baseProblem;
   // A rebuild needs a leader to copy the data from.
-  const remedy = leader && logged.remedy ? logged.remedy : found.remedy;
-  return { ...found, cause: `${found.cause}; ${logged.cause}`, remedy };
+  const remedy = leader && finding.remedy ? finding.remedy : baseProblem.remedy;
+  return { ...baseProblem, cause: `${baseProblem.cause}; ${finding.cause}`, remedy };
 }
 
 function explainProbeFailure({ health, otherNetworks: networks = [] }: MemberView, context: Context): Problem {

@@ -31,30 +31,30 @@ export function securityOf({ observed, members }: EnsembleView): SecurityState {
 function removalWarning(cluster: string, { name, id, pendingMembers, unknownMembers }: UserState): Advice {
   const certificate = name === null ? `certificate ${id}` : `certificate of user ${name}`;
   const members = formatMemberIds([...pendingMembers, ...unknownMembers]);
-  const list = cmd`zkd cluster user ls --cluster ${cluster}`;
-  return advice`The removed ${certificate} may still be accepted by ${members}: ${list}`;
+  const listCommand = cmd`zkd cluster user ls --cluster ${cluster}`;
+  return advice`The removed ${certificate} may still be accepted by ${members}: ${listCommand}`;
 }
 
 /** Returns warnings about the security of the ensemble, each with a suggested fix. */
 export async function securityWarnings(engine: Engine, view: EnsembleView): Promise<Advice[]> {
   const { name, record } = view.observed;
   if (!record?.security) return [];
-  const up = cmd`zkd cluster up ${name}`;
-  const secure = cmd`zkd cluster up ${name} --secure`;
+  const upCommand = cmd`zkd cluster up ${name}`;
+  const secureCommand = cmd`zkd cluster up ${name} --secure`;
   const otherUsers = await findMembersWithOtherUsers(engine, view.observed, record.security);
   const outdatedIds = otherUsers.map(({ id }) => id);
   const removals = userStates(view.observed, record.security, otherUsers).filter(isRemoval);
 
   const warnings: Advice[] = [];
   if (securityOf(view) !== 'secure')
-    warnings.push(advice`The ensemble is not secure yet, and still accepts clients without TLS: ${secure}`);
+    warnings.push(advice`The ensemble is not secure yet, and still accepts clients without TLS: ${secureCommand}`);
   if (outdatedIds.length > 0)
-    warnings.push(advice`A change to the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`);
+    warnings.push(advice`A change to the users has not reached ${formatMemberIds(outdatedIds)}: ${upCommand}`);
   warnings.push(...(await rotationWarnings(engine, view.observed)));
   warnings.push(...removals.map((removal) => removalWarning(name, removal)));
   for (const { id, health } of view.members) {
     if (health.expiresAt && isRenewalDue(health.expiresAt))
-      warnings.push(advice`The certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${up}`);
+      warnings.push(advice`The certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${upCommand}`);
   }
   warnings.push(...renewalWarnings(name, record.security.users));
   warnings.push(...userExpiryWarnings(name, record.security.users));

@@ -31,17 +31,17 @@ export async function listRunningFiles(engine: Engine, container: string): Promi
   const [process] = values('process');
   const seconds = Number(values('time')[0]);
   if (process === undefined || !Number.isInteger(seconds)) return undefined;
-  const open = Array.from(text.matchAll(OPEN_FILE), ([, path = '', deleted]) => ({
+  const openFiles = Array.from(text.matchAll(OPEN_FILE), ([, path = '', deleted]) => ({
     name: posix.basename(path),
     isDeleted: deleted !== undefined,
   }));
-  const finished = values('file').filter((file) => open.every(({ name }) => name !== file));
-  const deleted = open.filter(({ isDeleted }) => isDeleted).map(({ name }) => name);
+  const finished = values('file').filter((file) => openFiles.every(({ name }) => name !== file));
+  const deleted = openFiles.filter(({ isDeleted }) => isDeleted).map(({ name }) => name);
   return {
     process,
     listedAt: new Date(seconds * 1000).toISOString(),
     snapshot: filesOfKind('snapshot', finished).at(-1) ?? null,
-    isWritingSnapshot: open.some(({ name }) => name.startsWith('snapshot.')),
+    isWritingSnapshot: openFiles.some(({ name }) => name.startsWith('snapshot.')),
     logs: filesOfKind('log', values('file')),
     deletedLogs: filesOfKind('log', deleted),
     progress: values('progress')[0] ?? '',

@@ -64,8 +64,8 @@ export class StoredFiles {
     const { snapshot, ranges } = await this.data();
     if (snapshot === undefined) return false;
     // A higher zxid is not enough, because it may come from a start without these transactions.
-    const known = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
-    return known.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
+    const recordedZxids = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
+    return recordedZxids.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
   }
 
   /**
@@ -103,11 +103,11 @@ export class StoredFiles {
     if (snapshot === null) return false;
     const paths = logs.map((name) => `${LOG_FOLDER}/${name}`);
     const last = paths.pop();
-    const found = await Promise.all([
+    const results = await Promise.all([
       ...[`${SNAPSHOT_FOLDER}/${snapshot}`, ...paths].map((path) => this.has(path)),
       last === undefined ? zxidOfFile(snapshot) >= BigInt(zxid) : this.#logIncludes(last, BigInt(zxid)),
     ]);
-    return found.every(Boolean);
+    return results.every(Boolean);
   }
 
   /** Returns whether a log contains the zxid. It has to be read, because an older copy has the same name and size. */
@@ -119,23 +119,26 @@ export class StoredFiles {
 
   async #readData(): Promise<StoredData> {
     const names: string[] = [];
-    const logged: ZxidRange[] = [];
+    const loggedRanges: ZxidRange[] = [];
     for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
       for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`)) {
         const name = posix.basename(path);
         names.push(name);
-        if (filesOfKind('log', [name]).length > 0) logged.push(...(await readZxidRanges(content)));
+        if (filesOfKind('log', [name]).length > 0) loggedRanges.push(...(await readZxidRanges(content)));
       }
     const newest = filesOfKind('snapshot', names).at(-1);
     const snapshot = newest === undefined ? undefined : zxidOfFile(newest);
-    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRanges(snapshot ?? 0n, logged) };
+    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };
   }
 }
 
-function followRanges(snapshot: bigint, logged: readonly ZxidRange[]): Pick<StoredData, 'ranges' | 'hasGap' | 'zxid'> {
+function followRanges(
+  snapshot: bigint,
+  loggedRanges: readonly ZxidRange[],
+): Pick<StoredData, 'ranges' | 'hasGap' | 'zxid'> {
   const ranges: ZxidRange[] = [];
   let zxid = snapshot;
-  for (const range of logged.toSorted((a, b) => Number(a.first - b.first))) {
+  for (const range of loggedRanges.toSorted((a, b) => Number(a.first - b.first))) {
     if (range.last <= zxid) continue;
     if (isGap(zxid, range.first)) return { ranges, hasGap: true, zxid };
     ranges.push(range);

@@ -54,8 +54,8 @@ function mayBeOutdated({ record, containers, volumes }: LabelledEnsemble): boole
   if (saved.some((volume) => revisionOf(volume) >= record.revision)) return false;
   if (record.security || record.revision > 1) return true;
   // The first change of a plain ensemble has no effect before it has replaced, added or removed a container.
-  const present = new Set(containers.map(({ labels }) => Number(labels[LABEL.member])));
-  return memberIds(record).some((id) => !present.has(id));
+  const presentIds = new Set(containers.map(({ labels }) => Number(labels[LABEL.member])));
+  return memberIds(record).some((id) => !presentIds.has(id));
 }
 
 /** Returns the ensemble's volumes of these kinds. */
@@ -69,7 +69,7 @@ export const volumesOf = (
 async function readFromVolumes(engine: Engine, { record, volumes }: LabelledEnsemble): Promise<NewestRecord> {
   const mounted = volumesOf(record, volumes, ['conf', 'data']);
   if (mounted.length === 0) return { record };
-  const found = await withVolumeAccess(engine, record, mounted, async (members): Promise<NewestRecord> => {
+  const result = await withVolumeAccess(engine, record, mounted, async (members): Promise<NewestRecord> => {
     const stored = await readFromMembers(engine, record, members);
     const newest = stored === record ? await withoutRemovedUsers(engine, record, members) : stored;
     const keyGeneration = await readKeyGeneration(engine, members);
@@ -78,7 +78,7 @@ async function readFromVolumes(engine: Engine, { record, volumes }: LabelledEnse
     if (!newest.security) return { record: newest, recordProblem: 'keys', keyGeneration };
     return { record: withKeyGeneration(newest, keyGeneration) };
   });
-  return found ?? { record, recordProblem: 'no-image' };
+  return result ?? { record, recordProblem: 'no-image' };
 }
 
 /**

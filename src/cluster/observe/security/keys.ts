@@ -59,11 +59,11 @@ export async function loadKeys(
   );
   const { generation, trusted } = keyStateOf(record.security);
   const key = `${record.ensemble}/${generation}/${trusted}`;
-  const reading = cache.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
-  cache.set(key, reading);
+  const pendingKeys = cache.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
+  cache.set(key, pendingKeys);
   cachesByEngine.set(engine, cache);
   try {
-    const keys = await reading;
+    const keys = await pendingKeys;
     if (!keys) cache.delete(key);
     return keys;
   } catch (error) {

@@ -20,14 +20,14 @@ export async function findMembersWithOldKeys(engine: Engine, observed: ObservedE
   const security = record?.security;
   if (!security?.keys || !record) return [];
   const keys = record.settings.ephemeral && (await loadKeys(engine, observed));
-  const present = memberIds(record).flatMap((id) => observed.members.get(id) ?? []);
-  const found = present.map(async ({ id, container }) => {
+  const members = memberIds(record).flatMap((id) => observed.members.get(id) ?? []);
+  const results = members.map(async ({ id, container }) => {
     const isCurrent = keys
       ? await hasKeyFiles(engine, container.id, keys, security)
       : describeKeyChanges(keyStateOf(readRecord(container.labels)?.security), keyStateOf(security)).length === 0;
     return isCurrent ? [] : [id];
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(results)).flat();
 }
 
 async function hasKeyFiles(engine: Engine, container: string, keys: Keys, security: Security): Promise<boolean> {
@@ -48,9 +48,9 @@ export function oldCaWarnings(name: string, security: Security, generation: numb
   const users = usersWithoutCa(security, [generation]);
   if (users.length === 0) return [];
   const owners = `${pluralize(users.length, 'user')} ${users.join(', ')}`;
-  const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
+  const updateCommand = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
   return [
-    advice`The files of ${owners} keep working, but trust the old CA, so anyone with its key can impersonate a member to these clients. Update the files and distribute them again: ${update}`,
+    advice`The files of ${owners} keep working, but trust the old CA, so anyone with its key can impersonate a member to these clients. Update the files and distribute them again: ${updateCommand}`,
   ];
 }
 
@@ -59,6 +59,6 @@ export async function rotationWarnings(engine: Engine, observed: ObservedEnsembl
   if (!record?.security?.keys) return [];
   if (!(await isRotationUnfinished(engine, observed)))
     return oldCaWarnings(name, record.security, record.security.keys.generation);
-  const finish = cmd`zkd cluster up ${name} --rotate-keys`;
-  return [advice`The key rotation is not finished, so the old keys still give full access: ${finish}`];
+  const finishCommand = cmd`zkd cluster up ${name} --rotate-keys`;
+  return [advice`The key rotation is not finished, so the old keys still give full access: ${finishCommand}`];
 }

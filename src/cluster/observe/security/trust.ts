@@ -15,8 +15,8 @@ import { topologyOf } from '../../topology/topology-of.js';
 export async function readTrust(engine: Engine, observed: ObservedEnsemble): Promise<MemberTrust[]> {
   const topology = topologyOf(observed.record?.settings);
   const members = [...observed.members.values()];
-  const found = await Promise.all(members.map((member) => topology.readTrust(engine, member)));
-  return found.flatMap((trust) => trust ?? []);
+  const trusts = await Promise.all(members.map((member) => topology.readTrust(engine, member)));
+  return trusts.flatMap((trust) => trust ?? []);
 }
 
 /** Returns the members whose users differ from those of `security`. */
@@ -25,8 +25,8 @@ export async function findMembersWithOtherUsers(
   observed: ObservedEnsemble,
   security: Security,
 ): Promise<MemberTrust[]> {
-  const found = await readTrust(engine, observed);
-  return found.filter((trust) => !hasUsersOf(security, trust));
+  const trusts = await readTrust(engine, observed);
+  return trusts.filter((trust) => !hasUsersOf(security, trust));
 }
 
 const hasUsersOf = (security: Security, trust: TrustedUsers): boolean =>
@@ -47,9 +47,9 @@ export const unreachableMembers = (observed: ObservedEnsemble): number[] =>
 /** Finds the user of a certificate, even a removed one. Earlier releases kept those only in the members' labels. */
 export function findCertificate({ record, members }: ObservedEnsemble, id: string): User | undefined {
   const records = [record, ...Array.from(members.values(), ({ container }) => readRecord(container.labels))];
-  const known = records.flatMap((candidate) => [
+  const certificates = records.flatMap((candidate) => [
     ...(candidate?.security?.users ?? []),
     ...(candidate?.security?.removed ?? []),
   ]);
-  return known.find((user) => user.id === id);
+  return certificates.find((user) => user.id === id);
 }

@@ -38,10 +38,10 @@ function stateOfAccepted(user: User, pendingIn: string | undefined): UserState['
  */
 export function userStates(observed: ObservedEnsemble, security: Security, trust: readonly MemberTrust[]): UserState[] {
   const unknownMembers = unreachableMembers(observed);
-  const known = trust.filter(({ id }) => !unknownMembers.includes(id));
-  const present = security.users.map((user): UserState => {
+  const reachableTrust = trust.filter(({ id }) => !unknownMembers.includes(id));
+  const recordedUsers = security.users.map((user): UserState => {
     const { name, id, expiresAt } = user;
-    const pendingMembers = known.filter(({ loaded }) => !loaded.includes(id)).map((member) => member.id);
+    const pendingMembers = reachableTrust.filter(({ loaded }) => !loaded.includes(id)).map((member) => member.id);
     const pendingIn = user === newestCertificateOf(security.users, name) ? user.pendingIn : undefined;
     const state = pendingMembers.length > 0 ? 'adding' : stateOfAccepted(user, pendingIn);
     return { name, id, expiresAt, state, pendingMembers, unknownMembers, ...(pendingIn && { pendingIn }) };
@@ -50,9 +50,9 @@ export function userStates(observed: ObservedEnsemble, security: Security, trust
   const unconfirmed = unknownMembers.length > 0 ? (security.removed ?? []).map(({ id }) => id) : [];
   const removed = [...new Set([...unconfirmed, ...stillListed])].map((id): UserState => {
     const { name = null, expiresAt = null } = findCertificate(observed, id) ?? {};
-    const pendingMembers = known.filter(({ listed }) => listed.includes(id)).map((member) => member.id);
+    const pendingMembers = reachableTrust.filter(({ listed }) => listed.includes(id)).map((member) => member.id);
     const state = pendingMembers.length > 0 ? 'removing' : 'unknown';
     return { name, id, expiresAt, state, pendingMembers, unknownMembers };
   });
-  return [...removed, ...present].sort((a, b) => compare(a.name ?? '', b.name ?? ''));
+  return [...removed, ...recordedUsers].sort((a, b) => compare(a.name ?? '', b.name ?? ''));
 }
