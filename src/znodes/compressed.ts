@@ -34,9 +34,13 @@ export function decompress(path: string, stored: Buffer): DecompressedData {
     };
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') return plain;
-    throw new ZkdError('refused', `The data of "${path}" is not unpacked: it would have more than ${LARGEST_MB} MB`, {
-      cause,
-      details: { path },
-    });
+    throw new ZkdError(
+      'refused',
+      `The data of "${path}" was not decompressed: it would be larger than ${LARGEST_MB} MB`,
+      {
+        cause,
+        details: { path },
+      },
+    );
   }
 }

@@ -108,7 +108,7 @@ async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSess
 export async function checkSameNode(session: ZooKeeperSession, path: string, czxid: string): Promise<void> {
   const now = await session.exists(path);
   if (now?.czxid !== czxid) {
-    throw new ZkdError('conflict', `"${path}" was removed in between${now ? ' and created again' : ''}`, {
+    throw new ZkdError('conflict', `"${path}" was removed in the meantime${now ? ' and created again' : ''}`, {
       details: { reason: now ? 'bad-version' : 'no-node', path },
     });
   }
@@ -131,7 +131,7 @@ function withoutAddedEnd(before: Buffer, after: Buffer): Buffer {
 function kept(error: unknown, path: string, file: string, toWrite: string): ZkdError {
   const { code, details } = error instanceof ZkdError ? error : new ZkdError('failure', '');
   const isRaced = code === 'conflict' || code === 'not-found';
-  const why = isRaced ? `somebody else changed "${path}" in between` : messageOf(error);
+  const why = isRaced ? `another client changed "${path}" in the meantime` : messageOf(error);
   const again = hasReason(error, 'no-node')
     ? [cmd`zkd znode create ${path} --file ${toWrite}`]
     : [

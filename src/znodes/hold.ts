@@ -15,9 +15,9 @@ export async function holdNode(
   for (;;) {
     const { state, watch } = await held(watchOwn(session, path), path);
     if (state === 'gone')
-      throw new ZkdError('not-found', `Somebody removed "${path}"`, { details: { reason: 'no-node', path } });
+      throw new ZkdError('not-found', `Another client removed "${path}"`, { details: { reason: 'no-node', path } });
     if (state === 'recreated') {
-      throw new ZkdError('not-found', `Somebody removed "${path}" and created it again`, {
+      throw new ZkdError('not-found', `Another client removed "${path}" and created it again`, {
         details: { reason: 'no-node', path },
       });
     }

@@ -32,7 +32,7 @@ export async function createNode(
 /** The error for a node that cannot be created because its parent is missing. */
 export function noParent(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
-  return new ZkdError('not-found', `Cannot create "${path}": there is no "${parent}"`, {
+  return new ZkdError('not-found', `Cannot create "${path}": "${parent}" does not exist`, {
     cause,
     suggestions: [suggestion],
     details: { reason: 'no-node', path: parent },
@@ -49,7 +49,7 @@ async function makeParents(session: ZooKeeperSession, path: string): Promise<voi
   if (await isMade(session, parent)) return;
   await makeParents(session, parent);
   if (await isMade(session, parent)) return;
-  throw new ZkdError('conflict', `Cannot create "${path}": its parent is created and removed again and again`, {
+  throw new ZkdError('conflict', `Cannot create "${path}": another client keeps creating and removing its parent`, {
     details: { reason: 'no-node', path: parent },
   });
 }

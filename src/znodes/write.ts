@@ -89,7 +89,7 @@ function missingParent(path: string, cause?: unknown): ZkdError {
 }
 
 function notThere(path: string, version: number | undefined, cause?: unknown): ZkdError {
-  return new ZkdError('not-found', `There is no znode "${path}" to write to`, {
+  return new ZkdError('not-found', `Cannot write to znode "${path}": it does not exist`, {
     cause,
     suggestions: [version === undefined ? '--create' : 'To create it, use --create instead of --version'],
     details: { reason: 'no-node', path },

@@ -61,7 +61,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       const { askToResign, declarationOf, inspectElection, withOwner } = await loadInspection();
       const { leader, recipe } = (await inspectElection(session, path)).state;
       if (!leader)
-        throw new ZkdError('not-found', `Nobody leads "${path}"`, {
+        throw new ZkdError('not-found', `"${path}" has no leader`, {
           suggestions: [cmd`zkd leader inspect ${path}`],
         });
       const owners = await readOwners(lookup, [declarationOf(leader)]);

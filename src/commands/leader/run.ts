@@ -65,12 +65,13 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
     const [file, ...rest] = this.childArgv;
     const isContainerMeant = flags.container !== undefined && (file === undefined || this.isExplicit('container'));
     if ((file !== undefined) === isContainerMeant) {
-      const what = 'a command after "--", or --container NAME';
       throw new ZkdError(
         'usage',
-        file === undefined ? `Nothing to run: give ${what}` : `Too many things to run: give either ${what}, not both`,
+        file === undefined
+          ? 'Nothing to run: pass a command after "--", or use --container NAME'
+          : '--container cannot be used with a command after "--"',
         {
-          suggestions: ['The same command with -- COMMAND, or with --container NAME'],
+          suggestions: ['Run the same command with either -- COMMAND or --container NAME'],
         },
       );
     }

@@ -71,7 +71,7 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
     if (holders.length === 0 && !minimumHold) this.printInfo(this.withTarget(`Nobody holds "${path}"`));
     if (holders.length > 0 && flags.force)
       this.printWarning(
-        'the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time',
+        'The old holder may still be alive and keep working as if it held the lock. A disconnected zkd stops within its session timeout, but other programs may never stop',
       );
     this.suggestNext(cmd`zkd lock inspect ${path}`);
     return {

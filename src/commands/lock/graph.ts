@@ -27,7 +27,7 @@ export default class LockGraph extends SessionCommand<GraphResult> {
       return result;
     }
     const lines = renderWaitGraph(result, this.style.stdout);
-    if (lines.length === 0) this.printInfo('No session waits for a lock');
+    if (lines.length === 0) this.printInfo('No session is waiting for a lock');
     else this.printReport(lines);
     return result;
   }

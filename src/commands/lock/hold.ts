@@ -55,7 +55,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const { args, flags } = await this.parse(LockHold);
     const signal = this.interruption();
     const { pid } = flags;
-    if (pid !== undefined && !isAlive(pid)) throw new ZkdError('usage', `There is no process ${pid}`);
+    if (pid !== undefined && !isAlive(pid)) throw new ZkdError('usage', `Process ${pid} does not exist`);
     const over = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
     const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...over]);
     signal.throwIfAborted();
@@ -65,7 +65,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const holding = await keepLock(session, acquired.node, rules, {
       readTicks,
       onSuspend: () =>
-        this.printWarning(`ZooKeeper does not confirm the session: "${args.path}" is lost if this continues`),
+        this.printWarning(`ZooKeeper is not confirming the session: "${args.path}" will be lost if this continues`),
     });
     await this.stream(async () => {
       const { path, node, acquiredMs } = acquired;

@@ -55,7 +55,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     ...lockFlags,
     'at-least': durationFlag({
       env: 'ZKD_AT_LEAST',
-      label: 'Time to hold it at least',
+      label: 'Minimum hold time',
       summary: 'Keep the lock held this long from the start of the command, even if it ends sooner or this host fails.',
       exclusive: ['mode', 'permits'],
     }),
@@ -66,8 +66,8 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     const { args, flags } = await this.parse(LockRun);
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
-      throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: ['The same command with -- COMMAND'],
+      throw new ZkdError('usage', 'No command was specified: pass it after "--"', {
+        suggestions: ['Run the same command with -- COMMAND'],
       });
     }
     await this.childReport.open(flags.result);

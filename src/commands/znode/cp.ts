@@ -42,7 +42,7 @@ The copy is not atomic. After an interruption, run the same command again: it co
     const wanted = writeTreeOptions(flags);
     const onOpenParent = (path: string): void =>
       this.printWarning(
-        `the parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
+        `The parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
           'zkd cannot read its ACL. To protect it, use "znode acl set"',
       );
     return this.inSession(flags, async (session) => {

@@ -25,8 +25,15 @@ interface Kind {
 function modeOf({ sequential, ephemeral, container, ttl }: Kind): CreateMode {
   const kinds = [ephemeral, container, ttl !== undefined].filter(Boolean).length;
   if (kinds > 1)
-    throw new ZkdError('usage', 'Give only one of --ephemeral, --container and --ttl: a node has one kind');
-  if (container && sequential) throw new ZkdError('usage', 'ZooKeeper has no sequential container nodes');
+    throw new ZkdError(
+      'usage',
+      'Use only one of --ephemeral, --container and --ttl: they select different kinds of znode',
+    );
+  if (container && sequential)
+    throw new ZkdError(
+      'usage',
+      '--sequential cannot be used with --container: ZooKeeper has no sequential container nodes',
+    );
   if (container) return 'container';
   const kind = ephemeral ? 'ephemeral' : ttl === undefined ? 'persistent' : 'ttl';
   return sequential ? `${kind}-sequential` : kind;
@@ -125,7 +132,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
       if (this.jsonEnabled()) this.logJson({ path });
       return holdNode(session, path, (isThere) => {
         if (isThere) this.printInfo('Connected again');
-        else this.printWarning('the connection is lost; the node is removed unless the connection returns in time');
+        else this.printWarning('The connection was lost: the znode will be removed unless zkd reconnects in time');
       });
     });
   }

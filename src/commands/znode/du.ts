@@ -40,7 +40,7 @@ If you may not list the children of a node, these are not counted, and a warning
     const result = { path: args.path, ...usage };
     await this.printList([...usage.entries, usage.root], result, usageList, output);
     for (const path of usage.denied)
-      this.printWarning(`nodes below "${path}" are not counted: access control denies listing them`);
+      this.printWarning(`Nodes below "${path}" were not counted: access control denies listing them`);
     if (usage.denied.length > 0) await this.reportPartialAccess();
     return result;
   }

@@ -59,7 +59,7 @@ With --dry-run, the command shows the difference after the editor ends, and keep
     } else if (changed) {
       this.summarize(`${path}: written, version ${stat.version}, ${stat.dataLength} bytes`);
     } else {
-      this.printInfo(this.withTarget(`${path}: nothing changed, nothing written`));
+      this.printInfo(this.withTarget(`${path}: no changes were made`));
     }
     return { path, changed, stat, dryRun: this.isDryRun, ...(unsaved && { file: unsaved.file }) };
   }

@@ -54,7 +54,10 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const file = args.file === '-' ? undefined : args.file;
     this.#hasFile = file !== undefined;
     if (file === undefined && this.jsonEnabled()) {
-      throw new ZkdError('usage', 'With --json, stdout is for the result: give a FILE for the export');
+      throw new ZkdError(
+        'usage',
+        '--json requires a FILE for the export, because the JSON result is written to stdout',
+      );
     }
     const { ephemerals } = flags;
     const gone = new AbortController();

@@ -4,7 +4,7 @@ import { superUserFlag } from '../../cli/flags/super-user.js';
 import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
 import { formatKind } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { messageOf, ZkdError } from '../../errors.js';
+import { invalidValue, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseBytes, parseWholeNumber } from '../../runtime/text/quantities.js';
@@ -81,11 +81,9 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const { name, data, kind, owner, depth, long } = flags;
     const id = owner !== undefined && /^(0x.*|-?\d{10,})$/i.test(owner) ? sessionIdCandidates(owner).at(-1) : undefined;
     if (owner !== undefined && id === undefined) {
-      throw new ZkdError(
-        'usage',
-        `Invalid --owner ${JSON.stringify(owner)}: give a session id such as 0x100a3b8c5d40000`,
-        { suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`] },
-      );
+      throw invalidValue('--owner', owner, 'a session id such as 0x100a3b8c5d40000', {
+        suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`],
+      });
     }
     const query = {
       ...(name && { name }),

@@ -97,8 +97,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     }
     const { first, last } = history;
     if (first && history.startsBeforeLogs)
-      this.printWarning(`the logs start after --since, so changes before ${formatStamp(first)} are not listed`);
-    const reach = first && last ? `reach from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
+      this.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
+    const reach = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
     this.printInfo(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
     return true;
   }

@@ -61,7 +61,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       ...(isLong && { nodes: nodes as readonly ListedNode[] }),
       ...((isLong || flags.recursive) && { denied }),
     };
-    for (const below of denied) this.printWarning(`"${below}" is shown incompletely: access control denies reading it`);
+    for (const below of denied)
+      this.printWarning(`"${below}" is listed incompletely: access control denies reading it`);
     if (denied.length > 0) await this.reportPartialAccess();
     if (!this.jsonEnabled()) await this.#show(result, isNames ? 'name' : flags.output);
     return result;

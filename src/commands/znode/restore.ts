@@ -71,7 +71,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const { before, prune } = flags;
     const files = dataOriginOf(flags);
     if (!files && !before)
-      throw new ZkdError('usage', 'No moment is named: give --before ZXID or --before TIME', {
+      throw new ZkdError('usage', 'No point in time was specified: use --before ZXID or --before TIME', {
         suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
     const cluster = await this.findOwnCluster(flags);
@@ -108,15 +108,13 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const counters = counterOptions(flags);
     const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
     if (lowCounters > 0)
-      this.printInfo(`Unchanged, but with a lower sequence counter: ${formatNodeCount(lowCounters)}`);
+      this.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounters)}`);
     // A dry run names the counters afterwards.
     if (plan.hasCounterGaps && !this.isDryRun)
-      this.printInfo(
-        'To bring back sequence counters, zkd creates and deletes temporary children, up to --counter-limit',
-      );
+      this.printInfo('To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
     const count = changeCount + parents.length + lowCounters;
     const newer = prune ? 0 : differentCount - changeCount;
-    if (newer > 0) this.printInfo(`Newer, and kept without --prune: ${formatNodeCount(newer)}`);
+    if (newer > 0) this.printInfo(`Created later, and kept unless you use --prune: ${formatNodeCount(newer)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);
@@ -125,7 +123,9 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       return { ...result, dryRun: this.isDryRun };
     };
     const onDrift = (paths: readonly string[], total: number): void =>
-      this.printWarning(`these znodes have changed since the question, and are left alone: ${listPaths(paths, total)}`);
+      this.printWarning(
+        `These znodes have changed since the plan was shown, and are skipped: ${listPaths(paths, total)}`,
+      );
     // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>

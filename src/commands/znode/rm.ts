@@ -62,10 +62,10 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     const { path } = args;
     const { version, recursive, 'dry-run': isDryRun } = flags;
     if (recursive && version !== undefined)
-      throw new ZkdError('usage', 'Give --recursive or --version, not both: a version belongs to a single node');
+      throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     checkRemovable(path, flags.connect?.chroot ?? null);
     if (recursive && !isDryRun && !flags.yes && !this.terminal.interactive) {
-      throw new ZkdError('usage', `Removing "${path}" with everything below it needs your consent: give --yes`, {
+      throw new ZkdError('usage', `Removing "${path}" and everything below it requires confirmation: use --yes`, {
         suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],
       });
     }
@@ -96,7 +96,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     const { nodes, ephemerals, revisions } = plan;
     if (!this.isDryRun) this.printInfo(`"${path}": ${describeCount(plan)}`);
     return this.execute({
-      questions: [{ text: `Remove "${path}" with everything below it (${describeCount(plan)})?` }],
+      questions: [{ text: `Remove "${path}" and everything below it (${describeCount(plan)})?` }],
       preview: () => {
         this.summarize(`${path}: would be removed, ${describeCount(plan)}`);
         return { removed: nodes, ephemerals };

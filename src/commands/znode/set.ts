@@ -43,14 +43,14 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
     const { args, flags } = await this.parse(ZnodeSet);
     const { path } = args;
     if (flags.create && flags.version !== undefined) {
-      throw new ZkdError('usage', 'Give --create or --version, not both: a new node has no version to compare');
+      throw new ZkdError('usage', '--create cannot be used with --version: a new node has no version to compare');
     }
     const given = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     if (given === undefined) {
-      throw new ZkdError('usage', 'There is nothing to write: give DATA, - for stdin, or --file', {
+      throw new ZkdError('usage', 'No data was specified: pass DATA, "-" for stdin, or --file', {
         suggestions: ['--file FILE'],
       });
     }

@@ -31,7 +31,7 @@ Servers from 3.9 on answer only if you may read the node; older ones answer ever
     const { path } = args;
     const stat = await this.inSession(flags, (session) => session.exists(path));
     if (!stat) {
-      throw new ZkdError('not-found', `There is no znode "${path}"`, { details: { reason: 'no-node', path } });
+      throw new ZkdError('not-found', `Znode "${path}" does not exist`, { details: { reason: 'no-node', path } });
     }
     this.print(renderStat(stat, this.style.stdout));
     return { path, stat };

@@ -51,7 +51,7 @@ The first command that fails ends the watch with its exit code. If the exit code
       onStart: (isThere) =>
         this.printInfo(isThere ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
       onConnection: (isThere) =>
-        this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+        this.printInfo(isThere ? 'Connected again' : 'The connection was lost; trying to reconnect'),
       onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
     };
     await this.stream(async () => {

@@ -45,7 +45,7 @@ async function planReset(queueing: Queueing, path: string, { names, nextParent }
 function sameNumber(path: string, other: string): ZkdError {
   return new ZkdError(
     'conflict',
-    `"${other}" in "${path}" has the same sequence number as this contender, so both could hold it at once. Run the command again to get a new number`,
+    `"${other}" in "${path}" has the same sequence number as this contender, so both could hold the lock at once. Run the command again to get a new number`,
     {
       details: { reason: 'same-number', path, holder: joinPath(path, other) },
       suggestions: [cmd`zkd znode stat ${joinPath(path, other)}`],

@@ -41,14 +41,14 @@ export interface ContainerRequest {
 export async function checkLedContainer(engine: Engine, name: string): Promise<ContainerDetails> {
   const container = await engine.findContainer(name);
   if (!container) {
-    throw new ZkdError('not-found', `There is no container "${name}"`, {
+    throw new ZkdError('not-found', `Container "${name}" does not exist`, {
       details: { reason: 'no-such-container', container: name },
     });
   }
   if (container.restartPolicy !== 'no' && container.restartPolicy !== '') {
     throw new ZkdError(
       'refused',
-      `Container "${name}" has the restart policy ${container.restartPolicy}: the engine would start it even if this candidate does not lead`,
+      `Container "${name}" has the restart policy ${container.restartPolicy}: the engine would start it even if this candidate is not the leader`,
       {
         suggestions: [cmd`docker update --restart no ${name}`],
         details: { container: name, restartPolicy: container.restartPolicy },
@@ -77,7 +77,7 @@ export async function awaitNotRunning(
     return container && isUp(container) ? undefined : true;
   };
   if (await retryUntil(hasEnded, { timeoutMs: patienceMs, intervalMs: BETWEEN_LOOKS_MS, signal })) return;
-  throw new ZkdError('conflict', `Container "${name}" is running, but this candidate does not lead`, {
+  throw new ZkdError('conflict', `Container "${name}" is running, but this candidate is not the leader`, {
     suggestions: [cmd`docker stop ${name}`],
     details: { reason: 'running', container: name },
   });
@@ -88,7 +88,7 @@ async function endAbandoned(election: Election, warn: ContainerRequest['warn']):
   const { engine, path } = election;
   // An engine may deny access to volumes. The warning comes when this term is to be recorded.
   for (const { id, name } of await findAbandoned(election).catch(() => [])) {
-    warn(`killing container "${name}": an earlier leader of "${path}" has left it running`);
+    warn(`Killing container "${name}": an earlier leader of "${path}" left it running`);
     await engine.killContainer(id, 'KILL').catch(async (error: unknown) => {
       const still = await engine.findContainer(id);
       if (still && isUp(still)) throw error;
@@ -109,7 +109,7 @@ export function containerWork(request: ContainerRequest): GuardedWork {
         record = await recordTerm(election, acquired);
       } catch (error) {
         warn(
-          `no later leader can stop "${container.name}" if zkd is killed together with its watchdog: ${messageOf(error)}`,
+          `Cannot record this term, so the next leader cannot stop "${container.name}" if zkd and its watchdog are both killed: ${messageOf(error)}`,
         );
       }
     },

@@ -90,7 +90,7 @@ export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly grace
   if (graceMs !== undefined && graceMs > mostMs) {
     throw new ZkdError(
       'usage',
-      `${granted}: --grace can be ${formatDurationMs(mostMs)} at most, not ${formatDurationMs(graceMs)}`,
+      `${granted}: --grace can be at most ${formatDurationMs(mostMs)}, not ${formatDurationMs(graceMs)}`,
       {
         suggestions: [`--grace ${Math.floor(mostMs)}ms`, ...longerSession(graceMs, tickMs)],
         details: { sessionMs, tickMs, graceMs, mostMs: Math.floor(mostMs) },

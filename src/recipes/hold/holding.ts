@@ -68,7 +68,7 @@ export async function keepLock(
 
 /** The error for a contender whose node was deleted while its session is alive. */
 export function removed(node: string): ZkdError {
-  return new ZkdError('lost', `Somebody has removed "${node}" from the queue`, {
+  return new ZkdError('lost', `Another client removed "${node}" from the queue`, {
     details: { reason: 'removed', node },
   });
 }

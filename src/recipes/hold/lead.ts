@@ -87,7 +87,7 @@ async function term(
   });
   // This is also needed if the leadership was lost before the work was started.
   if (end.loss !== null) tree.kill();
-  const ended = end.wasRevoked ? 'asked to resign' : `${what} has ended with exit code ${end.exitCode}`;
+  const ended = end.wasRevoked ? 'this candidate was asked to resign' : `${what} exited with code ${end.exitCode}`;
   const why = end.loss === null ? ended : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
   await letGo(holder, path, why, onLost);
   return { grant, end };
@@ -119,7 +119,7 @@ async function announce(
     what: '--on-elected',
     goesOn: true,
     onLeft:
-      'processes that --on-elected has started are still running: they are ended if the leadership is lost, and left alone if the term ends otherwise',
+      'Processes that --on-elected started are still running: zkd stops them if the leadership is lost, but not if the term ends normally',
   });
   // The work was never started, so the exit code comes from the signal and not from --on-elected.
   if (end.passedSignal !== null) return { ...end, exitCode: 128 + constants.signals[end.passedSignal] };
@@ -129,7 +129,7 @@ async function announce(
 }
 
 function hook(holder: HolderContext, line: string, { exitCode }: { readonly exitCode: number }): void {
-  if (exitCode !== 0) holder.warn(`${JSON.stringify(line)} has ended with exit code ${exitCode}`);
+  if (exitCode !== 0) holder.warn(`${JSON.stringify(line)} exited with code ${exitCode}`);
 }
 
 /** Prepares the container as the work of a term, after ensuring that it does not run without the leadership. */
@@ -145,7 +145,8 @@ async function ledContainer(
     signal: holder.interruption(),
     isOutage: (error) => !isFirst && hasCode(error, 'engine-unavailable'),
     onOutage(_, isNew) {
-      if (isNew) holder.warn('the container engine does not answer: this candidate leaves the election until it does');
+      if (isNew)
+        holder.warn('The container engine is not responding: this candidate leaves the election until it does');
     },
   };
   const container = await retryDuringOutage(policy, () => checkLedContainer(engine, name));
@@ -153,10 +154,10 @@ async function ledContainer(
   const isLocal = engine.endpoint.kind === 'unix';
   if (isFirst && (isLocal ? await engine.findOwnContainer() : findOwnContainerId()))
     warn(
-      `zkd runs in a container: if that is killed, "${name}" runs on until zkd is restarted or a candidate on the same engine leads`,
+      `zkd runs in a container: if that container is killed, "${name}" keeps running until zkd is restarted or a candidate on the same engine is elected`,
     );
   if (container.state === 'running' || container.state === 'paused') {
-    holder.info(`Container "${name}" is running, but this candidate does not lead: waiting until it stops`);
+    holder.info(`Container "${name}" is running, but this candidate is not the leader: waiting until it stops`);
     const session = new Lazy<ZooKeeperSession>();
     const election = {
       engine,

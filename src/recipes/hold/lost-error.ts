@@ -7,17 +7,17 @@ import type { RunOutcome } from './run-holding.js';
 
 /** Why a lock or leadership was lost, for messages. */
 export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, string>> = {
-  unproven: 'no quorum has answered in time',
-  expired: 'the servers have ended the session',
-  removed: 'somebody has removed its znode',
-  unguarded: 'the watchdog process that stops the command in time has ended',
+  unproven: 'no quorum responded in time',
+  expired: 'the session expired',
+  removed: 'another client removed its znode',
+  unguarded: 'the watchdog process that guards the command exited',
 };
 
 function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncertainty'>): string {
   if (left.length > 0)
-    return `zkd has no permission to end ${describeOtherUserProcesses(left)}, which is still running`;
-  if (uncertainty === null) return 'the command was ended';
-  return `the command was ended, but processes that it started may still be running (${uncertainty})`;
+    return `zkd has no permission to stop ${describeOtherUserProcesses(left)}, which is still running`;
+  if (uncertainty === null) return 'the command was stopped';
+  return `the command was stopped, but processes that it started may still be running (${uncertainty})`;
 }
 
 /**
@@ -34,7 +34,7 @@ export function lockLostError(
   const commandExitCode = left.length === 0 ? command?.exitCode : undefined;
   return new ZkdError(
     'lost',
-    `"${path}" was lost${command ? ` while the command ran, and ${describeOutcome(command)}` : ''}: ${LOSS_CAUSES[loss]}`,
+    `"${path}" was lost${command ? ` while the command was running, and ${describeOutcome(command)}` : ''}: ${LOSS_CAUSES[loss]}`,
     {
       details: {
         reason: loss,

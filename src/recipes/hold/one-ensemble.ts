@@ -81,8 +81,8 @@ const notOneEnsemble = (path: string, servers: readonly string[]): ZkdError =>
     `The servers of the connection string are not one ensemble, so "${path}" could have two holders: a znode that was just created is missing on ${servers.join(', ')}`,
     {
       suggestions: [
-        'Name only the servers of one ensemble',
-        'If they should be one, check their server.N settings (ZOO_SERVERS in a compose file)',
+        'List only the servers of one ensemble',
+        'If they should form one ensemble, check their server.N settings (ZOO_SERVERS in a compose file)',
       ],
       details: { reason: 'several-ensembles', path, servers },
     },

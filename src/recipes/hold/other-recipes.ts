@@ -42,7 +42,7 @@ export async function refuseOthers(
   const recipe = (isElection ? ELECTION_OF[other.recipe] : undefined) ?? other.recipe;
   throw new ZkdError(
     'conflict',
-    `"${path}" is already used as ${recipe}: "${first}" is in it, and ${wanted} ignores such contenders`,
+    `"${path}" is already used by the recipe ${recipe}: it contains "${first}", and ${wanted} ignores such contenders`,
     {
       suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
       details: {

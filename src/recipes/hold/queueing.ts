@@ -184,12 +184,8 @@ export class Queueing {
 
 function tooLate({ holder, before }: Wait): ZkdError {
   const path = parentPath(holder) ?? '/';
-  return new ZkdError(
-    'timeout',
-    `"${path}" is held, and the time to wait is over: ${before.length} ahead in the queue`,
-    {
-      details: { reason: 'held', path, holder, before: before.length, name: nodeName(holder) },
-      suggestions: [cmd`zkd lock inspect ${path}`],
-    },
-  );
+  return new ZkdError('timeout', `"${path}" is held, and the wait timed out: ${before.length} ahead in the queue`, {
+    details: { reason: 'held', path, holder, before: before.length, name: nodeName(holder) },
+    suggestions: [cmd`zkd lock inspect ${path}`],
+  });
 }

@@ -24,7 +24,7 @@ interface GrantedWork {
   readonly goesOn?: boolean;
 }
 
-const LEFT = 'the command has ended, but processes that it started are still running without the lock';
+const LEFT = 'The command has exited, but processes that it started are still running without the lock';
 
 export async function runWithLock(
   holder: HolderContext,
@@ -46,7 +46,7 @@ export async function runWithLock(
   const elsewhere = detectRemoteWork(command);
   if (elsewhere)
     holder.warn(
-      `if "${path}" is lost, zkd may not be able to stop what ${what} starts ${elsewhere.where}: ${elsewhere.instead}`,
+      `If "${path}" is lost, zkd may not be able to stop what ${what} starts ${elsewhere.where}: ${elsewhere.instead}`,
     );
   const watchdog = await holder.startWatchdog();
   holder.handOverSignals();
@@ -62,21 +62,21 @@ export async function runWithLock(
     isRevocable,
     onStart: () => (holder.report.isStarted = true),
     onSuspend: (started) => {
-      holder.warn(`ZooKeeper does not confirm the session: "${path}" is lost if this continues`);
+      holder.warn(`ZooKeeper is not confirming the session: "${path}" will be lost if this continues`);
       if (suspendSignal !== undefined) started.signal(suspendSignal);
     },
     onForeign: (processes) =>
       holder.warn(
         `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
       ),
-    onUnheard: (signal) => holder.warn(`${signal} cannot be passed on: ${what} runs as another user`),
+    onUnheard: (signal) => holder.warn(`${signal} cannot be forwarded: ${what} runs as another user`),
   });
   // From now on the holder handles signals again. A signal does not prevent it from closing the session.
   holder.interruption();
   holder.report.failureFields = { ...lockReportFields(grant.acquired), heldMs: end.heldMs, token: end.token };
   if (end.startError !== null) holder.reportError(`Cannot run ${what}: ${end.startError}`);
   if (session.state === 'disconnected')
-    holder.warn(`the connection is lost: "${path}" is released when the session expires`);
+    holder.warn(`The connection was lost: "${path}" will be released when the session expires`);
   // If the work never started, other contenders need not wait for the minimum hold. If removing it fails, the next
   // lock holder does it.
   else if (atLeastMs !== undefined && end.loss === null && (end.startError !== null || performance.now() > heldUntil))

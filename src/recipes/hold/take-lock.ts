@@ -42,8 +42,8 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
   const onOutage = (error: unknown): void =>
     holder.warn(
       hasReason(error, 'session-expired')
-        ? 'the session expired while waiting: queueing again at the end of the queue'
-        : `waiting until ZooKeeper answers, then queueing again: ${messageOf(error)}`,
+        ? 'The session expired while waiting: rejoining the queue at the end'
+        : `Waiting for ZooKeeper to respond before rejoining the queue: ${messageOf(error)}`,
     );
   const onWait = ({ until }: MinimumHold): void =>
     holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
@@ -110,7 +110,7 @@ async function comparePermits(
   const other = await findOtherPermits(session, node, permits).catch(() => undefined);
   if (other !== undefined)
     holder.warn(
-      `another holder of "${path}" uses --permits ${other}, not ${permits}: up to ${Math.max(other, permits)} can hold it at once`,
+      `Another holder of "${path}" uses --permits ${other}, not ${permits}: up to ${Math.max(other, permits)} can hold it at once`,
     );
 }
 
@@ -127,7 +127,7 @@ function tellOfWait(
   const signal = holder.interruption();
   const heartbeat = setInterval(() => {
     const ahead = session.state === 'connected' ? last?.before.length : undefined;
-    const why = ahead === undefined ? 'ZooKeeper does not answer' : `${ahead} ahead in the queue`;
+    const why = ahead === undefined ? 'ZooKeeper is not responding' : `${ahead} ahead in the queue`;
     holder.info(`Still waiting for "${path}": ${why}`);
   }, HEARTBEAT_MS);
   return {
@@ -145,7 +145,7 @@ function tellOfWait(
     withHolder: async (error: ZkdError): Promise<ZkdError> => {
       const who = await described;
       if (who === undefined) return error;
-      return new ZkdError(error.code, `"${path}" is held by ${who}${hasTime ? ', and the time to wait is over' : ''}`, {
+      return new ZkdError(error.code, `"${path}" is held by ${who}${hasTime ? ', and the wait timed out' : ''}`, {
         cause: error.cause,
         details: { ...error.details, path },
         suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],

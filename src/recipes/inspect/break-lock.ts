@@ -36,24 +36,26 @@ export function assessHolder(
   clients: Clients | undefined,
 ): Evidence {
   const alive = (why: string): Evidence => ({ isGone: false, why });
-  if (holder.session === null) return alive('its node belongs to no session, nobody can tell whose it is');
+  if (holder.session === null) return alive('its znode belongs to no session, so its owner is unknown');
   if (!view.isComplete) return alive('not every member has listed its connections');
   const connection = view.connections.get(holder.session);
   if (connection) return alive(`its session is connected, from ${connection.address}`);
   const newer = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
   if (newer) return { ...alive(newer.message), isReadable: false };
-  if (declared?.container == null) return alive('it does not say which container it is in');
-  if (!clients) return alive('no container engine was asked');
+  if (declared?.container == null) return alive('its znode does not name a container');
+  if (!clients) return alive('no container engine was queried');
   const container = clients.containers.find(({ id }) => id === declared.container);
-  if (!container) return alive(`container ${declared.container.slice(0, 12)} is not one of this engine's`);
+  if (!container) return alive(`container ${declared.container.slice(0, 12)} is not on this engine`);
   const sharing = clients.containers.find((one) => isSharing(one, container));
   if (sharing) return alive(`container "${sharing.name}" runs in the same network`);
   if (container.state !== 'exited' && container.state !== 'dead')
     return alive(`container "${container.name}" is ${container.state ?? 'there'}`);
   if (container.finishedAtMs === null || container.finishedAtMs < Date.parse(holder.since)) {
-    return alive(`container "${container.name}" ended before the holder queued, so it is not the holder's container`);
+    return alive(
+      `container "${container.name}" exited before the holder joined the queue, so it is not the holder's container`,
+    );
   }
-  return { isGone: true, why: `container "${container.name}" has ended, and its session has no connection` };
+  return { isGone: true, why: `container "${container.name}" has exited, and its session has no connection` };
 }
 
 const isSharing = ({ networkOf, state }: ClientContainer, container: ClientContainer): boolean =>
@@ -73,7 +75,7 @@ export function checkHoldersGone(
   const areReadable = alive.every(({ evidence: { isReadable = true } }) => isReadable);
   throw new ZkdError(
     'refused',
-    `"${path}" is not released, because its holder may still be alive: ${first.evidence.why}`,
+    `"${path}" was not released, because its holder may still be alive: ${first.evidence.why}`,
     {
       details: {
         flag: '--force',
@@ -155,7 +157,7 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
 const stillHeld = (path: string, { until }: MinimumHold): ZkdError =>
   new ZkdError(
     'refused',
-    `"${path}" is not released: it is held until ${until} because of --at-least in the last run`,
+    `"${path}" was not released: it is held until ${until} because of --at-least in the last run`,
     {
       details: { flag: '--force', path, until },
       suggestions: [cmd`zkd lock inspect ${path}`, cmd`zkd lock break ${path} --force`],

@@ -63,7 +63,7 @@ function holdIn({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'mi
   try {
     const minimumHold = readMinimumHold(node.path, { data: node.data, stat: node.stat });
     if (!minimumHold || Date.parse(minimumHold.until) <= nowMs) return undefined;
-    return { minimumHold, warnings: [`held until ${minimumHold.until}, by --at-least of the last run`] };
+    return { minimumHold, warnings: [`Held until ${minimumHold.until} because of --at-least in the last run`] };
   } catch (error) {
     // A newer version of zkd wrote the node.
     return { warnings: [messageOf(error)] };
@@ -143,7 +143,7 @@ async function knownElection(
       plain(one, { nowMs, position: index + 1, waitsFor: [path], data: known.readCandidate(one.data, one.name) }),
     );
   const isHeld = node.stat.ephemeralOwner !== null;
-  const warnings = isHeld ? [] : ['the leader node belongs to no session: it stays until somebody removes it'];
+  const warnings = isHeld ? [] : ['The leader znode belongs to no session: it remains until it is removed manually'];
   return { path, recipe: known.recipe, leader, candidates, warnings };
 }
 

@@ -4,14 +4,14 @@ import type { ContenderName } from './layouts.js';
 import type { Snapshot } from './snapshot.js';
 
 const EXHAUSTED =
-  'no sequence numbers are left, so several clients may hold it at once: stop them, and remove the znode to start again at 0';
+  'No sequence numbers are left, so several clients may hold the lock at once: stop them, and remove the znode to start again at 0';
 
 /** Returns the warnings about the numbers of these contenders. */
 export function numberWarnings(contenders: readonly ContenderName[]): string[] {
   if (contenders.some(({ number }) => number !== null && isExhaustedSequence(number))) return [EXHAUSTED];
   const tied = findTiedNumber(contenders);
   if (tied === undefined) return [];
-  return [`several contenders have the sequence number ${Number(tied)}, so they may hold it at once`];
+  return [`Several contenders have the sequence number ${Number(tied)}, so they may hold the lock at once`];
 }
 
 /** Readers are left out: they share the lock, and Curator gives a writer that also reads the same number twice. */

@@ -34,7 +34,7 @@ const isNumber = (data: Buffer | null): boolean => data !== null && /^\d{1,9}$/.
 async function readOwn(session: ZooKeeperSession, path: string): Promise<Snapshot['node']> {
   const node = await readNode(session, path);
   if (node) return { path, ...node };
-  throw new ZkdError('not-found', `There is no "${path}"`, {
+  throw new ZkdError('not-found', `Znode "${path}" does not exist`, {
     details: { reason: 'no-node', path },
     suggestions: [cmd`zkd lock ls`, cmd`zkd leader ls`],
   });

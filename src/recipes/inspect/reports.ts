@@ -22,7 +22,7 @@ const ownersOf = async (lookup: LookupContext, nodes: readonly (QueuedNode | nul
   ).of;
 
 function reportDenied({ warn, onPartial }: LookupContext, denied: readonly string[], what: string): void {
-  for (const path of denied) warn(`no permission to read "${path}": ${what} in it are not shown`);
+  for (const path of denied) warn(`No permission to read "${path}": ${what} in it are not shown`);
   if (denied.length > 0) onPartial();
 }
 

@@ -21,7 +21,7 @@ export async function askToResign(
   }
   const isGone = await waitAtMost(waitMs, unlessAborted(goes(session, node), signal));
   if (isGone) return;
-  throw new ZkdError('timeout', `The leader was asked to resign, but still leads`, {
+  throw new ZkdError('timeout', 'The leader was asked to resign, but did not resign in time', {
     details: { node },
     suggestions: [cmd`zkd leader inspect ${parentPath(node) ?? '/'}`],
   });

@@ -223,7 +223,7 @@ function toQueued(
 function warningsOf(names: readonly ContenderName[], queue: readonly QueuedNode[]): string[] {
   const stuck = queue
     .filter(({ session }) => session === null)
-    .map(({ node }) => `"${nodeName(node)}" belongs to no session: it stays until somebody removes it`);
+    .map(({ node }) => `"${nodeName(node)}" belongs to no session: it remains until it is removed manually`);
   return [...numberWarnings(names), ...stuck];
 }
 
@@ -238,13 +238,13 @@ export function pathWarnings(chosen: Line, lines: readonly Line[], others: reado
     .filter((line) => line !== chosen)
     .map(
       ({ recipe, queue }) =>
-        `the path also has contenders of another recipe (${queue.length} of ${recipe}): they and those of ${chosen.recipe} ignore each other`,
+        `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
     );
   const foreign =
     others.length === 0
       ? []
       : [
-          `other znodes, which are not contenders: ${others
+          `The path also has znodes that are not contenders: ${others
             .slice(0, 3)
             .map((name) => `"${name}"`)
             .join(', ')}${others.length > 3 ? ', ...' : ''}`,

@@ -131,7 +131,10 @@ class ContenderWatches {
     if (signal === 'connected') return;
     this.#expiry = setTimeout(() => {
       this.#failure = {
-        error: new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper is lost, and the session has ended'),
+        error: new ZkdError(
+          'zookeeper-unavailable',
+          'The connection to ZooKeeper was lost, and the session has expired',
+        ),
       };
       this.#notify();
     }, this.#session.timeoutMs);

@@ -47,9 +47,9 @@ export class Scratch {
     await setImmediate();
     const bytes = Buffer.allocUnsafe(block.length);
     try {
-      if (this.#descriptor === undefined) throw new Error('it is closed');
+      if (this.#descriptor === undefined) throw new Error('the file is closed');
       const bytesRead = readSync(this.#descriptor, bytes, 0, block.length, block.position);
-      if (bytesRead < block.length) throw new Error('it is too short');
+      if (bytesRead < block.length) throw new Error('the file is shorter than expected');
     } catch (error) {
       throw fileFailure(error);
     }

@@ -27,7 +27,7 @@ export async function copyTree(
 ): Promise<WriteTreeResult> {
   await refuseOverlap(from, to, options.mode === 'mirror');
   if (isReserved(from.path, from.session.chroot))
-    throw refusal(`Znode "${from.path}" is not copied: ZooKeeper keeps its own data there`, from, to);
+    throw refusal(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
@@ -112,9 +112,9 @@ async function findLandmark(from: TreeLocation, to: TreeLocation): Promise<strin
 /** The error for a chroot that does not exist yet, so that the ensembles cannot be compared. */
 function notComparable(chroot: string, from: TreeLocation, to: TreeLocation): ZkdError {
   const why = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside it`;
-  return new ZkdError('refused', `Znode "${wholePath(from)}" is not copied: ${why}`, {
+  return new ZkdError('refused', `Znode "${wholePath(from)}" cannot be copied: ${why}`, {
     details: { from: from.path, to: to.path, override: null },
-    suggestions: [`Create "${chroot}" first, in the ensemble that gets the copy`],
+    suggestions: [`Create "${chroot}" first, in the target ensemble`],
   });
 }
 

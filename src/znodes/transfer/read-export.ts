@@ -23,7 +23,7 @@ export async function readExport(chunks: AsyncIterable<Uint8Array | string>): Pr
   const first = await lines.next();
   if (first.done === true) throw formatError('The export is empty', 1);
   const line = parseLine(first.value.text, 1);
-  if (line.type !== 'header') throw formatError('The export does not begin with its header', 1);
+  if (line.type !== 'header') throw formatError('The export does not start with its header', 1);
   return { header: line, records: recordsOf(lines) };
 }
 
@@ -40,7 +40,7 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
     if (line.type === 'header') throw formatError(`Line ${number} of the export is a second header`, number);
     if (line.type === 'end') {
       if (line.nodes !== count)
-        throw formatError(`The export has ${count} nodes, not ${line.nodes} as its last line says`, number);
+        throw formatError(`The export has ${count} nodes, not ${line.nodes} as its last line states`, number);
       const more = await lines.next();
       if (more.done !== true)
         throw formatError(`Line ${more.value.number} of the export comes after its end`, more.value.number);
@@ -60,7 +60,7 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
     last = path;
     yield line.record;
   }
-  throw formatError(`The export is cut off: its last line is missing (${count} nodes read)`, count + 1);
+  throw formatError(`The export is truncated: its last line is missing (${count} nodes read)`, count + 1);
 }
 
 /** Splits at the line ends of any system: in JSON strings they are escaped. Skips empty lines. */
@@ -91,7 +91,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
 
 function decoderFor(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {
   const [first, second] = typeof chunk === 'string' ? [] : chunk;
-  if (first === 0x1f && second === 0x8b) throw formatError('The export is compressed: unpack it with gunzip', 1);
+  if (first === 0x1f && second === 0x8b) throw formatError('The export is compressed: decompress it with gunzip', 1);
   return new TextDecoder((typeof chunk !== 'string' && detectUtf16(chunk)) || 'utf-8', { fatal: true });
 }
 

@@ -75,7 +75,7 @@ export function formatEnd({ nodes, denied, newestZxid, lastZxid }: TreeEnd): str
   return formatJson({ end: true, nodes, denied, newestZxid, lastZxid });
 }
 
-const LIST = 'begins a list: give one document per line, as "jq -c .[]" prints them';
+const LIST = 'starts a list: use one document per line, as "jq -c .[]" prints them';
 
 /** Parses a line. Throws `usage` with the number of the line and what is wrong with it. */
 export function parseLine(text: string, lineNumber: number): TreeLine {
@@ -87,7 +87,7 @@ export function parseLine(text: string, lineNumber: number): TreeLine {
     line = JSON.parse(text);
   } catch {
     if (/^\s*\[/.test(text)) return fail(LIST);
-    return fail(/^\s*{\s*$/.test(text) ? 'begins a record that has several lines: use "jq -c ."' : 'is not JSON');
+    return fail(/^\s*{\s*$/.test(text) ? 'starts a record that spans several lines: use "jq -c ."' : 'is not JSON');
   }
   if (!isObject(line)) return fail(Array.isArray(line) ? LIST : 'is not a JSON object');
   if (lineNumber === 1) return parseHeader(line, fail);
@@ -171,7 +171,7 @@ function parseData({ data, base64, isNull }: Fields, fail: Fail): Buffer | null 
   if (data === '' && base64 === undefined && isNull !== false) return isNull ? NULL_DATA : EMPTY_OR_NULL;
   if (data === null && base64 === undefined) return null;
   if (typeof data === 'string' && base64 === undefined) return Buffer.from(data);
-  if (typeof base64 !== 'string' || data !== undefined) return fail('has to have either "data" or "base64"');
+  if (typeof base64 !== 'string' || data !== undefined) return fail('must have either "data" or "base64"');
   const bytes = Buffer.from(base64, 'base64');
   return bytes.toString('base64') === base64 ? bytes : fail('has an invalid "base64"');
 }

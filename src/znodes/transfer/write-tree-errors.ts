@@ -4,9 +4,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
 import type { WriteCounts } from './write-counts.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export function reserved(path: string): ZkdError {
-  return new ZkdError('refused', `Nothing is written to "${path}": ZooKeeper keeps its own data there`, {
+  return new ZkdError('refused', `Cannot write to "${path}": ZooKeeper keeps its own data there`, {
     details: { path, override: null },
   });
 }
@@ -33,7 +34,7 @@ export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'da
     'denied',
     `Znode "${path}" cannot be written: access control denies reading ${what} of its source`,
     {
-      suggestions: isAclOnly ? ['The same command with --ignore-acl'] : [],
+      suggestions: isAclOnly ? ['Run the same command with --ignore-acl'] : [],
       details: { reason: 'no-auth', path },
     },
   );
@@ -47,7 +48,7 @@ export function withWrittenCount(
 ): unknown {
   if (!(error instanceof ZkdError)) return error;
   const written = done.created + done.changed;
-  const message = `${error.message}. ${written} nodes were written before`;
+  const message = `${error.message}. ${formatCount(written, 'node was', 'nodes were')} written before the failure`;
   const details = { ...error.details, ...done };
   if (hasReason(error, 'invalid-export') && written > 0 && !isDryRun) {
     const suggestions = ['Check the whole file first, with --dry-run'];

@@ -221,7 +221,7 @@ async function write(
 }
 
 function vanished(path: string): ZkdError {
-  return new ZkdError('conflict', `Znode "${path}" is created and removed again and again`, {
+  return new ZkdError('conflict', `Another client keeps creating and removing znode "${path}"`, {
     details: { reason: 'vanished', path },
   });
 }
@@ -230,7 +230,7 @@ function otherKind(path: string, found: Wanted, wanted: Wanted): ZkdError {
   const words = ({ kind, ttlMs }: Wanted): string => (ttlMs === null ? kind : `${kind} (${ttlMs} ms)`);
   return new ZkdError(
     'conflict',
-    `Znode "${path}" is ${words(found)}, not ${words(wanted)}; only removing it can change that`,
+    `Znode "${path}" is ${words(found)}, not ${words(wanted)}: to change its kind, remove it first`,
     {
       details: { reason: 'other-kind', path },
     },

@@ -50,7 +50,7 @@ interface Level {
   hasInnerChildren: boolean;
 }
 
-/** Limits the rounds for a node that keeps getting new children. */
+/** Limits the rounds for a node that cannot be removed: another client keeps creating children in it. */
 const MOST_ROUNDS = 20;
 
 interface Single {
@@ -271,7 +271,7 @@ class Removal {
 const ifVersion = (version: number | undefined): { version?: number } => (version === undefined ? {} : { version });
 
 function neverEmpty(path: string): ZkdError {
-  return new ZkdError('conflict', `Znode "${path}" keeps getting new children`, {
+  return new ZkdError('conflict', `Znode "${path}" cannot be removed: another client keeps creating children in it`, {
     details: { reason: 'not-empty', path },
   });
 }

@@ -18,7 +18,7 @@ export function checkRemovable(path: string, chroot: string | null): void {
   if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
   throw new ZkdError(
     'refused',
-    `Znode "${path}" is not removed: ${path === '/' ? 'it is the whole tree' : 'ZooKeeper keeps its own data there'}`,
+    `Znode "${path}" cannot be removed: ${path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there'}`,
     {
       details: { path, override: null },
     },

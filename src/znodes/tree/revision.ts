@@ -23,7 +23,7 @@ export type ConcurrentChange = keyof typeof CHANGES;
 export class StalePlanError extends ZkdError {
   constructor(path: string, change: ConcurrentChange) {
     const { reason, text } = CHANGES[change];
-    super('conflict', `Znode "${path}" ${text} after the plan was made, and is left alone`, {
+    super('conflict', `Znode "${path}" ${text} after the plan was made, so it was skipped`, {
       suggestions: ['Run the same command again to get a new plan'],
       details: { reason, path },
     });

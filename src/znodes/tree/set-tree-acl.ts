@@ -26,7 +26,7 @@ export interface TreeAclOptions {
 export async function planTreeAcl(session: ZooKeeperSession, root: string, signal: AbortSignal): Promise<PlannedAcl[]> {
   const skip = (path: string): boolean => isReserved(path, session.chroot);
   if (skip(root))
-    throw new ZkdError('refused', `The ACLs below "${root}" are not replaced: ZooKeeper keeps its own data there`);
+    throw new ZkdError('refused', `The ACLs below "${root}" cannot be replaced: ZooKeeper keeps its own data there`);
   const plan: PlannedAcl[] = [];
   for await (const { path, stat, isDenied } of walk(session, root, { signal, skip }))
     plan.push({ path, version: stat?.aversion, isDenied });

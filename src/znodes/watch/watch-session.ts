@@ -82,7 +82,7 @@ export class WatchSession {
     if (!isConnected) {
       const over = (): void =>
         this.#fail(
-          new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper is lost, and the session has expired', {
+          new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper was lost, and the session has expired', {
             details: { reason: 'connection-lost', path: this.#path },
           }),
         );

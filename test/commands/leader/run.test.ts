@@ -51,8 +51,8 @@ describe('leader run', () => {
     ]);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr).toBe(`Elected as leader of "${PATH}": starting "sh" ${ON_TARGET}
-No longer the leader of "${PATH}": "sh" has ended with exit code 5
-Warning: "${say('lost')}; exit 4" has ended with exit code 4
+No longer the leader of "${PATH}": "sh" exited with code 5
+Warning: "${say('lost')}; exit 4" exited with code 4
 `);
     expect(await readFile(log, 'utf8')).toBe(`elected ${PATH}\nleads ${PATH}\nlost ${PATH}\n`);
     const held = {
@@ -79,7 +79,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
     const { exitCode, stderr } = await running;
     expect([exitCode, stderr]).toEqual([
       143,
-      expect.stringContaining(`No longer the leader of "${PATH}": asked to resign\n`),
+      expect.stringContaining(`No longer the leader of "${PATH}": this candidate was asked to resign\n`),
     ]);
     expect(await readResult()).toMatchObject({ source: 'child', code: 143, reason: 'revoked' });
   });
@@ -119,7 +119,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
     await started;
     world.watchdog.end();
     const { stderr } = await running;
-    expect(stderr).toContain('the leadership was lost because no quorum has answered in time\n');
+    expect(stderr).toContain('the leadership was lost because no quorum responded in time\n');
     expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
   });
 
@@ -139,7 +139,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
     const { exitCode, stderr } = await running;
     expect([exitCode, isAlive(pid)]).toEqual([8, false]);
     expect(stderr).toContain(
-      'Warning: processes that --on-elected has started are still running: they are ended if the leadership is lost',
+      'Warning: Processes that --on-elected started are still running: zkd stops them if the leadership is lost',
     );
     expect(stderr).not.toContain('without the lock');
   });
@@ -196,7 +196,7 @@ describe('leader run --container', () => {
     const { exitCode, stderr } = await running;
     expect([exitCode, stderr]).toEqual([
       3,
-      `Elected as leader of "${PATH}": starting "cron" ${ON_TARGET}\nNo longer the leader of "${PATH}": "cron" has ended with exit code 3\n`,
+      `Elected as leader of "${PATH}": starting "cron" ${ON_TARGET}\nNo longer the leader of "${PATH}": "cron" exited with code 3\n`,
     ]);
   });
 
@@ -302,7 +302,7 @@ describe('leader run --container', () => {
       expect(stderr.includes('waiting until it stops')).toBe(exitCode === 4);
       return [exitCode, (document['error'] as { readonly message: string }).message];
     };
-    expect(await failure()).toEqual([3, 'There is no container "cron"']);
+    expect(await failure()).toEqual([3, 'Container "cron" does not exist']);
     await create('unless-stopped');
     expect(await failure()).toEqual([12, expect.stringContaining('has the restart policy unless-stopped')]);
     await world.engine.removeContainer('cron', { force: true });
@@ -310,7 +310,7 @@ describe('leader run --container', () => {
     await world.engine.startContainer('cron');
     expect(await failure()).toEqual([
       4,
-      expect.stringContaining('Container "cron" is running, but this candidate does not lead'),
+      expect.stringContaining('Container "cron" is running, but this candidate is not the leader'),
     ]);
   });
 
@@ -318,7 +318,7 @@ describe('leader run --container', () => {
     for (const [argv, says] of [
       [[], 'Nothing to run: '],
       [['--'], 'Nothing to run: '],
-      [['--container', 'cron', '--', 'true'], 'Too many things to run: '],
+      [['--container', 'cron', '--', 'true'], '--container cannot be used with a command'],
     ] as const) {
       const { exitCode, stderr } = await run([...argv]);
       expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says)]);

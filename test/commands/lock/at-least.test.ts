@@ -89,7 +89,7 @@ describe('others see it', () => {
     expect([inspected.exitCode, inspected.document]).toMatchObject([10, { lock: held }]);
     expect((await world.json('lock:ls', [])).document).toMatchObject({ locks: [held] });
     expect((await world.run('lock:inspect', [PATH])).stdout).toMatch(
-      /^\/jobs\/report {2}curator-mutex, held, 0 of 1|held until/,
+      /^\/jobs\/report {2}curator-mutex, held, 0 of 1|Held until/,
     );
     later(61_000);
     expect((await world.json('lock:inspect', [PATH, '--check'])).exitCode).toBe(0);

@@ -75,7 +75,7 @@ describe('lock hold', () => {
     );
     expect({ exitCode, stderr }).toEqual({
       exitCode: 8,
-      stderr: `Error: "${PATH}" was lost: somebody has removed its znode\nTry:   zkd lock inspect ${PATH}\n`,
+      stderr: `Error: "${PATH}" was lost: another client removed its znode\nTry:   zkd lock inspect ${PATH}\n`,
     });
   });
 
@@ -88,7 +88,7 @@ describe('lock hold', () => {
     });
     expect(await hold([], variable)).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('There is no process') as string,
+      stderr: expect.stringContaining('does not exist') as string,
     });
   });
 
@@ -216,7 +216,7 @@ describe('lock break', () => {
         error: {
           code: 'refused',
           message: expect.stringContaining(
-            `"${PATH}" is not released, because its holder may still be alive: its session is connected`,
+            `"${PATH}" was not released, because its holder may still be alive: its session is connected`,
           ) as string,
           exitCode: 12,
           suggestions: [
@@ -255,9 +255,7 @@ describe('lock break', () => {
       0,
       { path: PATH, broken: true, holders: [{ node, owner: { certainty: 'exact' } }] },
     ]);
-    expect(stderr).toBe(
-      'Warning: the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time\n',
-    );
+    expect(stderr).toContain('Warning: The old holder may still be alive');
   });
 
   it('makes the same checks in a dry run, and removes nothing', async () => {

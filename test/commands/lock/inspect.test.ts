@@ -165,7 +165,7 @@ describe('lock inspect', () => {
     );
     expect(recipes.sort()).toEqual(['curator-mutex', 'curator-read-write']);
     expect((await world.run('lock:inspect', ['/locks/job'])).stdout).toMatch(
-      /\n {2}! the path also has contenders of another recipe \(1 of curator-/,
+      /\n {2}! The path also has contenders of another recipe \(1 of curator-/,
     );
   });
 
@@ -176,7 +176,7 @@ describe('lock inspect', () => {
       {
         error: {
           code: 'not-found',
-          message: 'There is no "/none"',
+          message: 'Znode "/none" does not exist',
           exitCode: 3,
           suggestions: ['zkd lock ls', 'zkd leader ls'],
           details: { reason: 'no-node', path: '/none' },
@@ -256,7 +256,7 @@ describe('lock ls', () => {
     expect(await world.run('lock:ls', ['-o', 'name'])).toMatchObject({
       exitCode: 9,
       stdout: '/locks/job\n',
-      stderr: 'Warning: no permission to read "/locks/closed": locks in it are not shown\n',
+      stderr: 'Warning: No permission to read "/locks/closed": locks in it are not shown\n',
     });
     expect(await world.run('lock:ls', ['-o', 'name', '--quiet'])).toMatchObject({ exitCode: 9, stderr: '' });
   });
@@ -285,7 +285,7 @@ describe('lock graph', () => {
     expect(await world.run('lock:graph', ['/plain'])).toMatchObject({
       exitCode: 0,
       stdout: '',
-      stderr: 'No session waits for a lock\n',
+      stderr: 'No session is waiting for a lock\n',
     });
   });
 

@@ -125,7 +125,7 @@ describe('lock run', () => {
   it('says at the start what it cannot end: a job that ssh has started on another machine', async () => {
     const ssh = join(folder, 'ssh');
     await writeFile(ssh, '#!/bin/sh\n', { mode: 0o700 });
-    const warning = `Warning: if "${PATH}" is lost, zkd may not be able to stop what "${ssh}" starts on the other machine: run zkd there, or use "ssh -tt"\n`;
+    const warning = `Warning: If "${PATH}" is lost, zkd may not be able to stop what "${ssh}" starts on the other machine: run zkd there, or use "ssh -tt"\n`;
     expect(await run(['--', ssh, 'db1', './migrate'])).toMatchObject({ exitCode: 0, stderr: warning });
   });
 
@@ -139,7 +139,7 @@ describe('lock run', () => {
     process.kill(Number(await readFile(join(folder, 'pid'), 'utf8')), 'SIGKILL');
     expect(ended).toMatchObject({
       exitCode: 0,
-      stderr: 'Warning: the command has ended, but processes that it started are still running without the lock\n',
+      stderr: 'Warning: The command has exited, but processes that it started are still running without the lock\n',
     });
   });
 });
@@ -161,7 +161,7 @@ describe('a lock that is held', () => {
     const isWaitedFor = flag === '--wait=20ms' || ('ZKD_WAIT' in env && env.ZKD_WAIT === '20ms');
     const waiting = `Waiting for "${PATH}": held by "10.0.0.1", 1 ahead in the queue ${ON_TARGET}\n`;
     expect(stderr).toBe(`${isWaitedFor ? waiting : ''}\
-Error: "${PATH}" is held by "10.0.0.1"${isWaitedFor ? ', and the time to wait is over' : ''}
+Error: "${PATH}" is held by "10.0.0.1"${isWaitedFor ? ', and the wait timed out' : ''}
 Try:   zkd lock inspect ${PATH}
 ${OWN(7)}`);
     const facts = { path: PATH, node: null, acquiredMs: null, heldMs: 0, token: null };
@@ -249,7 +249,7 @@ ${OWN(7)}`);
       {
         error: {
           code: 'conflict',
-          message: expect.stringContaining(`"${PATH}" is already used as ${recipe}`) as string,
+          message: expect.stringContaining(`"${PATH}" is already used by the recipe ${recipe}`) as string,
           details: { reason: 'other-recipe', path: PATH, recipe, wanted, contenders: 1 },
         },
       },
@@ -268,17 +268,17 @@ ${OWN(7)}`);
     expect((await lease('3')).stderr).toBe('');
     expect(await lease('4')).toMatchObject({
       exitCode: 0,
-      stderr: 'Warning: another holder of "/sem" uses --permits 3, not 4: up to 4 can hold it at once\n',
+      stderr: 'Warning: Another holder of "/sem" uses --permits 3, not 4: up to 4 can hold it at once\n',
     });
   });
 });
 
 describe('a lock that is lost', () => {
   it.each([
-    ['removed', 'somebody has removed its znode', () => world.znodes.remove(PATH)],
-    ['expired', 'the servers have ended the session', () => world.znodes.expire(ownSession())],
-    ['unproven', 'no quorum has answered in time', () => world.watchdog.end()],
-    ['unguarded', 'the watchdog process that stops the command in time has ended', () => world.watchdog.die()],
+    ['removed', 'another client removed its znode', () => world.znodes.remove(PATH)],
+    ['expired', 'the session expired', () => world.znodes.expire(ownSession())],
+    ['unproven', 'no quorum responded in time', () => world.watchdog.end()],
+    ['unguarded', 'the watchdog process that guards the command exited', () => world.watchdog.die()],
   ])('because it is %s ends the command, and is 8', async (reason, why, lose) => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--session-timeout', '3s', '--result', result, '--', 'sleep', '60']);
@@ -286,7 +286,9 @@ describe('a lock that is lost', () => {
     lose();
     const { exitCode, stdout, stderr } = await running;
     expect({ exitCode, stdout }).toEqual({ exitCode: 8, stdout: '' });
-    expect(stderr).toContain(`Error: "${PATH}" was lost while the command ran, and the command was ended: ${why}\n`);
+    expect(stderr).toContain(
+      `Error: "${PATH}" was lost while the command was running, and the command was stopped: ${why}\n`,
+    );
     expect(stderr.endsWith(OWN(8))).toBe(true);
     expect(await readResult()).toMatchObject({
       path: PATH,
@@ -316,8 +318,8 @@ describe('a lock that is lost', () => {
     expect(await running).toEqual(
       expect.objectContaining({
         exitCode: 11,
-        stderr: `Warning: ZooKeeper does not confirm the session: "${PATH}" is lost if this continues
-Warning: the connection is lost: "${PATH}" is released when the session expires
+        stderr: `Warning: ZooKeeper is not confirming the session: "${PATH}" will be lost if this continues
+Warning: The connection was lost: "${PATH}" will be released when the session expires
 `,
       }),
     );
@@ -327,7 +329,7 @@ Warning: the connection is lost: "${PATH}" is released when the session expires
     world.znodes.failNext('watchNode', 'session-expired');
     const { exitCode, stderr } = await run(['--result', result, '--', 'touch', join(folder, 'begun')]);
     expect(exitCode).toBe(8);
-    expect(stderr).toContain(`Error: "${PATH}" was lost: the servers have ended the session\n`);
+    expect(stderr).toContain(`Error: "${PATH}" was lost: the session expired\n`);
     await expect(readFile(join(folder, 'begun'))).rejects.toThrow('ENOENT');
     expect(await readResult()).toMatchObject({ source: 'zkd', reason: 'lost', token: null });
   });
@@ -337,9 +339,9 @@ Warning: the connection is lost: "${PATH}" is released when the session expires
 
 describe('wrong use of lock run', () => {
   it.each([
-    [[], 'No command given: put it after "--"'],
-    [['--'], 'No command given: put it after "--"'],
-    [['--grace', '11s', '--', 'true'], 'The session timeout is 30 s: --grace can be 10 s at most, not 11 s'],
+    [[], 'No command was specified: pass it after "--"'],
+    [['--'], 'No command was specified: pass it after "--"'],
+    [['--grace', '11s', '--', 'true'], 'The session timeout is 30 s: --grace can be at most 10 s, not 11 s'],
     [
       ['--session-timeout', '1s', '--', 'true'],
       'The session timeout is 1 s: this is too short to stop a command before the session expires',

@@ -25,7 +25,7 @@ it.each([
 it('is not unpacked beyond the limit, if it is damaged, or if more follows', async () => {
   const world = createZnodeWorld();
   world.znodes.put('/huge', { data: gzipSync(Buffer.alloc(33 * 1024 ** 2)) });
-  expect((await world.run('get', ['/huge', '--pretty'])).stderr).toContain('more than 32 MB');
+  expect((await world.run('get', ['/huge', '--pretty'])).stderr).toContain('larger than 32 MB');
   expect(await world.run('find', ['/', '--data', 'x'])).toMatchObject({ exitCode: 9 });
   for (const data of [gzipSync(TEXT).subarray(0, 20), Buffer.concat([deflateSync(TEXT), Buffer.of(1)])]) {
     world.znodes.put('/odd', { data });

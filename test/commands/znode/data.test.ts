@@ -151,7 +151,7 @@ describe('znode set', () => {
     const { exitCode, stderr } = await world.run('set', ['/none/below', 'x', '--create']);
     expect([exitCode, stderr]).toEqual([
       3,
-      expect.stringContaining('Cannot create "/none/below": there is no "/none"') as string,
+      expect.stringContaining('Cannot create "/none/below": "/none" does not exist') as string,
     ]);
     expect(stderr).toContain('zkd znode create /none --parents');
   });
@@ -195,7 +195,7 @@ describe('znode create', () => {
       exitCode: 3,
       document: {
         error: {
-          message: 'Cannot create "/x/y/z": there is no "/x/y"',
+          message: 'Cannot create "/x/y/z": "/x/y" does not exist',
           suggestions: ['--parents'],
         },
       },
@@ -292,7 +292,7 @@ describe('znode create', () => {
         setTimeout(() => signal('SIGINT'), 30);
       }),
     );
-    expect(stderr).toMatch(/\nWarning: the connection is lost.*\nConnected again\n$/);
+    expect(stderr).toMatch(/\nWarning: The connection was lost.*\nConnected again\n$/);
   });
 
   it.each([
@@ -426,7 +426,7 @@ describe('znode ls', () => {
     deny();
     const { stdout, stderr, exitCode } = await world.run('ls', ['/app', '-l']);
     expect({ stderr, exitCode }).toEqual({
-      stderr: 'Warning: "/app/b" is shown incompletely: access control denies reading it\n',
+      stderr: 'Warning: "/app/b" is listed incompletely: access control denies reading it\n',
       exitCode: 9,
     });
     expect(stdout).toMatch(/^-( +-){5} +b$/m);

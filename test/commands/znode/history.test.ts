@@ -48,7 +48,7 @@ describe('znode history', () => {
 2023-11-14T22:13:19.000Z 0x6 deleted /app/lock  with its session, session 0xb of runner pid 7 (declared)
 2023-11-14T22:13:20.000Z 0x7 deleted /app/config  session 0xa
 `,
-      stderr: '6 changes. The logs reach from 0x1 (2023-11-14T22:13:14.000Z) to 0x7 (2023-11-14T22:13:20.000Z)\n',
+      stderr: '6 changes. The logs range from 0x1 (2023-11-14T22:13:14.000Z) to 0x7 (2023-11-14T22:13:20.000Z)\n',
     });
   });
 

@@ -40,7 +40,7 @@ it('a period that starts before the oldest log gets a warning, unless that log i
   const purged = await writeFolder(inFolder('purged'), { 'snapshot.6': snapshotOf('old'), 'log.7': log });
   const since = async (zxid: string): Promise<string> =>
     (await createZnodeWorld().run('history', ['/app', '--from-dir', purged, '--since', zxid])).stderr;
-  expect(await since('0x3')).toContain('the logs start after --since, so changes before 0x7');
+  expect(await since('0x3')).toContain('The logs start after --since, so changes before 0x7');
   expect(await since('0x7')).not.toContain('Warning');
   expect(await stderrOf('history', '--since', '2001-01-01')).not.toContain('Warning');
 });

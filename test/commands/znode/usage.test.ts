@@ -74,5 +74,5 @@ describe.each(ids)('znode %s', (id) => {
 
 it('find wants a session for an owner', async () => {
   const { exitCode, stderr } = await createZnodeWorld().run('find', ['/', '--owner', 'zz']);
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Invalid --owner "zz": give a session id') as string]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--owner "zz" is not valid') as string]);
 });

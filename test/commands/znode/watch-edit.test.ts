@@ -87,7 +87,7 @@ describe('znode watch', () => {
     const { exitCode, stdout, stderr } = await world.run('watch', ['/app/config'], steps);
     expect({ exitCode, stdout }).toEqual({ exitCode: 6, stdout: '' });
     expect(stderr).toBe(
-      'Watching "/app/config"\nThe connection is lost; waiting for it to return\nError: No server answers\n',
+      'Watching "/app/config"\nThe connection was lost; trying to reconnect\nError: No server answers\n',
     );
   });
 

@@ -28,7 +28,7 @@ it('what a killed zkd has left running is stopped by its restart, and by the nex
   };
   expect(await leadAndDie()).toContain('Warning: zkd runs in a container');
   await docker('start', job.name);
-  expect(await leadAndDie()).toContain(`killing container "${first}"`);
+  expect(await leadAndDie()).toContain(`Killing container "${first}"`);
 
   expect(await zkd([...lead, second])).toMatchObject({ exitCode: 0 });
   expect(await inspect(first, 'Running')).toBe('false');

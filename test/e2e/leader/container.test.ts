@@ -78,7 +78,7 @@ it('a led container moves to the other engine where its zkd or its engine fails,
   await other.cutPower();
   expect((await term(3, 'here')) - cutAt).toBeLessThan(BOUND_MS);
   // Its exit code is lost with the engine.
-  expect(talk).toContain(`"${container}" has ended with exit code 255`);
+  expect(talk).toContain(`"${container}" exited with code 255`);
 
   await other.start();
   await queued(2);

@@ -51,7 +51,7 @@ describe('a holder whose container', () => {
     const refused = {
       exitCode: 12,
       code: 'refused',
-      says: [`"${path}" is not released, because its holder may still be alive`],
+      says: [`"${path}" was not released, because its holder may still be alive`],
     };
     await expectFailure(['lock', 'break', path], { ...refused, says: [...refused.says, 'is connected'] }, only);
     await docker('pause', name);
@@ -92,8 +92,8 @@ describe('a holder that nobody can tell anything of', () => {
     await isHeld(path);
     const forced = await zkd(['lock', 'break', path, '--force'], only);
     expect(forced).toMatchObject({ exitCode: 0 });
-    expect(forced.stderr).toContain('the old holder may still be alive, and continue to work as if it held the lock');
-    expectHumanFailure(endOf(await holder), { exitCode: 8, says: ['somebody has removed its znode'] });
+    expect(forced.stderr).toContain('The old holder may still be alive');
+    expectHumanFailure(endOf(await holder), { exitCode: 8, says: ['another client removed its znode'] });
   });
 
   it('is not made of a path that is not there', async () => {

@@ -167,7 +167,7 @@ describe("a lock of kazoo's", () => {
       return expectJsonFailure(result, {
         exitCode: 4,
         code: 'conflict',
-        says: [`"${path}" is already used as kazoo-`],
+        says: [`"${path}" is already used by the recipe kazoo-`],
       });
     };
     for (const [kind, recipe, mode] of kinds) {
@@ -176,7 +176,7 @@ describe("a lock of kazoo's", () => {
       expect(await taking.had).toBe(true);
       const [holder = ''] = (await session.children(path)).children;
       const { message, details } = await refuse(path, mode);
-      expect(message).toContain(`"${path}" is already used as ${recipe}:`);
+      expect(message).toContain(`"${path}" is already used by the recipe ${recipe}:`);
       expect(message).toContain(holder);
       expect(details).toMatchObject({ recipe, holder: `${path}/${holder}` });
       expect((await session.children(path)).children).toEqual([holder]);

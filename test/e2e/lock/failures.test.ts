@@ -85,7 +85,7 @@ describe.concurrent('when zkd is', () => {
     expect(at - stoppedAt).toBeLessThan(BOUND_MS);
     holder.kill('SIGCONT');
     const result = endOf(await holder);
-    expectHumanFailure(result, { exitCode: 8, says: ['"/stopped" was lost while the command ran'] });
+    expectHumanFailure(result, { exitCode: 8, says: ['"/stopped" was lost while the command was running'] });
     expectNoOverlap(await log.terms());
   });
 });
@@ -172,7 +172,10 @@ describe('when the member it is connected to', () => {
     await docker('kill', one.container, two.container);
     const result = endOf(await holder);
     expect(result.stdout).toBe('on\nwarned\ntold');
-    expectHumanFailure({ ...result, stdout: '' }, { exitCode: 8, says: ['"/quorum" was lost while the command ran'] });
+    expectHumanFailure(
+      { ...result, stdout: '' },
+      { exitCode: 8, says: ['"/quorum" was lost while the command was running'] },
+    );
     await docker('start', one.container, two.container);
   });
 });

@@ -44,7 +44,7 @@ it.each([
     await expect.poll(() => said).toContain('start zkd as root');
     for (let count = 1; count <= 3; count += 1) {
       await kill('TERM', /zkd is (\d+)/.exec(said)?.[1]);
-      await expect.poll(() => said.split('SIGTERM cannot be passed on').length).toBeGreaterThan(count);
+      await expect.poll(() => said.split('SIGTERM cannot be forwarded').length).toBeGreaterThan(count);
     }
     await expect.poll(() => said).toContain('exit code 143');
     expect(said).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');

@@ -164,7 +164,7 @@ describe.concurrent('without /proc, a worker that detaches at once in a terminal
     await removeLockNode(terminal.screen());
     expect(await terminal.exitCode()).toBe(8);
     await expectEnd(worker);
-    expect(terminal.screen()).toContain('the command was ended: ');
+    expect(terminal.screen()).toContain('the command was stopped: ');
   });
 
   it('is killed by the watchdog after SIGKILL to zkd', async () => {
@@ -205,7 +205,7 @@ describe.concurrent('without /proc', () => {
     leader.kill('SIGKILL');
     await expectEnd(Number.parseInt(output));
     // This also waits for the end of the command, which has the same stdout.
-    expect(endOf(await leader).stderr).toContain('processes that --on-elected has started are still running');
+    expect(endOf(await leader).stderr).toContain('Processes that --on-elected started are still running');
   });
 
   it('and without ps, lock run refuses in a terminal, and warns elsewhere', async () => {

@@ -97,7 +97,7 @@ describe('a watch', () => {
     await znode('set', '/watched', 'two');
     await hears(() => seen, '"changed","path":"/watched"');
     await docker('kill', own.container);
-    await hears(() => talk, 'The connection is lost');
+    await hears(() => talk, 'The connection was lost');
     expect(await zkd(['znode', 'create', '/watched/meanwhile'], there)).toMatchObject({ exitCode: 0 });
     await docker('start', own.container);
     await hears(() => seen, '"/watched/meanwhile"');

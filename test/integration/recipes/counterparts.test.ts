@@ -185,7 +185,7 @@ it('both in one path are listed separately, the first one on top, with a warning
     (await inspectLock(session, path)).others.map(({ recipe, holders }) => `${recipe} ${holders.length}`);
   await expect.poll(other, { timeout: 15_000 }).toEqual(['curator-mutex 1']);
   expect((await inspectLock(session, path)).state.warnings).toEqual([
-    'the path also has contenders of another recipe (1 of curator-mutex): they and those of kazoo-lock ignore each other',
+    'The path also has contenders of another recipe (1 of curator-mutex): they and the contenders of kazoo-lock ignore each other',
   ]);
   await releaseAll(first, second);
 });

@@ -66,26 +66,22 @@ describe('a holder', () => {
   it.each(['exited', 'dead'])('is gone where its container is %s and its session has no connection', (state) => {
     expect(weigh({ clients: clientsOf({ state }) })).toEqual({
       isGone: true,
-      why: 'container "job-1" has ended, and its session has no connection',
+      why: 'container "job-1" has exited, and its session has no connection',
     });
   });
 
   it.each<[string, Parameters<typeof weigh>[0], RegExp]>([
-    ['its node belongs to no session', { holder: { session: null } }, /no session/],
+    ['its znode belongs to no session', { holder: { session: null } }, /no session/],
     ['a member has not told who is connected', { view: { isComplete: false } }, /not every member/],
     [
       'its session is connected, from wherever',
       { view: { connections: new Map([['0x1', connection]]) } },
       /from 172.18.0.9:1/,
     ],
-    ['it says nothing of itself', { declared: null }, /does not say/],
-    ['it says only its host', { declared: { ...DECLARED, container: null } }, /does not say/],
+    ['it says nothing of itself', { declared: null }, /does not name a container/],
+    ['it says only its host', { declared: { ...DECLARED, container: null } }, /does not name a container/],
     ['no engine was asked', { clients: null }, /no container engine/],
-    [
-      'the engine does not know its container',
-      { clients: clientsOf({ id: 'b'.repeat(64) }) },
-      /not one of this engine's/,
-    ],
+    ['the engine does not know its container', { clients: clientsOf({ id: 'b'.repeat(64) }) }, /is not on this engine/],
     ...['running', 'paused', 'restarting', 'created', 'removing', null].map(
       (state) =>
         [`its container is ${state}`, { clients: clientsOf({ state }) }, /"job-1" is /] as [
@@ -97,12 +93,12 @@ describe('a holder', () => {
     [
       'its container ended before it queued',
       { clients: clientsOf({ finishedAtMs: Date.parse(SINCE) - 1 }) },
-      /ended before the holder queued/,
+      /exited before the holder joined/,
     ],
     [
       'nobody knows when its container ended',
       { clients: clientsOf({ finishedAtMs: null }) },
-      /ended before the holder queued/,
+      /exited before the holder joined/,
     ],
     [
       'another container lives in the network of its own, by name',

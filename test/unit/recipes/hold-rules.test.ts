@@ -106,7 +106,7 @@ describe('the grace', () => {
   it('is refused above that, in figures that can be given', async () => {
     const error = await failureOf(() => rules(20_000, 7000));
     expect(error).toMatchObject({ code: 'usage', details: { graceMs: 7000, mostMs: 6666 } });
-    expect(error.message).toBe('The session timeout is 20 s: --grace can be 6.7 s at most, not 7 s');
+    expect(error.message).toBe('The session timeout is 20 s: --grace can be at most 6.7 s, not 7 s');
     expect(error.suggestions).toEqual(['--grace 6666ms', '--session-timeout 21s']);
     expect(rules(20_000, 6666).graceMs).toBe(6666);
     // Servers grant twenty ticks.

@@ -10,7 +10,7 @@ import { Contention, isWaiting, LOCK, settled } from '../../support/worlds/fake-
 const LAST = 2 ** 31 - 1;
 const OVERFLOWED = -(2 ** 31);
 const SEMAPHORE: ContenderKind = { kind: 'semaphore', permits: 2 };
-const EXHAUSTED = expect.stringContaining('no sequence numbers are left') as string;
+const EXHAUSTED = expect.stringContaining('No sequence numbers are left') as string;
 
 let world: Contention;
 beforeEach(() => {
@@ -103,8 +103,8 @@ describe('a contender with an ordinary number', () => {
 
 describe('inspecting contenders of other clients', () => {
   it.each([
-    [LAST, 'no sequence numbers are left'],
-    [7, 'several contenders have the sequence number 7'],
+    [LAST, 'No sequence numbers are left'],
+    [7, 'Several contenders have the sequence number 7'],
   ])('shows all with the number %i as holders, and warns', async (number, warning) => {
     const nodes = ['a', 'b'].map((who) => `${LOCK}/${kazoo.lock(number, who)}`);
     world.server.putAll(nodes);

@@ -117,7 +117,7 @@ describe('what is odd in a path', () => {
     const { state } = lockOf({ [kazoo.lock(1)]: { session: null }, [kazoo.lock(2)]: {} }) ?? {};
     expect(state).toMatchObject({
       holders: [{ session: null }],
-      warnings: [`"${kazoo.lock(1)}" belongs to no session: it stays until somebody removes it`],
+      warnings: [`"${kazoo.lock(1)}" belongs to no session: it remains until it is removed manually`],
     });
   });
 
@@ -129,7 +129,7 @@ describe('what is odd in a path', () => {
     const { state } = lockOf({ [write(last)]: {}, [write(last - 1)]: {}, [write(-(2 ** 31))]: {} }) ?? {};
     expect(state?.holders.map(({ sequence }) => sequence)).toEqual([-(2 ** 31), last - 1]);
     expect(state?.waiters.map(({ sequence }) => sequence)).toEqual([last]);
-    expect(state?.warnings).toEqual([expect.stringContaining('several clients may hold it at once')]);
+    expect(state?.warnings).toEqual([expect.stringContaining('several clients may hold the lock at once')]);
   });
 
   it('nodes that are no contenders are named, the first three of them, and change nothing', () => {
@@ -137,7 +137,7 @@ describe('what is odd in a path', () => {
     expect(state).toMatchObject({
       holders: [{ sequence: 1 }],
       waiters: [],
-      warnings: ['other znodes, which are not contenders: "a", "b", "c", ...'],
+      warnings: ['The path also has znodes that are not contenders: "a", "b", "c", ...'],
     });
   });
 
@@ -148,7 +148,7 @@ describe('what is odd in a path', () => {
       holders: [{ sequence: 5 }],
       waiters: [],
       warnings: [
-        'the path also has contenders of another recipe (2 of curator-mutex): they and those of kazoo-lock ignore each other',
+        'The path also has contenders of another recipe (2 of curator-mutex): they and the contenders of kazoo-lock ignore each other',
       ],
     });
     expect(found?.others).toMatchObject([

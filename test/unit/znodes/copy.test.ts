@@ -97,7 +97,7 @@ test('sees through other connections and other chroots that it would be copied i
   const untold = await failureOf(copyTree(await place('', '/'), await place('/unmade', '/x'), { mode: 'create' }));
   expect(untold).toMatchObject({
     code: 'refused',
-    suggestions: ['Create "/unmade" first, in the ensemble that gets the copy'],
+    suggestions: ['Create "/unmade" first, in the target ensemble'],
   });
   const missing = copyTree(await place('', '/none'), await place('/none/chroot', '/x'), {
     mode: 'create',

@@ -140,7 +140,7 @@ describe('export', () => {
     ]);
     await failureOf(exportTree(session, '/app/shown', (piece) => void (text = piece)));
     expect((await failureOf(imported(session, text, '/copy'))).suggestions).toEqual([
-      'The same command with --ignore-acl',
+      'Run the same command with --ignore-acl',
     ]);
     expect(await imported(session, text, '/copy', { ignoreAcl: true })).toMatchObject({ created: 1 });
   });
@@ -271,7 +271,7 @@ describe('import', () => {
     expect(await imported(session, text, '/to')).toMatchObject({ kept: 1, unchanged: 1 });
     const failure = await failureOf(imported(session, text, '/to', { mode: 'overwrite' }));
     expect(failure.details['failed']).toEqual([
-      { path: '/to/a', message: 'Znode "/to/a" is container, not persistent; only removing it can change that' },
+      { path: '/to/a', message: 'Znode "/to/a" is container, not persistent: to change its kind, remove it first' },
     ]);
   });
 
@@ -504,7 +504,8 @@ describe('a file that was put together by hand', () => {
     const error = await failureOf(imported(session, file('/', '/a', '/z/a', '/zz'), '/to'));
     expect(error).toMatchObject({
       code: 'usage',
-      message: 'Line 4 of the export is /z/a, but its parent /z does not come before it. 2 nodes were written before',
+      message:
+        'Line 4 of the export is /z/a, but its parent /z does not come before it. 2 nodes were written before the failure',
     });
     expect(await imported(session, file('/', '/a', '/a/b', '/z', '/z/a'), '/to')).toMatchObject({
       created: 3,
@@ -517,7 +518,7 @@ describe('a file that was put together by hand', () => {
     const whole = file('/', '/a');
     expect(await failureOf(imported(session, `${whole}${whole}`, '/to'))).toMatchObject({
       code: 'usage',
-      message: 'Line 5 of the export comes after its end. 2 nodes were written before',
+      message: 'Line 5 of the export comes after its end. 2 nodes were written before the failure',
     });
   });
 });

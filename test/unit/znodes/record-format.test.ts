@@ -124,14 +124,14 @@ describe('a file that is not whole', () => {
   const lines = fileOf([record('/'), record('/a')]).split('\n');
 
   test.each([
-    ['cut off after a line', lines.slice(0, 3).join('\n'), /cut off: its last line is missing \(2 nodes read\)/],
+    ['cut off after a line', lines.slice(0, 3).join('\n'), /truncated: its last line is missing \(2 nodes read\)/],
     ['cut off in a line', fileOf([record('/'), record('/a')]).slice(0, -60), /is not JSON/],
     ['without a node', [lines[0], lines[1], lines[3]].join('\n'), /has 1 nodes, not 2/],
     ['out of order', fileOf([record('/b'), record('/a')]), /Line 3 of the export is out of order: \/a/],
     ['with a node twice', fileOf([record('/b'), record('/b')]), /out of order/],
     ['empty', '', /The export is empty/],
-    ['made a list by jq', '[\n  {}\n]\n', /begins a list: give one document per line/],
-    ['made a list in one line', '[{},{}]\n', /begins a list: give one document per line/],
+    ['made a list by jq', '[\n  {}\n]\n', /starts a list: use one document per line/],
+    ['made a list in one line', '[{},{}]\n', /starts a list: use one document per line/],
     ['of something else', '{"name":"x"}\n', /is not the header of a zkd export/],
     ['of a later version', lines[0]?.replace('"version":1', '"version":2') ?? '', /format version 2; this zkd reads 1/],
     ['with two headers', `${lines[0] ?? ''}\n${lines[0] ?? ''}\n`, /has no/],
@@ -145,7 +145,7 @@ describe('a file that is not whole', () => {
   test.each([
     ['"path":"/a"', '"path":"/a/../b"', /invalid "path"/],
     ['"path":"/a"', '"path":"/a\\u0000b"', /invalid "path"/],
-    ['"data":""', '"data":1', /has to have either "data" or "base64"/],
+    ['"data":""', '"data":1', /must have either "data" or "base64"/],
     ['"data":""', '"base64":"@@"', /invalid "base64"/],
     ['"kind":"persistent"', '"kind":"odd"', /invalid "kind"/],
     ['"ttlMs":null', '"ttlMs":5', /"ttlMs"/],
@@ -161,7 +161,9 @@ describe('a file that is not whole', () => {
   });
 
   test('is refused if it is compressed', async () => {
-    expect((await failureOf(read([gzipSync(lines.join('\n'))]))).message).toMatch(/compressed: unpack it with gunzip/);
+    expect((await failureOf(read([gzipSync(lines.join('\n'))]))).message).toMatch(
+      /compressed: decompress it with gunzip/,
+    );
   });
 
   test('is refused where it is not UTF-8', async () => {

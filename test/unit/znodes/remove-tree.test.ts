@@ -62,7 +62,9 @@ test('gives up on a node that gets new children for ever', async () => {
   };
   const failure = await failureOf(removeTree(await openFakeSession(server), '/t'));
   expect(failure.code).toBe('partial');
-  expect(failure.details['failed']).toEqual([{ path: '/t/b', message: 'Znode "/t/b" keeps getting new children' }]);
+  expect(failure.details['failed']).toEqual([
+    { path: '/t/b', message: 'Znode "/t/b" cannot be removed: another client keeps creating children in it' },
+  ]);
 });
 
 test('removes all but what is denied, and lists that', async () => {

@@ -83,7 +83,7 @@ With --recursive, the command counts the nodes and asks before it changes them, 
     const wanted = parseAcl(args.acl);
     const { version, recursive, yes } = flags;
     if (recursive && version !== undefined)
-      throw new ZkdError('usage', 'Give --recursive or --version, not both: a version belongs to a single node');
+      throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     const result = await this.inSession(flags, async (session, signal) => {
       checkAcl({ verb: 'set the ACL of', path }, wanted, session);
       if (recursive) return this.#setTree(session, { path, acl: wanted, yes, signal });
@@ -120,7 +120,7 @@ With --recursive, the command counts the nodes and asks before it changes them, 
       questions: [{ text: `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.length)})?` }],
       preview: () => {
         for (const node of plan.filter(({ isDenied }) => isDenied))
-          this.printWarning(`nodes below "${node.path}" are not counted: access control denies listing them`);
+          this.printWarning(`Nodes below "${node.path}" were not counted: access control denies listing them`);
         this.summarize(`${path}: ACLs would be replaced, ${formatNodeCount(plan.length)}`);
         return plan.length;
       },
