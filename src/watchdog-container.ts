@@ -3,6 +3,7 @@ import { openEngine } from './engine/index.js';
 import { loadLedContainers } from './recipes/index.js';
 import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
+import { ignoreError } from './runtime/ignore-error.js';
 
 /** Connects to the engine in advance, because there is no time for that at the deadline. */
 export async function containerTarget(
@@ -11,7 +12,9 @@ export async function containerTarget(
 ) {
   const [engine, { endLed }] = await Promise.all([openEngine(options), loadLedContainers()]);
   return {
-    end: (graceMs: number): void => void engine.stopContainer(id, { timeoutMs: graceMs }).catch(() => undefined),
+    end(graceMs: number): void {
+      engine.stopContainer(id, { timeoutMs: graceMs }).catch(ignoreError('The container is killed at the deadline'));
+    },
     kill: () => endLed(engine, id, tree),
   };
 }

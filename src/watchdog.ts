@@ -154,12 +154,11 @@ class Watchdog {
     } else {
       this.#poll();
     }
-    const leftMs = Math.min(
-      LONGEST_SLEEP_MS,
+    const untilNextActionMs =
       this.#killAtMs === undefined
         ? msUntilNextAction(rules, proof, currentTimestamp())
-        : this.#killAtMs - performance.now(),
-    );
+        : this.#killAtMs - performance.now();
+    const leftMs = Math.min(LONGEST_SLEEP_MS, untilNextActionMs);
     // After a kill, check again: a process may have been starting at that moment.
     this.#timer = setTimeout(() => this.#lookSoon(), leftMs <= 0 ? LONGEST_SLEEP_MS : Math.ceil(leftMs));
   }

@@ -7,8 +7,9 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
-import { decompress } from './compressed.js';
+import { decompress, type DecompressedData } from './compressed.js';
 import { previewWrite } from './write.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface EditContext extends ChangeOptions {
   /** Opens a session. Called again before writing, because the user may edit for longer than a session lives. */
@@ -34,37 +35,28 @@ export interface EditResult {
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {
   const stored = await inSession(context, (session) => session.get(path));
   const before = { ...stored, ...decompress(path, stored.data) };
-  if (!isUtf8(before.data)) {
-    throw new ZkdError('usage', `The data of "${path}" is not text`, {
-      suggestions: [
-        advice`${cmd`zkd znode get ${path}`} >FILE`,
-        cmd`zkd znode set ${path} --file FILE --version ${before.stat.version}`,
-      ],
-    });
-  }
+  if (!isUtf8(before.data)) throw notTextError(path, before.stat.version);
   const file = await newFile(path, before.data);
-  const { exitCode, startError } = await context.runEditor(file);
+  const editor = await context.runEditor(file);
   const after = withoutAddedEnd(before.data, await readFile(file));
   const isChanged = !after.equals(before.data);
-  if (exitCode !== 0) {
-    if (!isChanged) await discard(file);
-    const why = startError ?? `exit code ${exitCode}`;
-    throw new ZkdError(
-      'failure',
-      `The editor failed (${why}): nothing was written${isChanged ? `; the text is in ${file}` : ''}`,
-      {
-        suggestions:
-          startError === null
-            ? []
-            : [advice`VISUAL=nano ${cmd`zkd znode edit ${path} ${context.dryRun ? ['--dry-run'] : []}`}`],
-        details: { path, ...(isChanged && { file }) },
-      },
-    );
-  }
-  if (!isChanged) {
-    await discard(file);
-    return { path, changed: false, stat: before.stat };
-  }
+  if (!isChanged) await discard(file);
+  if (editor.exitCode !== 0) throw editorError(path, editor, isChanged ? file : undefined, context);
+  if (!isChanged) return { path, changed: false, stat: before.stat };
+  return saveEdit({ path, file, before, after }, context);
+}
+
+/** A change that the user has made in the editor. */
+interface Edit {
+  readonly path: string;
+  /** The temporary file with the edited text. */
+  readonly file: string;
+  readonly before: DecompressedData & { readonly stat: Stat };
+  readonly after: Buffer;
+}
+
+/** Writes the edited text to the node. In a dry run or after a failure, the text stays in its file. */
+function saveEdit({ path, file, before, after }: Edit, context: EditContext): Promise<EditResult> {
   const packed = before.compress(after);
   const { czxid, version } = before.stat;
   const dataFile = packed === after ? file : `${file}.compressed`;
@@ -77,8 +69,7 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
       await checkSameNode(session, path, czxid);
       return work(session);
     }).catch(async (error: unknown) => {
-      // If this fails, the file still has the edited text, perhaps with an added line break.
-      await saveText().catch(() => undefined);
+      await saveText().catch(ignoreError('The file still has the edited text, perhaps with an added line break'));
       throw kept(error, path, file, dataFile);
     });
   const preview = async (): Promise<EditResult> => {
@@ -126,6 +117,31 @@ const discard = (file: string): Promise<void> => rm(dirname(file), { recursive: 
 function withoutAddedEnd(before: Buffer, after: Buffer): Buffer {
   const isAdded = after.at(-1) === 0x0a && before.at(-1) !== 0x0a;
   return isAdded ? after.subarray(0, -1) : after;
+}
+
+function notTextError(path: string, version: number): ZkdError {
+  return new ZkdError('usage', `The data of "${path}" is not text`, {
+    suggestions: [
+      advice`${cmd`zkd znode get ${path}`} >FILE`,
+      cmd`zkd znode set ${path} --file FILE --version ${version}`,
+    ],
+  });
+}
+
+/** Returns the error for an editor that has failed. `file` has the edited text, if the user changed anything. */
+function editorError(
+  path: string,
+  { exitCode, startError }: Awaited<ReturnType<EditContext['runEditor']>>,
+  file: string | undefined,
+  { dryRun }: EditContext,
+): ZkdError {
+  const reason = startError ?? `exit code ${exitCode}`;
+  const location = file === undefined ? '' : `; the text is in ${file}`;
+  const useOtherEditor = advice`VISUAL=nano ${cmd`zkd znode edit ${path} ${dryRun ? ['--dry-run'] : []}`}`;
+  return new ZkdError('failure', `The editor failed (${reason}): nothing was written${location}`, {
+    suggestions: startError === null ? [] : [useOtherEditor],
+    details: { path, ...(file !== undefined && { file }) },
+  });
 }
 
 function kept(error: unknown, path: string, file: string, toWrite: string): ZkdError {

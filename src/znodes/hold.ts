@@ -33,7 +33,8 @@ async function watchOwn(
 ): Promise<{ readonly state: 'held' | 'gone' | 'recreated'; readonly watch: Watch }> {
   try {
     const { node, watch } = await session.watchNode(path);
-    return { state: !node ? 'gone' : node.stat.ephemeralOwner === session.id ? 'held' : 'recreated', watch };
+    if (!node) return { state: 'gone', watch };
+    return { state: node.stat.ephemeralOwner === session.id ? 'held' : 'recreated', watch };
   } catch (error) {
     const parent = parentPath(path);
     if (!hasReason(error, 'no-auth') || parent === null) throw error;

@@ -63,20 +63,14 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LeaderRun);
     const [file, ...rest] = this.childArgv;
-    const isContainerMeant = flags.container !== undefined && (file === undefined || this.isExplicit('container'));
-    if ((file !== undefined) === isContainerMeant) {
-      throw new ZkdError(
-        'usage',
-        file === undefined
-          ? 'Nothing to run: pass a command after "--", or use --container NAME'
-          : '--container cannot be used with a command after "--"',
-        {
-          suggestions: ['Run the same command with either -- COMMAND or --container NAME'],
-        },
-      );
-    }
+    const hasCommand = file !== undefined;
+    // A command takes precedence over ZKD_CONTAINER, but not over the flag.
+    const hasContainer = flags.container !== undefined && (!hasCommand || this.isExplicit('container'));
+    if (!hasCommand && !hasContainer)
+      throw usageError('Nothing to run: pass a command after "--", or use --container NAME');
+    if (hasCommand && hasContainer) throw usageError('--container cannot be used with a command after "--"');
     await this.childReport.open(flags.result);
-    const runsCommand = file !== undefined || flags['on-elected'] !== undefined;
+    const runsCommand = hasCommand || flags['on-elected'] !== undefined;
     this.checkCanStopWork('"zkd leader run"', { runsCommand });
     const command = file === undefined ? undefined : ([file, ...rest] as const);
     const { grant, end } = await runAsLeader(this.holder(flags), {
@@ -97,4 +91,10 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
     });
     return this.finishRun('leader', grant, end);
   }
+}
+
+function usageError(message: string): ZkdError {
+  return new ZkdError('usage', message, {
+    suggestions: ['Run the same command with either -- COMMAND or --container NAME'],
+  });
 }

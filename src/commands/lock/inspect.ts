@@ -51,7 +51,8 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
       const { reportLock, reportLocks } = await loadInspection();
       return args.path === undefined ? { locks: await reportLocks(lookup, '/') } : reportLock(lookup, args.path);
     });
-    const [asked, others = []] = 'locks' in result ? [result.locks] : [[result.lock], result.others];
+    const asked = 'locks' in result ? result.locks : [result.lock];
+    const others = 'locks' in result ? [] : (result.others ?? []);
     if (flags.check && asked.some(({ held }) => held)) this.setExitCode('negative');
     if (this.jsonEnabled()) return result;
     const { renderLock } = await import('../../cli/render/contender.js');

@@ -35,8 +35,9 @@ function modeOf({ sequential, ephemeral, container, ttl }: Kind): CreateMode {
       '--sequential cannot be used with --container: ZooKeeper has no sequential container nodes',
     );
   if (container) return 'container';
-  const kind = ephemeral ? 'ephemeral' : ttl === undefined ? 'persistent' : 'ttl';
-  return sequential ? `${kind}-sequential` : kind;
+  if (ephemeral) return sequential ? 'ephemeral-sequential' : 'ephemeral';
+  if (ttl !== undefined) return sequential ? 'ttl-sequential' : 'ttl';
+  return sequential ? 'persistent-sequential' : 'persistent';
 }
 
 /** Servers support such nodes only if that is enabled in their configuration. */

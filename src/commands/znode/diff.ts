@@ -11,6 +11,7 @@ import { openInput } from '../../runtime/streams/open-input.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { diffTrees, readExport, readTree, type Difference, type TreeRecord } from '../../znodes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 interface DiffResult {
   readonly different: readonly Difference[];
@@ -67,9 +68,12 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
       for await (const difference of diffTrees(first, second)) {
         this.setExitCode('negative');
         // A JSON document must be complete, but lines can be printed one by one.
-        if (this.jsonEnabled()) different.push(difference);
-        // The reader has gone.
-        else if (!(await this.writeLines(renderDifference(difference, this.style.stdout)))) return;
+        if (this.jsonEnabled()) {
+          different.push(difference);
+          continue;
+        }
+        const isOutputOpen = await this.writeLines(renderDifference(difference, this.style.stdout));
+        if (!isOutputOpen) return;
       }
     }).catch(async (error: unknown) => {
       throw await orFile(error, [args.a, args.b], ephemerals);
@@ -102,11 +106,10 @@ async function orFile(error: unknown, words: readonly string[], ephemerals: bool
   });
 }
 
-const isFile = (path: string): Promise<boolean> =>
-  stat(path).then(
-    (found) => !found.isDirectory(),
-    () => false,
-  );
+async function isFile(path: string): Promise<boolean> {
+  const stats = await stat(path).catch(ignoreError('The file is only needed for a suggestion'));
+  return stats !== undefined && !stats.isDirectory();
+}
 
 async function* withoutEphemerals(
   records: AsyncGenerator<TreeRecord, void, undefined>,

@@ -74,23 +74,26 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
         done();
         return exported;
       });
-    if (file === undefined) {
-      try {
-        return {
-          ...(await exportTo(async (text) => ((await this.writeFile(text)) ? undefined : gone.abort()))),
-          file: null,
-          dryRun: false,
-        };
-      } catch (error) {
-        // The reader has gone.
-        if (gone.signal.aborted) return {} as Written;
-        throw error;
-      }
-    }
+    if (file === undefined) return this.#exportToStdout(exportTo, gone);
     const result = await this.#exportToFile(file, exportTo);
     const verb = this.isDryRun ? 'would be written to' : 'in';
     this.summarize(`${path}: ${formatNodeCount(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
     return { ...result, file, dryRun: this.isDryRun };
+  }
+
+  /** Writes the export to stdout. Aborts `outputClosed`, which stops the export, if stdout is closed early. */
+  async #exportToStdout(exportTo: ExportTo, outputClosed: AbortController): Promise<Written> {
+    const write = async (text: string): Promise<void> => {
+      const isOutputOpen = await this.writeFile(text);
+      if (!isOutputOpen) outputClosed.abort();
+    };
+    try {
+      const result = await exportTo(write);
+      return { ...result, file: null, dryRun: false };
+    } catch (error) {
+      if (outputClosed.signal.aborted) return {} as Written;
+      throw error;
+    }
   }
 
   #exportToFile(file: string, exportTo: ExportTo): Promise<ExportResult> {
@@ -120,8 +123,6 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
 
 function unwritable(file: string, error: unknown, step: 'open' | 'write'): ZkdError {
   if (step === 'write') return new ZkdError('failure', `Cannot write ${file}: ${messageOf(error)}`, { cause: error });
-  return new ZkdError(
-    'usage',
-    `The file cannot be written: ${isFolderError(error) ? `"${file}" is a folder` : messageOf(error)}`,
-  );
+  const reason = isFolderError(error) ? `"${file}" is a folder` : messageOf(error);
+  return new ZkdError('usage', `The file cannot be written: ${reason}`);
 }

@@ -23,6 +23,16 @@ function parsePattern(input: string): RegExp {
   }
 }
 
+/** Returns the session id for `--owner`, which may be hexadecimal or decimal. */
+function parseOwner(owner: string): string {
+  const isSessionId = /^(0x.*|-?\d{10,})$/i.test(owner);
+  const id = isSessionId ? sessionIdCandidates(owner).at(-1) : undefined;
+  if (id !== undefined) return id;
+  throw invalidValue('--owner', owner, 'a session id such as 0x100a3b8c5d40000', {
+    suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`],
+  });
+}
+
 const sizeFlag = custom<number>({ helpValue: 'SIZE', parse: async (input) => parseBytes(input, 'Size', 0, 2 ** 31) });
 const countFlag = custom<number>({
   helpValue: 'N',
@@ -79,25 +89,19 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeFind);
     const { name, data, kind, owner, depth, long } = flags;
-    const id = owner !== undefined && /^(0x.*|-?\d{10,})$/i.test(owner) ? sessionIdCandidates(owner).at(-1) : undefined;
-    if (owner !== undefined && id === undefined) {
-      throw invalidValue('--owner', owner, 'a session id such as 0x100a3b8c5d40000', {
-        suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`],
-      });
-    }
     const query = {
       ...(name && { name }),
       ...(data && { data }),
       ...(kind && { kind }),
-      ...(id !== undefined && { owner: id }),
+      ...(owner !== undefined && { owner: parseOwner(owner) }),
       size: [flags['min-size'], flags['max-size']] as const,
       children: [flags['min-children'], flags['max-children']] as const,
       ...(depth !== undefined && { depth }),
     };
     await this.inSession(flags, async (session, signal) => {
       for await (const found of findNodes(session, args.path, query, { signal })) {
-        // The reader has gone.
-        if (!(await this.writePart(found, () => this.#line(found, long)))) return;
+        const isOutputOpen = await this.writePart(found, () => this.#line(found, long));
+        if (!isOutputOpen) return;
       }
     });
     return {};
@@ -105,11 +109,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
 
   #line({ path, stat }: FoundNode, isLong: boolean): string {
     if (!isLong) return path;
-    const words = [
-      `${stat.dataLength} bytes`,
-      formatKind(stat),
-      ...(stat.ephemeralOwner === null ? [] : [stat.ephemeralOwner]),
-    ];
+    const words = [`${stat.dataLength} bytes`, formatKind(stat)];
+    if (stat.ephemeralOwner !== null) words.push(stat.ephemeralOwner);
     return `${path}  ${this.style.stdout.faint(words.join(', '))}`;
   }
 }

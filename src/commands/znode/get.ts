@@ -35,8 +35,10 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
   async run(): Promise<GetResult> {
     const { args, flags } = await this.parse(ZnodeGet);
     const { data, stat } = await this.inSession(flags, (session) => session.get(args.path));
-    if (!this.jsonEnabled())
-      await this.#show(flags.pretty ? await this.#unpacked(args.path, data) : data, flags.pretty);
+    if (!this.jsonEnabled()) {
+      const content = flags.pretty ? await this.#unpacked(args.path, data) : data;
+      await this.#show(content, flags.pretty);
+    }
     return { path: args.path, ...dataDocument(data), stat };
   }
 

@@ -19,6 +19,8 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { readOwners } from '../../sessions/index.js';
 import type { Streamed } from '../../cli/base/output-command.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 const PROGRESS_MS = 3000;
 
@@ -63,12 +65,11 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       openEngine: () => this.engine(flags),
     };
     await withCleanUp(async (defer) => {
-      // The history is of use without them.
-      const asking =
-        'cluster' in from
-          ? this.withLookup(flags, (lookup) => readOwners(lookup, [])).catch(() => undefined)
-          : undefined;
-      const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, defer }), asking]);
+      const ownerLookup = 'cluster' in from ? this.withLookup(flags, (lookup) => readOwners(lookup, [])) : undefined;
+      const [{ source }, owners] = await Promise.all([
+        openData(from, ['datalog'], { ...context, defer }),
+        ownerLookup?.catch(ignoreError('The history can be listed without the owners of the sessions')),
+      ]);
       (await this.progress()).close();
       const isComplete = await this.#list(history, withProgress(source, signal, this.#onProgress()), (entry) =>
         historyDocument(entry, flags.data, owners),
@@ -99,7 +100,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     if (first && history.startsBeforeLogs)
       this.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
     const reach = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
-    this.printInfo(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
+    this.printInfo(`${formatCount(count, 'change')}. The logs ${reach}`);
     return true;
   }
 

@@ -78,9 +78,12 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     for await (const { name, stat, path, isDenied } of tree) {
       if (isDenied) denied.push(path);
       if (name === '') continue;
-      if (!isStreamed) nodes.push({ name, stat });
-      // The reader has gone.
-      else if (!(await this.writeLines(name))) break;
+      if (!isStreamed) {
+        nodes.push({ name, stat });
+        continue;
+      }
+      const isOutputOpen = await this.writeLines(name);
+      if (!isOutputOpen) break;
     }
     return { nodes, denied };
   }

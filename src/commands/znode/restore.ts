@@ -64,10 +64,8 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   };
 
   async run(): Promise<Restored> {
-    const {
-      args: { path },
-      flags,
-    } = await this.parse(ZnodeRestore);
+    const { args, flags } = await this.parse(ZnodeRestore);
+    const { path } = args;
     const { before, prune } = flags;
     const files = dataOriginOf(flags);
     if (!files && !before)

@@ -21,6 +21,7 @@ import { blockersOf, firstOf, prefixFor, sequenceOf, type ContenderKind, type Qu
 import { refuseOthers } from './other-recipes.js';
 import { removed } from './holding.js';
 import { Queueing, type Wait } from './queueing.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 /** From this number on, the counter may overflow while a contender waits. */
 const HIGH_SEQUENCE = LAST_SEQUENCE / 2;
@@ -90,8 +91,7 @@ async function joinMutexQueue(
 ): Promise<string> {
   const entering = queueing.enter(path, prefixFor(kind), data);
   // The listing is sent together with the create. If both succeed at the first try, it already contains the new node.
-  const listing = refuseOthers(queueing, path, contender);
-  listing.catch(() => undefined);
+  const listing = markHandled(refuseOthers(queueing, path, contender));
   const node = await entering;
   const listed = await listing;
   const names = listed.includes(nodeName(node)) ? listed : await refuseOthers(queueing, path, contender);
@@ -114,7 +114,8 @@ async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWai
   // contender with a negative number first.
   const mustListAgain =
     kind === 'write' || kind === 'latch' || Number(sequenceOf(kind, nodeName(node))) > HIGH_SEQUENCE;
-  for (let children = names; ; { children } = await queueing.insist(() => queueing.session.children(path))) {
+  let children = names;
+  for (;;) {
     if (!children.includes(nodeName(node))) throw removed(node);
     const before = blockersOf(kind, nodeName(node), children).map((name) => joinPath(path, name));
     const nearest = before.at(-1);
@@ -123,6 +124,8 @@ async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWai
     onWait(wait);
     const hasGone = await queueing.awaitChange(nearest, wait);
     if (hasGone && before.length === 1 && !mustListAgain) return;
+    const listing = await queueing.insist(() => queueing.session.children(path));
+    children = listing.children;
   }
 }
 

@@ -8,7 +8,7 @@ import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ProcessInfo } from '../../runtime/process/process-info.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild } from '../../runtime/process/run-child.js';
-import type { GuardedWork } from './guarded-work.js';
+import type { GuardedWork, StartedWork } from './guarded-work.js';
 
 /** To read all processes takes longer than many a command runs. After a short one, only the newest are read. */
 const SHORT_MS = 2000;
@@ -34,43 +34,41 @@ export function createCommandWork({
     async prepare() {
       if (!hasOwnGroup) tree.recordSharedGroup();
     },
-    async start(variables) {
-      const startedAt = performance.now();
-      const { process: child, end } = startChild({
-        command,
-        env: tree.withMark({ ...env, ...variables }),
-        hasOwnGroup,
-      });
-      const { pid } = child;
-      if (pid !== undefined) tree.setCommand({ pid, hasOwnGroup });
-      const listMembers = (): readonly ProcessInfo[] => {
-        if (pid === undefined) return [];
-        return tree.list({ since: performance.now() - startedAt < SHORT_MS ? pid : undefined });
-      };
-      /** All foreign processes seen so far, so that they are still reported if a later listing fails. */
-      const seen = new Map<number, OtherUserProcess>();
-      const foreign = (): readonly OtherUserProcess[] => {
-        for (const one of selectOtherUserProcesses(listMembers())) seen.set(one.pid, one);
-        return [...seen.values()].filter(runsAsOtherUser);
-      };
-      return {
-        pid,
-        end,
-        signal(name, { isPassedOn } = { isPassedOn: false }) {
-          // A terminal sends these signals to the whole foreground process group, so the command already has them.
-          const isSentAlready =
-            isPassedOn && !hasOwnGroup && (name === 'SIGINT' || name === 'SIGQUIT' || name === 'SIGHUP');
-          return pid === undefined || isSentAlready || signalCommand({ pid, hasOwnGroup }, name);
-        },
-        async kill() {
-          tree.kill();
-          // Do not wait for a process that cannot be killed, and do not let it keep this process alive.
-          const isRunning = child.exitCode === null && child.signalCode === null;
-          if (pid !== undefined && isRunning && !signalCommand({ pid, hasOwnGroup: false }, 0)) child.unref();
-        },
-        foreign,
-        leavesProcesses: () => listMembers().length > 0,
-      };
+    start: async (variables) => startCommand({ command, env: { ...env, ...variables }, hasOwnGroup, tree }),
+  };
+}
+
+function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandRequest>): StartedWork {
+  const startedAt = performance.now();
+  const { process: child, end } = startChild({ command, env: tree.withMark(env), hasOwnGroup });
+  const { pid } = child;
+  if (pid !== undefined) tree.setCommand({ pid, hasOwnGroup });
+  const listMembers = (): readonly ProcessInfo[] => {
+    if (pid === undefined) return [];
+    const isShortRun = performance.now() - startedAt < SHORT_MS;
+    return tree.list({ since: isShortRun ? pid : undefined });
+  };
+  /** The processes of other users that were seen so far, so that they are still reported if a later listing fails. */
+  const seen = new Map<number, OtherUserProcess>();
+  return {
+    pid,
+    end,
+    signal(name, { isPassedOn } = { isPassedOn: false }) {
+      // A terminal sends these signals to the whole foreground process group, so the command already has them.
+      const isTerminalSignal = name === 'SIGINT' || name === 'SIGQUIT' || name === 'SIGHUP';
+      const isSentAlready = isPassedOn && !hasOwnGroup && isTerminalSignal;
+      return pid === undefined || isSentAlready || signalCommand({ pid, hasOwnGroup }, name);
     },
+    async kill() {
+      tree.kill();
+      // Do not wait for a process that cannot be killed, and do not let it keep this process alive.
+      const isRunning = child.exitCode === null && child.signalCode === null;
+      if (pid !== undefined && isRunning && !signalCommand({ pid, hasOwnGroup: false }, 0)) child.unref();
+    },
+    foreign() {
+      for (const member of selectOtherUserProcesses(listMembers())) seen.set(member.pid, member);
+      return [...seen.values()].filter(runsAsOtherUser);
+    },
+    leavesProcesses: () => listMembers().length > 0,
   };
 }

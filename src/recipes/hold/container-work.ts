@@ -4,7 +4,6 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
 import { isShutdownSignal } from '../../runtime/process/forward-signals.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { findAbandoned, recordTerm, type Election } from './term-record.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
@@ -13,6 +12,8 @@ import { waitForContainerExit, waitForExitCode } from '../../registry/index.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import { pause } from '../../runtime/async/pause.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** How long to wait for the engine before looking for the container's processes on this machine. */
 const PATIENCE_MS = 500;
@@ -23,6 +24,11 @@ const REQUEST_MS = 50;
 const ENGINE_MS = 10_000;
 /** Docker reports the same for containers that ended while it did not run. */
 const UNKNOWN_EXIT_CODE = 255;
+
+interface StopWaitOptions extends Pick<ContainerRequest, 'warn'> {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
 
 export interface ContainerRequest {
   readonly engine: Engine;
@@ -65,18 +71,14 @@ export async function checkLedContainer(engine: Engine, name: string): Promise<C
 export async function awaitNotRunning(
   election: Election,
   name: string,
-  {
-    patienceMs,
-    signal,
-    warn,
-  }: Pick<ContainerRequest, 'warn'> & { readonly patienceMs: number; readonly signal: AbortSignal },
+  { timeoutMs, signal, warn }: StopWaitOptions,
 ): Promise<void> {
-  const hasEnded = async (): Promise<true | undefined> => {
+  const hasStopped = async (): Promise<boolean> => {
     await endAbandoned(election, warn);
     const container = await election.engine.findContainer(election.container);
-    return container && isUp(container) ? undefined : true;
+    return !container || !isUp(container);
   };
-  if (await retryUntil(hasEnded, { timeoutMs: patienceMs, intervalMs: BETWEEN_LOOKS_MS, signal })) return;
+  if (await waitUntil(hasStopped, { timeoutMs, intervalMs: BETWEEN_LOOKS_MS, signal })) return;
   throw new ZkdError('conflict', `Container "${name}" is running, but this candidate is not the leader`, {
     suggestions: [cmd`docker stop ${name}`],
     details: { reason: 'running', container: name },
@@ -86,8 +88,11 @@ export async function awaitNotRunning(
 /** Rejects if one of them cannot be ended. */
 async function endAbandoned(election: Election, warn: ContainerRequest['warn']): Promise<void> {
   const { engine, path } = election;
-  // An engine may deny access to volumes. The warning comes when this term is to be recorded.
-  for (const { id, name } of await findAbandoned(election).catch(() => [])) {
+  // An engine may deny access to volumes. zkd warns about that later, when it cannot record this term.
+  const abandoned = await findAbandoned(election).catch(
+    ignoreError('The election works without the records of earlier terms', { fallback: [] }),
+  );
+  for (const { id, name } of abandoned) {
     warn(`Killing container "${name}": an earlier leader of "${path}" left it running`);
     await engine.killContainer(id, 'KILL').catch(async (error: unknown) => {
       const still = await engine.findContainer(id);
@@ -118,11 +123,7 @@ export function containerWork(request: ContainerRequest): GuardedWork {
         const led = await engine.findContainer(container.id);
         if (record && !(led && isUp(led))) await engine.removeVolume(record);
       };
-      // What is left, the next leader removes.
-      await waitAtMost(
-        PATIENCE_MS,
-        remove().catch(() => undefined),
-      );
+      await waitAtMost(PATIENCE_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
     },
     async start() {
       const over = new AbortController();
@@ -160,14 +161,10 @@ function startedContainer(
 ): StartedWork {
   const { id } = container;
   const isHere = listContainerProcesses(id).length > 0;
-  const fromEngine = async (): Promise<number | null | undefined> => {
-    const exitCode = await reported.catch(() => undefined);
-    if (exitCode !== undefined) return exitCode;
-    await waitForContainerExit(engine, id, over.signal);
-    return over.signal.aborted ? undefined : (await engine.findContainer(id).catch(() => undefined))?.exitCode;
-  };
   const ended = async (): Promise<ChildExit> => {
-    const exitCode = await Promise.race([fromEngine(), ...(isHere ? [processesEnd(engine, id, over.signal)] : [])]);
+    const sources = [readExitCode(engine, id, reported, over.signal)];
+    if (isHere) sources.push(processesEnd(engine, id, over.signal));
+    const exitCode = await Promise.race(sources);
     over.abort();
     return { exitCode: exitCode ?? UNKNOWN_EXIT_CODE, startError: null };
   };
@@ -177,15 +174,29 @@ function startedContainer(
     // The engine stops the container with the container's own stop signal and timeout; the lock stays held meanwhile.
     // If the lock is lost, the watchdog kills the container sooner.
     signal(name) {
-      (isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3))).catch(
-        () => undefined,
-      );
+      const request = isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3));
+      request.catch(ignoreError('The container may have stopped already'));
       return true;
     },
     kill: () => endLed(engine, id, tree),
     foreign: () => [],
     leavesProcesses: () => false,
   };
+}
+
+/** Waits until the engine reports that the container has exited, and returns its exit code if that is known. */
+async function readExitCode(
+  engine: Engine,
+  id: string,
+  reported: Promise<number | undefined>,
+  signal: AbortSignal,
+): Promise<number | null | undefined> {
+  const exitCode = await reported.catch(ignoreError('The exit code can also be read from the container'));
+  if (exitCode !== undefined) return exitCode;
+  await waitForContainerExit(engine, id, signal);
+  if (signal.aborted) return undefined;
+  const container = await engine.findContainer(id).catch(ignoreError('The exit code is reported as unknown'));
+  return container?.exitCode;
 }
 
 /**
@@ -196,7 +207,7 @@ async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Pr
   while (!signal.aborted) {
     if (listContainerProcesses(id).length === 0) {
       const request = engine.findContainer(id).then((found) => ({ exitCode: found?.exitCode }));
-      const answer = await waitAtMost(ENGINE_MS, request).catch(() => undefined);
+      const answer = await waitAtMost(ENGINE_MS, request).catch(ignoreError('The exit code is reported as unknown'));
       if (!answer) return undefined;
       if (answer.exitCode != null) return answer.exitCode;
     }
@@ -219,9 +230,7 @@ export async function endLed(engine: Engine, id: string, tree: ProcessTree): Pro
  * machine.
  */
 async function endContainer(engine: Engine, id: string): Promise<void> {
-  await waitAtMost(
-    PATIENCE_MS,
-    engine.killContainer(id, 'KILL').catch(() => undefined),
-  );
+  const kill = engine.killContainer(id, 'KILL').catch(ignoreError('zkd also kills the processes of a local container'));
+  await waitAtMost(PATIENCE_MS, kill);
   if (listContainerProcesses(id).length > 0) killContainerProcesses(id);
 }

@@ -49,14 +49,16 @@ export const prefixFor = (kind: QueueKind): string => `_c_${randomUUID()}-${RULE
 
 /** The contenders that block this one, the nearest last: that is the one to watch. Empty if this one holds the lock. */
 export function blockersOf(kind: QueueKind, own: string, names: readonly string[]): string[] {
-  const number = sequenceOf(kind, own);
-  const before = names.flatMap((name) =>
-    RULES[kind].blockers.flatMap((marker) => {
-      const other = name === own ? undefined : numberOf(name, marker);
-      return other === undefined || other >= number ? [] : [{ name, other }];
-    }),
-  );
-  return before.sort((a, b) => compare(a.other, b.other)).map(({ name }) => name);
+  const ownNumber = sequenceOf(kind, own);
+  const blockers: { name: string; number: string }[] = [];
+  for (const name of names) {
+    if (name === own) continue;
+    for (const marker of RULES[kind].blockers) {
+      const number = numberOf(name, marker);
+      if (number !== undefined && number < ownNumber) blockers.push({ name, number });
+    }
+  }
+  return blockers.sort((a, b) => compare(a.number, b.number)).map(({ name }) => name);
 }
 
 /** The sequence number of a contender of this kind. */

@@ -1,6 +1,6 @@
 /** Finds contenders in a path that the contenders of a given recipe ignore. Pure. */
 import type { Recipe } from '../inspect/contender.js';
-import { groupNames, type Family } from '../inspect/layouts.js';
+import { groupNames, type ContenderName, type Family } from '../inspect/layouts.js';
 
 /** The recipes that zkd itself queues with. */
 export type OwnRecipe = 'curator-mutex' | 'curator-read-write' | 'curator-semaphore' | 'curator-latch';
@@ -36,12 +36,12 @@ export function foreignContenders(
   names: readonly string[],
 ): { readonly recipe: Recipe; readonly names: readonly string[] }[] {
   const { groups } = groupNames(names);
-  return Array.from(groups, ([family, group]) => ({
-    family,
-    recipe:
-      group.some(({ mode }) => mode === 'read') && family === 'kazoo-lock'
-        ? ('kazoo-read-write' as const)
-        : NAME_OF[family],
-    names: group.map(({ name }) => name),
-  })).filter(({ family }) => family !== FAMILY_OF[wanted]);
+  return [...groups]
+    .filter(([family]) => family !== FAMILY_OF[wanted])
+    .map(([family, group]) => ({ recipe: recipeOf(family, group), names: group.map(({ name }) => name) }));
+}
+
+function recipeOf(family: Family, contenders: readonly ContenderName[]): Recipe {
+  const isKazooReadWrite = family === 'kazoo-lock' && contenders.some(({ mode }) => mode === 'read');
+  return isKazooReadWrite ? 'kazoo-read-write' : NAME_OF[family];
 }

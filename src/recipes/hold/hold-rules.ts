@@ -48,7 +48,8 @@ const SLACK_MS = 200;
  */
 function longerSession(graceMs: number, tickMs: number | null): string[] {
   const seconds = Math.ceil((3 * graceMs) / 1000);
-  return tickMs !== null && seconds * 1000 > 20 * tickMs ? [] : [`--session-timeout ${seconds}s`];
+  const isAboveServerLimit = tickMs !== null && seconds * 1000 > 20 * tickMs;
+  return isAboveServerLimit ? [] : [`--session-timeout ${seconds}s`];
 }
 
 /** Interval between heartbeats of a session that holds a lock or may get one at any moment. */
@@ -61,13 +62,14 @@ function timesOf({ sessionMs, tickMs, hasObservers }: SessionTerms) {
   const reportMs = (tickMs ?? sessionMs / 2) / 2;
   const renewMs = (hasObservers ? 2 : 1) * reportMs + proveEveryMs;
   const validMs = sessionMs - (renewMs + RESERVE_MS);
-  return { proveEveryMs, renewMs, validMs, mostMs: Math.min(sessionMs / 3, validMs - 2 * proveEveryMs) };
+  const maxGraceMs = Math.min(sessionMs / 3, validMs - 2 * proveEveryMs);
+  return { proveEveryMs, renewMs, validMs, maxGraceMs };
 }
 
 function rulesOf(terms: SessionTerms, wantedGraceMs: number): HoldRules {
-  const { mostMs, ...times } = timesOf(terms);
+  const { maxGraceMs, ...times } = timesOf(terms);
   const { proveEveryMs, validMs } = times;
-  const graceMs = Math.max(0, Math.min(wantedGraceMs, mostMs));
+  const graceMs = Math.max(0, Math.min(wantedGraceMs, maxGraceMs));
   // Warn when two proofs are missing, or, in a short session, after half of the time that is left after one proof.
   const suspendAfterMs = Math.min(2 * proveEveryMs + SLACK_MS, (proveEveryMs + validMs - graceMs) / 2);
   return { ...terms, ...times, suspendAfterMs, graceMs };
@@ -79,21 +81,21 @@ function rulesOf(terms: SessionTerms, wantedGraceMs: number): HoldRules {
  */
 export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly graceMs: number | undefined }): HoldRules {
   const { sessionMs, tickMs } = terms;
-  const { mostMs } = timesOf(terms);
+  const { maxGraceMs } = timesOf(terms);
   const granted = `The session timeout is ${formatDurationMs(sessionMs)}`;
-  if (mostMs < 0) {
+  if (maxGraceMs < 0) {
     throw new ZkdError('usage', `${granted}: this is too short to stop a command before the session expires`, {
       suggestions: ['--session-timeout 30s'],
       details: { sessionMs, tickMs },
     });
   }
-  if (graceMs !== undefined && graceMs > mostMs) {
+  if (graceMs !== undefined && graceMs > maxGraceMs) {
     throw new ZkdError(
       'usage',
-      `${granted}: --grace can be at most ${formatDurationMs(mostMs)}, not ${formatDurationMs(graceMs)}`,
+      `${granted}: --grace can be at most ${formatDurationMs(maxGraceMs)}, not ${formatDurationMs(graceMs)}`,
       {
-        suggestions: [`--grace ${Math.floor(mostMs)}ms`, ...longerSession(graceMs, tickMs)],
-        details: { sessionMs, tickMs, graceMs, mostMs: Math.floor(mostMs) },
+        suggestions: [`--grace ${Math.floor(maxGraceMs)}ms`, ...longerSession(graceMs, tickMs)],
+        details: { sessionMs, tickMs, graceMs, mostMs: Math.floor(maxGraceMs) },
       },
     );
   }
@@ -114,8 +116,7 @@ export function renegotiated({ rules, proof }: Belief, terms: Partial<SessionTer
   const renewed = rulesOf({ ...rules, ...terms }, rules.graceMs);
   const { connectedAt } = renewed;
   const isProvenSince = proof.monotonicMs >= connectedAt.monotonicMs;
-  return {
-    rules: renewed,
-    proof: isProvenSince ? proof : earlierOf(addMs(proof, rules.validMs - renewed.validMs), connectedAt),
-  };
+  if (isProvenSince) return { rules: renewed, proof };
+  const adjustedProof = addMs(proof, rules.validMs - renewed.validMs);
+  return { rules: renewed, proof: earlierOf(adjustedProof, connectedAt) };
 }

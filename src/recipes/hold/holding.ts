@@ -12,6 +12,7 @@ import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/times
 import { joinPath, type NodeData, type ServerTicks, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { REVOKE_REQUEST } from '../inspect/contender.js';
 import { renegotiated, type Belief, type HoldRules, type SessionTerms } from './hold-rules.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface HoldingEvents {
   /** Called once each time the proofs of the session fall behind schedule. */
@@ -117,11 +118,16 @@ class Holder implements Holding {
     readonly events: HoldingEvents,
     { proof, rules, czxid }: Pick<Holding, 'proof' | 'rules' | 'czxid'>,
   ) {
-    this.proof = this.#askedAt = proof;
+    this.proof = proof;
+    this.#askedAt = proof;
     this.rules = rules;
     this.czxid = czxid;
-    this.lost = new Promise((resolve) => (this.#lose = resolve));
-    this.revoked = new Promise((resolve) => (this.#revoke = resolve));
+    this.lost = new Promise((resolve) => {
+      this.#lose = resolve;
+    });
+    this.revoked = new Promise((resolve) => {
+      this.#revoke = resolve;
+    });
   }
 
   begin(seen: Seen): void {
@@ -168,7 +174,9 @@ class Holder implements Holding {
   }
 
   #goBy(terms: Partial<SessionTerms>): void {
-    ({ rules: this.rules, proof: this.proof } = renegotiated(this, terms));
+    const { rules, proof } = renegotiated(this, terms);
+    this.rules = rules;
+    this.proof = proof;
     this.events.onProof?.(this.proof, this.rules);
     // The leader learned of the session when the connection was made.
     const { connectedAt } = this.rules;
@@ -194,12 +202,14 @@ class Holder implements Holding {
     } catch (error) {
       if (this.session.state === 'expired') this.#end('expired');
       else if (hasReason(error, 'no-node')) this.#end('removed');
+      else logIgnoredError('The lock stays valid until its deadline, and the next proof may succeed', error);
     }
   }
 
   #look(): void {
-    if (!this.isProven() || this.#isSuspended || elapsedMs(this.proof, currentTimestamp()) < this.rules.suspendAfterMs)
-      return;
+    if (!this.isProven() || this.#isSuspended) return;
+    const proofAgeMs = elapsedMs(this.proof, currentTimestamp());
+    if (proofAgeMs < this.rules.suspendAfterMs) return;
     this.#isSuspended = true;
     this.events.onSuspend?.();
   }
@@ -217,11 +227,14 @@ class Holder implements Holding {
         }
         if (found.data.toString() === REVOKE_REQUEST) this.#revoke();
         while ((await watch.next()) !== 'fired') this.#renegotiate();
-      } catch {
+      } catch (error) {
         const { state } = this.session;
         if (state === 'expired') this.#end('expired');
         if (state === 'expired' || state === 'closed') return;
-        await new Promise((resolve) => (this.#pause = setTimeout(resolve, this.rules.proveEveryMs)));
+        logIgnoredError("The watch on the lock's znode is set again after a pause", error);
+        await new Promise((resolve) => {
+          this.#pause = setTimeout(resolve, this.rules.proveEveryMs);
+        });
       }
     }
   }

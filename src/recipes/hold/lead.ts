@@ -44,17 +44,21 @@ export interface LeadRequest extends Omit<LockRequest, 'contender'> {
   readonly onLost: string | undefined;
 }
 
+interface TermResult {
+  readonly grant: LockGrant;
+  readonly end: RunOutcome;
+}
+
 /** Returns the last term. */
-export async function runAsLeader(
-  holder: HolderContext,
-  request: LeadRequest,
-): Promise<Awaited<ReturnType<typeof term>>> {
-  for (let [pauseMs, isFirst] = [0, true]; ; isFirst = false) {
+export async function runAsLeader(holder: HolderContext, request: LeadRequest): Promise<TermResult> {
+  let pauseMs = 0;
+  for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
     const { grant, end } = await term(holder, request, isFirst);
     // Work that may still be running is not started again. What restarts zkd may have permission to end it.
     const mayStillRun = end.left.length > 0 || end.uncertainty !== null;
-    if (request.once || mayStillRun || isAskedToEnd(end, !('engine' in request.led))) return { grant, end };
+    const isCommand = !('engine' in request.led);
+    if (request.once || mayStillRun || isAskedToEnd(end, isCommand)) return { grant, end };
     const isShort = performance.now() - startedAt < SHORTEST_TERM_MS;
     pauseMs = isShort ? Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_TERM_MS, 2 * pauseMs)) : 0;
     await systemClock.sleep(pauseMs, holder.interruption());
@@ -62,11 +66,7 @@ export async function runAsLeader(
 }
 
 /** Waits for the election, and leads until the work ends. */
-async function term(
-  holder: HolderContext,
-  request: LeadRequest,
-  isFirst: boolean,
-): Promise<{ readonly grant: LockGrant; readonly end: RunOutcome }> {
+async function term(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
   // Processes started by --on-elected belong to this tree, so that they are ended if the leadership is lost.
   const tree = new ProcessTree();
   const { path, led, hasOwnGroup, suspendSignal, onElected, onLost } = request;
@@ -98,12 +98,9 @@ async function letGo(holder: HolderContext, path: string, why: string, line: str
   await holder.sessions.close();
   holder.closeWatchdogs();
   holder.info(`No longer the leader of "${path}": ${why}`);
-  if (line !== undefined)
-    hook(
-      holder,
-      line,
-      await runChild({ command: ['/bin/sh', '-c', line], env: { ...holder.env, ZKD_LOCK_PATH: path } }),
-    );
+  if (line === undefined) return;
+  const exit = await runChild({ command: ['/bin/sh', '-c', line], env: { ...holder.env, ZKD_LOCK_PATH: path } });
+  hook(holder, line, exit);
 }
 
 /** Runs --on-elected. Returns how the term ended if it ended meanwhile, else undefined. */
@@ -151,8 +148,7 @@ async function ledContainer(
   };
   const container = await retryDuringOutage(policy, () => checkLedContainer(engine, name));
   const warn = (text: string): void => holder.warn(text);
-  const isLocal = engine.endpoint.kind === 'unix';
-  if (isFirst && (isLocal ? await engine.findOwnContainer() : findOwnContainerId()))
+  if (isFirst && (await runsInContainer(engine)))
     warn(
       `zkd runs in a container: if that container is killed, "${name}" keeps running until zkd is restarted or a candidate on the same engine is elected`,
     );
@@ -166,11 +162,17 @@ async function ledContainer(
       container: container.id,
     };
     // A session expires up to a tick late, which is at most half its timeout.
-    const wait = { patienceMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
+    const wait = { timeoutMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
     await retryDuringOutage(policy, () => awaitNotRunning(election, name, wait));
     await holder.sessions.close();
   }
   return containerWork({ engine, container, engineOptions, tree, warn });
+}
+
+/** Whether this zkd process runs in a container. Only a local engine can know that container. */
+async function runsInContainer(engine: Engine): Promise<boolean> {
+  const isLocal = engine.endpoint.kind === 'unix';
+  return Boolean(isLocal ? await engine.findOwnContainer() : findOwnContainerId());
 }
 
 /**

@@ -32,18 +32,15 @@ export function lockLostError(
 ): ZkdError {
   const { left = [] } = command ?? {};
   const commandExitCode = left.length === 0 ? command?.exitCode : undefined;
-  return new ZkdError(
-    'lost',
-    `"${path}" was lost${command ? ` while the command was running, and ${describeOutcome(command)}` : ''}: ${LOSS_CAUSES[loss]}`,
-    {
-      details: {
-        reason: loss,
-        path,
-        node,
-        ...(commandExitCode !== undefined && { commandExitCode }),
-        ...(left.length > 0 && { processes: left.map(({ pid }) => pid) }),
-      },
-      suggestions: [cmd`zkd ${topic} inspect ${path}`],
+  const outcome = command ? ` while the command was running, and ${describeOutcome(command)}` : '';
+  return new ZkdError('lost', `"${path}" was lost${outcome}: ${LOSS_CAUSES[loss]}`, {
+    details: {
+      reason: loss,
+      path,
+      node,
+      ...(commandExitCode !== undefined && { commandExitCode }),
+      ...(left.length > 0 && { processes: left.map(({ pid }) => pid) }),
     },
-  );
+    suggestions: [cmd`zkd ${topic} inspect ${path}`],
+  });
 }

@@ -17,6 +17,7 @@ import { removed } from './holding.js';
 import { Queueing } from './queueing.js';
 import { MINIMUM_HOLD_NODE, readMinimumHold, unlessMissing } from '../inspect/minimum-hold-node.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface MinimumHoldWait {
   readonly acquired: Acquired;
@@ -37,9 +38,8 @@ export async function awaitMinimumHold(session: ZooKeeperSession, wait: MinimumH
   try {
     await outwait(session, wait);
   } catch (error) {
-    // Release the lock, or this process would wait for itself when it queues again. If the release fails, the end of
-    // the session releases the lock.
-    await wait.acquired.release().catch(() => undefined);
+    // Release the lock, or this process would wait for itself when it queues again.
+    await wait.acquired.release().catch(ignoreError('The end of the session also releases the lock'));
     throw error;
   }
 }
@@ -57,8 +57,9 @@ async function outwait(
     const own = await queueing.insist(() => session.exists(acquired.node));
     if (!own) throw removed(acquired.node);
     const now = performance.now();
-    // Compare with the current time of the servers' clock, estimated slightly low.
-    const leftMs = Date.parse(hold.until) - (Date.parse(own.ctime) + now - queuedAt);
+    // This estimate of the servers' current time is slightly low, so the hold never ends too early.
+    const serverNowMs = Date.parse(own.ctime) + now - queuedAt;
+    const leftMs = Date.parse(hold.until) - serverNowMs;
     if (leftMs <= 0) {
       // No other contender holds the lock. So if the node is missing, an earlier delete succeeded and its answer was
       // lost.
@@ -69,11 +70,8 @@ async function outwait(
     if (isFirst) onWait(hold);
     // Wake up as often as a lock holder sends heartbeats, because this contender may become one at any moment, and
     // because the minimum hold may be removed early.
-    await sleep(
-      Math.min(leftMs, pauseMs(session.timeoutMs), waitUntil === null ? Infinity : waitUntil - now),
-      undefined,
-      { signal },
-    );
+    const untilTimeoutMs = waitUntil === null ? Infinity : waitUntil - now;
+    await sleep(Math.min(leftMs, pauseMs(session.timeoutMs), untilTimeoutMs), undefined, { signal });
   }
 }
 
@@ -96,6 +94,7 @@ export async function startMinimumHold(
 ): Promise<void> {
   const node = joinPath(path, MINIMUM_HOLD_NODE);
   await new Queueing(session, signal, null).insist(async () => {
-    if (!(await unlessMissing(session.set(node, data)))) await session.create(node, data);
+    const stat = await unlessMissing(session.set(node, data));
+    if (!stat) await session.create(node, data);
   });
 }

@@ -14,6 +14,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 const ANSWER_MS = 10_000;
 const LOOK_MS = 2000;
@@ -30,34 +31,44 @@ export function checkOneEnsemble(connection: Connection, signal: AbortSignal) {
     if (status.mode) answers.set(server, status);
   };
   const started = connection.resolveAddresses().then((servers) => {
-    const asking = (servers.length > 1 ? servers : []).map(query);
-    return { asking, all: Promise.allSettled(asking) };
+    const queries = servers.length > 1 ? servers.map(query) : [];
+    return { queries, allSettled: Promise.allSettled(queries) };
   });
-  const lacks = async (server: Address, node: string): Promise<boolean> => {
-    const other = await connection.open({ ...connection.pinTo(server), timeoutMs: LOOK_MS, signal });
+  return async (session: ZooKeeperSession, { node, path }: Acquired): Promise<void> => {
+    const { queries, allSettled } = await started;
+    if (queries.length === 0) return;
+    const firstResponse = Promise.race(queries).catch(ignoreError('Servers that do not respond are not compared'));
+    await waitAtMost(STRAGGLER_MS, firstResponse);
+    if (!isInDoubt([...answers.values()])) return;
+    await waitAtMost(STRAGGLER_MS, allSettled);
+    const servers = await findServersWithout(node, [...answers.keys()], connection, signal);
+    if (servers.length === 0) return;
+    // The znode is also missing on the other servers if a client has removed it.
+    const wasRemoved = await isMissing(session, node).catch(
+      ignoreError('Without a response, the znode may have been removed everywhere', { fallback: true }),
+    );
+    if (!wasRemoved) throw notOneEnsemble(path, servers.map(formatServer));
+  };
+}
+
+/** Returns the servers on which the znode is certainly missing. */
+async function findServersWithout(
+  node: string,
+  servers: readonly Address[],
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<Address[]> {
+  const isMissingOn = async (server: Address): Promise<boolean> => {
+    const session = await connection.open({ ...connection.pinTo(server), timeoutMs: LOOK_MS, signal });
     try {
-      return await isMissing(other, node);
+      return await isMissing(session, node);
     } finally {
-      await other.close();
+      await session.close();
     }
   };
-  return async (session: ZooKeeperSession, { node, path }: Acquired): Promise<void> => {
-    const { asking, all } = await started;
-    if (asking.length === 0) return;
-    await waitAtMost(
-      STRAGGLER_MS,
-      Promise.race(asking).catch(() => undefined),
-    );
-    if (!isInDoubt([...answers.values()])) return;
-    await waitAtMost(STRAGGLER_MS, all);
-    const found = await Promise.all(
-      [...answers.keys()].map(async (server) => ((await lacks(server, node).catch(() => false)) ? [server] : [])),
-    );
-    const apart = found.flat().map(formatServer);
-    if (apart.length === 0) return;
-    // It may have been removed on all of them.
-    if (!(await isMissing(session, node).catch(() => true))) throw notOneEnsemble(path, apart);
-  };
+  const ignore = ignoreError('A server that cannot be checked may belong to the same ensemble', { fallback: false });
+  const results = await Promise.all(servers.map((server) => isMissingOn(server).catch(ignore)));
+  return servers.filter((_, index) => results[index]);
 }
 
 async function isMissing(session: ZooKeeperSession, node: string): Promise<boolean> {
@@ -67,12 +78,12 @@ async function isMissing(session: ZooKeeperSession, node: string): Promise<boole
 
 function isInDoubt(answers: readonly ServerStatus[]): boolean {
   // A leader is alone in its epoch until the first write.
-  const zxids = answers.flatMap(({ zxid }) => (zxid && zxid % 2n ** 32n ? [zxid] : []));
-  return (
-    answers.some(({ mode }) => mode === 'standalone') ||
-    answers.filter(({ mode }) => mode === 'leader').length > 1 ||
-    zxids.some((one) => zxids.some((other) => one - other > TRANSACTIONS_APART))
-  );
+  const hasWrites = (zxid: bigint): boolean => zxid % 2n ** 32n !== 0n;
+  const zxids = answers.flatMap(({ zxid }) => (zxid && hasWrites(zxid) ? [zxid] : []));
+  const hasStandalone = answers.some(({ mode }) => mode === 'standalone');
+  const hasSeveralLeaders = answers.filter(({ mode }) => mode === 'leader').length > 1;
+  const hasDistantZxids = zxids.some((a) => zxids.some((b) => a - b > TRANSACTIONS_APART));
+  return hasStandalone || hasSeveralLeaders || hasDistantZxids;
 }
 
 const notOneEnsemble = (path: string, servers: readonly string[]): ZkdError =>

@@ -21,7 +21,7 @@ export async function findOtherPermits(
   const answers = await Promise.allSettled(
     others.slice(0, MOST_ASKED).map((name) => session.get(joinPath(leases, name))),
   );
-  return answers
-    .flatMap((answer) => (answer.status === 'fulfilled' ? (readPermits(answer.value.data) ?? []) : []))
-    .find((count) => count !== permits);
+  const readLeases = answers.filter((answer) => answer.status === 'fulfilled');
+  const declaredPermits = readLeases.flatMap(({ value }) => readPermits(value.data) ?? []);
+  return declaredPermits.find((count) => count !== permits);
 }

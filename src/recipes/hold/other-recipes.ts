@@ -39,7 +39,7 @@ export async function refuseOthers(
   if (!other) return names;
   const [first = ''] = other.names;
   const isElection = kind === 'latch';
-  const recipe = (isElection ? ELECTION_OF[other.recipe] : undefined) ?? other.recipe;
+  const recipe = isElection ? (ELECTION_OF[other.recipe] ?? other.recipe) : other.recipe;
   throw new ZkdError(
     'conflict',
     `"${path}" is already used by the recipe ${recipe}: it contains "${first}", and ${wanted} ignores such contenders`,

@@ -8,6 +8,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { joinPath, nodeName, parentPath, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { pauseMs } from './hold-rules.js';
+import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
 
 const BETWEEN_TRIES_MS = 100;
 const MOST_CREATES = 20;
@@ -67,7 +68,8 @@ export class Queueing {
   async #find(path: string, prefix: string): Promise<string | undefined> {
     try {
       await this.session.sync(path);
-      const name = (await this.session.children(path)).children.find((one) => one.startsWith(prefix));
+      const { children } = await this.session.children(path);
+      const name = children.find((child) => child.startsWith(prefix));
       return name === undefined ? undefined : joinPath(path, name);
     } catch (error) {
       if (hasReason(error, 'no-node')) return undefined;
@@ -136,7 +138,7 @@ export class Queueing {
     const waits: Promise<boolean>[] = [unlessAborted(hasFired(), this.#signal)];
     if (this.#waitUntil !== null) {
       const leftMs = Math.max(0, this.#waitUntil - performance.now());
-      waits.push(sleep(leftMs, false, { signal: over.signal }).catch(() => false));
+      waits.push(markHandled(sleep(leftMs, false, { signal: over.signal })));
     }
     const stopSigns = wait.before.length > NEAR ? () => undefined : this.#giveSigns();
     try {
@@ -157,7 +159,8 @@ export class Queueing {
     const giveNext = (): void => {
       // Each new connection can change the session timeout.
       timer = setTimeout(() => {
-        if (this.session.state === 'connected') this.session.exists('/').catch(() => undefined);
+        if (this.session.state === 'connected')
+          this.session.exists('/').catch(ignoreError('A heartbeat needs no response'));
         giveNext();
       }, pauseMs(this.session.timeoutMs));
     };

@@ -12,6 +12,7 @@ import type { Acquired } from './acquire.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import type { HoldRules } from './hold-rules.js';
 import { keepLock, type Holding, type HoldingEvents } from './holding.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
   readonly session: ZooKeeperSession;
@@ -130,12 +131,7 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
     onProof: (proof, rules) => watchdog.send({ kind: 'proof', proof, rules }),
     onSuspend: () => suspended(),
     ...(request.readTicks && { readTicks: request.readTicks }),
-  }).catch((error: unknown) => {
-    if (hasReason(error, 'removed')) return 'removed' as const;
-    if (hasCode(error, 'zookeeper-unavailable'))
-      return hasReason(error, 'session-expired') ? ('expired' as const) : ('unproven' as const);
-    throw error;
-  });
+  }).catch(toLoss);
   if (typeof holding === 'string') return { ...NOT_STARTED, loss: holding, passedSignal: passing.last };
   try {
     const token = fencingToken(holding.czxid);
@@ -156,6 +152,13 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
     stopLooking();
     holding.stop();
   }
+}
+
+/** Converts an error of the first proof into the reason for the loss. Throws errors that are not about the lock. */
+function toLoss(error: unknown): LossReason {
+  if (hasReason(error, 'removed')) return 'removed';
+  if (!hasCode(error, 'zookeeper-unavailable')) throw error;
+  return hasReason(error, 'session-expired') ? 'expired' : 'unproven';
 }
 
 async function untilLost(prepare: (signal: AbortSignal) => Promise<void>, holding: Holding): Promise<void> {
@@ -234,7 +237,7 @@ async function endInTime(
   if (loss !== 'unproven') watchdog.send({ kind: 'end', graceMs: 0 });
   const leftMs = loss === 'unproven' ? holding.rules.validMs - elapsedMs(holding.proof, currentTimestamp()) : 0;
   const over = new AbortController();
-  const deadline = sleep(Math.max(0, leftMs), undefined, { signal: over.signal }).catch(() => undefined);
+  const deadline = markHandled(sleep(Math.max(0, leftMs), undefined, { signal: over.signal }));
   await Promise.race([started.end, deadline]);
   over.abort();
   // Even if the work has ended, processes that it started may be left.

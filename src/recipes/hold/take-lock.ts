@@ -16,6 +16,7 @@ import { awaitMinimumHold } from './minimum-hold.js';
 import { checkOneEnsemble } from './one-ensemble.js';
 import { findOtherPermits } from './other-permits.js';
 import type { Wait } from './queueing.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 const HEARTBEAT_MS = 30_000;
 
@@ -91,9 +92,8 @@ async function acquireIn(
     if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {
-    throw hasReason(error, 'held')
-      ? await waiting.withHolder(error as ZkdError)
-      : await connection.explain(error, session);
+    if (hasReason(error, 'held')) throw await waiting.withHolder(error as ZkdError);
+    throw await connection.explain(error, session);
   } finally {
     waiting.stop();
     asked.abort();
@@ -106,8 +106,9 @@ async function comparePermits(
   { path, node }: Acquired,
   permits: number,
 ): Promise<void> {
-  // The comparison only serves a warning, so ignore its failure.
-  const other = await findOtherPermits(session, node, permits).catch(() => undefined);
+  const other = await findOtherPermits(session, node, permits).catch(
+    ignoreError('The permits of other holders are only needed for a warning'),
+  );
   if (other !== undefined)
     holder.warn(
       `Another holder of "${path}" uses --permits ${other}, not ${permits}: up to ${Math.max(other, permits)} can hold it at once`,
@@ -135,7 +136,9 @@ function tellOfWait(
       const isFirst = last === undefined;
       last = wait;
       if (!isFirst) return;
-      described = describeHolder(session, wait.holder).catch(() => 'another process');
+      described = describeHolder(session, wait.holder).catch(
+        ignoreError('The holder is only described in messages', { fallback: 'another process' }),
+      );
       void described.then((who) => {
         // The wait may have ended while the holder's description was being read.
         if (hasTime && !isOver && !signal.aborted)

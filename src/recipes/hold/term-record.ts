@@ -12,6 +12,7 @@ import { isRunning, readOwnStartTime } from '../../runtime/process/process-exit.
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Its value is the version of the format. */
 const LABEL = 'zkd.term';
@@ -83,11 +84,13 @@ export async function findAbandoned(of: Election): Promise<ContainerDetails[]> {
   const found = volumes.map(async ({ name, labels }) => {
     const read = (key: keyof Term): string => labels[`${LABEL}.${key}`] ?? '';
     const led = read('container') ? await engine.findContainer(read('container')) : undefined;
-    if (led && (led.finishedAt ?? '') === read('after'))
-      return isUp(led) && read('path') === of.path && (await isOver(of, read)) ? [led] : [];
-    await engine.removeVolume(name).catch((error: unknown) => {
-      if (!hasReason(error, 'no-such-volume')) throw error;
-    });
+    const isCurrentRun = led !== undefined && (led.finishedAt ?? '') === read('after');
+    if (isCurrentRun) {
+      const isAbandoned = isUp(led) && read('path') === of.path && (await isOver(of, read));
+      return isAbandoned ? [led] : [];
+    }
+    const isRemoved = (error: unknown): boolean => hasReason(error, 'no-such-volume');
+    await engine.removeVolume(name).catch(ignoreError('Another candidate has removed the record', { only: isRemoved }));
     return [];
   });
   return (await Promise.all(found)).flat();

@@ -147,7 +147,10 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
     preview: () => resultOf(state.holders),
     async apply() {
       const removed = [];
-      for (const holder of state.holders) if (await removeHolder(session, holder)) removed.push(holder);
+      for (const holder of state.holders) {
+        const wasRemoved = await removeHolder(session, holder);
+        if (wasRemoved) removed.push(holder);
+      }
       if (minimumHold) await endMinimumHold(session, path);
       return resultOf(removed);
     },

@@ -139,7 +139,9 @@ function cyclesIn(nodes: readonly string[], next: (node: string) => readonly str
   const open: string[] = [];
   const isOpen = new Set<string>();
   const cycles: string[][] = [];
-  const lower = (node: string, value: number): void => void low.set(node, Math.min(low.get(node) ?? value, value));
+  const lower = (node: string, value: number): void => {
+    low.set(node, Math.min(low.get(node) ?? value, value));
+  };
   const enter = (node: string): Visit => {
     index.set(node, index.size);
     lower(node, index.size - 1);
@@ -162,8 +164,11 @@ function cyclesIn(nodes: readonly string[], next: (node: string) => readonly str
         leave(visit.node);
         const above = path.at(-1);
         if (above) lower(above.node, low.get(visit.node) ?? 0);
-      } else if (!index.has(other)) path.push(enter(other));
-      else if (isOpen.has(other)) lower(visit.node, index.get(other) ?? 0);
+      } else if (!index.has(other)) {
+        path.push(enter(other));
+      } else if (isOpen.has(other)) {
+        lower(visit.node, index.get(other) ?? 0);
+      }
     }
   }
   return cycles;

@@ -17,12 +17,9 @@ export async function readHolders(
   const { groups } = groupNames(children);
   if (children.includes('leases') || groups.size === 0 || groups.has('kazoo-lease'))
     return readEverything(session, path, topic);
-  const first = Array.from(groups.values(), lineUpAll).flatMap((line) => line.filter(({ position }) => position === 0));
-  const nodes = await readNodes(
-    session,
-    path,
-    first.map(({ contender }) => contender.name),
-  );
+  const entries = Array.from(groups.values(), lineUpAll).flat();
+  const holderNames = entries.filter(({ position }) => position === 0).map(({ contender }) => contender.name);
+  const nodes = await readNodes(session, path, holderNames);
   if (stat === null) return [];
   const snapshot = {
     path,
@@ -32,8 +29,9 @@ export async function readHolders(
     beside: [],
     nowMs: Date.now(),
   };
-  const found = topic === 'lock' ? lockStateOf(snapshot)?.state.holders : electionStateOf(snapshot)?.state.leader;
-  return found === undefined || found === null ? [] : 'node' in found ? [found] : found;
+  if (topic === 'lock') return lockStateOf(snapshot)?.state.holders ?? [];
+  const leader = electionStateOf(snapshot)?.state.leader;
+  return leader ? [leader] : [];
 }
 
 async function readEverything(session: ZooKeeperSession, path: string, topic: Topic): Promise<readonly QueuedNode[]> {

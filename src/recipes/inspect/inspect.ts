@@ -11,6 +11,7 @@ import { withCounterWarning } from './number-warnings.js';
 import { readChildren, readSnapshot } from './read-snapshot.js';
 import { textOf, type ReadNode, type Snapshot } from './snapshot.js';
 import { electionStateOf, lockStateOf, type Found } from './states.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Returns the owner of a contender. */
 export type OwnerOf = (session: string | null, declared: DeclaredOwner | null) => Owner;
@@ -100,10 +101,8 @@ export async function inspectElection(
 ): Promise<Found<ElectionState<QueuedNode>>> {
   const snapshot = await readSnapshot(session, { path, now });
   const whole = fullPath(session, path);
-  const beside = looksLikeLeader(whole)
-    ? await session.children(parentPath(path) ?? '/').catch(() => undefined)
-    : undefined;
-  const known = readLeader(whole, snapshot.node.data, beside?.children);
+  const siblings = looksLikeLeader(whole) ? await readSiblings(session, path) : [];
+  const known = readLeader(whole, snapshot.node.data, siblings);
   if (known) return { state: await knownElection(session, snapshot, known), others: [] };
   const found = electionStateOf(snapshot);
   if (found) return checkCounter(found, snapshot);
@@ -113,10 +112,19 @@ export async function inspectElection(
   return { state: { path, recipe: 'unknown', leader, candidates: [], warnings }, others: [] };
 }
 
+/** Returns the names of the parent's children, or none if they cannot be listed. */
+async function readSiblings(session: ZooKeeperSession, path: string): Promise<readonly string[]> {
+  const listing = await session
+    .children(parentPath(path) ?? '/')
+    .catch(ignoreError('The siblings only help to recognize a system at an unusual path'));
+  return listing?.children ?? [];
+}
+
 /** An ephemeral node has no children: the session that created it is the lock holder or leader. */
 function itself({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
   if (node.stat.ephemeralOwner === null) return [];
-  return [{ ...plain({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: textOf(node.data) }), mode }];
+  const holder = plain({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: textOf(node.data) });
+  return [{ ...holder, mode }];
 }
 
 const fullPath = ({ chroot }: ZooKeeperSession, path: string): string => `${chroot ?? ''}${path}`;

@@ -49,6 +49,10 @@ const field =
     }
   };
 
+/** The wire types of protocol buffers that these systems use. */
+const VARINT = 0;
+const LENGTH_DELIMITED = 2;
+
 /**
  * Reads the fields of a protocol buffer by their numbers: texts and messages as bytes, numbers as numbers. Undefined if
  * the data is none.
@@ -57,18 +61,28 @@ function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | un
   const found = new Map<number, Buffer | number>();
   let position = 0;
   const readNumber = (): number => {
-    for (let [value, scale] = [0, 1]; ; scale *= 128) {
-      const byte = data[position++] ?? Number.NaN;
+    let value = 0;
+    for (let scale = 1; ; scale *= 128) {
+      const byte = data[position];
+      if (byte === undefined) return Number.NaN;
+      position += 1;
       value += (byte & 127) * scale;
-      if (!(byte >= 128)) return Number.isNaN(byte) ? Number.NaN : value;
+      if (byte < 128) return value;
     }
   };
   while (position < data.length) {
     const tag = readNumber();
     const number = readNumber();
-    if (Number.isNaN(number) || ![0, 2].includes(tag % 8)) return undefined;
-    if (tag % 8 === 0) found.set(tag >> 3, number);
-    else found.set(tag >> 3, data.subarray(position, (position += number)));
+    const wireType = tag % 8;
+    if (Number.isNaN(number)) return undefined;
+    if (wireType === VARINT) {
+      found.set(tag >> 3, number);
+    } else if (wireType === LENGTH_DELIMITED) {
+      found.set(tag >> 3, data.subarray(position, position + number));
+      position += number;
+    } else {
+      return undefined;
+    }
   }
   return position === data.length ? found : undefined;
 }

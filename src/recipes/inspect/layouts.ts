@@ -116,10 +116,16 @@ export function groupNames(names: readonly string[]): {
   const others: string[] = [];
   for (const name of names) {
     const read = readName(name);
-    if (!read) others.push(name);
-    else if (groups.get(read.family)?.push(read) === undefined) groups.set(read.family, [read]);
+    if (!read) {
+      others.push(name);
+      continue;
+    }
+    const group = groups.get(read.family);
+    if (group) group.push(read);
+    else groups.set(read.family, [read]);
   }
-  return { groups: new Map(Array.from(groups, ([family, group]) => [family, group.sort(compareContenders)])), others };
+  for (const group of groups.values()) group.sort(compareContenders);
+  return { groups, others };
 }
 
 /**

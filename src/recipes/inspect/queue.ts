@@ -26,9 +26,12 @@ export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
     const isWriterToo = isReader && writer !== undefined && number === writer.contender.number;
     const behindWriter = isWriterToo ? writer?.waitsFor : writer && [writer.contender.name];
     const waitsFor = !isReader && readers.length > 0 ? readers : (behindWriter ?? []);
-    const entry = { contender, waitsFor, position: waitsFor.length === 0 ? 0 : ++position };
-    if (isReader) readers.push(name);
-    else {
+    const isWaiting = waitsFor.length > 0;
+    if (isWaiting) position += 1;
+    const entry = { contender, waitsFor, position: isWaiting ? position : 0 };
+    if (isReader) {
+      readers.push(name);
+    } else {
       readers = [];
       writer = entry;
     }

@@ -17,13 +17,12 @@ export interface ReadRequest {
 /** Rejects with `not-found` if the node does not exist. Contenders that are deleted meanwhile are left out. */
 export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
   const [node, { children: names }] = await Promise.all([readOwn(session, path), session.children(path)]);
+  const mayBeKazooSemaphore = names.some((name) => readName(name)?.family === 'kazoo-lease') || isNumber(node.data);
   const [children, locks, leases, beside] = await Promise.all([
     readNodes(session, path, names),
     names.includes('locks') ? readChildren(session, joinPath(path, 'locks')) : undefined,
     names.includes('leases') ? readChildren(session, joinPath(path, 'leases')) : undefined,
-    names.some((name) => readName(name)?.family === 'kazoo-lease') || isNumber(node.data)
-      ? readChildren(session, `${path}-__lock__`)
-      : [],
+    mayBeKazooSemaphore ? readChildren(session, `${path}-__lock__`) : [],
   ]);
   const semaphore = leases === undefined ? null : { locks: locks ?? [], leases };
   return { path, node, children, semaphore, beside, nowMs: now() };

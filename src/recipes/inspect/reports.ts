@@ -13,13 +13,11 @@ export interface GraphResult extends WaitGraph {
   readonly owners: Readonly<Record<string, Owner>>;
 }
 
-const ownersOf = async (lookup: LookupContext, nodes: readonly (QueuedNode | null)[]) =>
-  (
-    await readOwners(
-      lookup,
-      nodes.map((node) => node && declarationOf(node)),
-    )
-  ).of;
+async function ownersOf(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]) {
+  const declarations = nodes.map((node) => node && declarationOf(node));
+  const owners = await readOwners(lookup, declarations);
+  return owners.of;
+}
 
 function reportDenied({ warn, onPartial }: LookupContext, denied: readonly string[], what: string): void {
   for (const path of denied) warn(`No permission to read "${path}": ${what} in it are not shown`);
@@ -81,7 +79,10 @@ export async function* reportHolders(
   let lookup!: LookupContext;
   const known = new Map<string, Contender>();
   const keyOf = ({ node, session }: QueuedNode): string => `${node} ${session ?? ''}`;
-  const open = async () => (lookup = await openLookup()).session;
+  const open = async () => {
+    lookup = await openLookup();
+    return lookup.session;
+  };
   const events = watchHolder({ ...source, path, open, keyOf, look: (session) => readHolders(session, path, topic) });
   for await (const { type, time, held } of events) {
     const holder = known.get(keyOf(held)) ?? withOwner(await ownersOf(lookup, [held]))(held);

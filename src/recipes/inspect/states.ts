@@ -93,6 +93,7 @@ export function linesOf(
   const curator = semaphore && curatorSemaphore(snapshot, semaphore);
   const all = curator ? [curator, ...lines] : lines;
   const parts = semaphore ? ['locks', 'leases'] : [];
+  // Every ISO 8601 time sorts before "9".
   const age = ({ queue }: Line): string => queue.reduce((oldest, { since }) => (since < oldest ? since : oldest), '9');
   return {
     lines: all.sort((a, b) => compare(age(a), age(b))),
@@ -113,12 +114,11 @@ function simpleLine(
   const recipe = recipeOf(family, topic, contenders, { path, nodes });
   const isReadWrite = contenders.some(({ mode }) => mode === 'read' || mode === 'write');
   const isLeader = TOPICS[family] === 'election' || (topic === 'election' && TOPICS[family] === 'both');
-  const queue = lineUpAll(contenders).map((entry) =>
-    toQueued(entry, nodes, {
-      nowMs,
-      mode: isLeader ? 'leader' : isReadWrite && entry.contender.mode === 'exclusive' ? 'write' : entry.contender.mode,
-    }),
-  );
+  const modeOf = ({ mode }: ContenderName): QueuedNode['mode'] => {
+    if (isLeader) return 'leader';
+    return isReadWrite && mode === 'exclusive' ? 'write' : mode;
+  };
+  const queue = lineUpAll(contenders).map((entry) => toQueued(entry, nodes, { nowMs, mode: modeOf(entry.contender) }));
   return {
     family,
     recipe,
@@ -179,8 +179,9 @@ function kazooSemaphore(
   leases: readonly ContenderName[],
   nodes: Nodes,
 ): Line | undefined {
-  const capacity = Number(/^\d{1,9}$/.exec(textOf(node.data) ?? '')?.[0] ?? Number.NaN);
-  if (!Number.isInteger(capacity)) return undefined;
+  const text = textOf(node.data) ?? '';
+  if (!/^\d{1,9}$/.test(text)) return undefined;
+  const capacity = Number(text);
   const line = groupNames(beside.map(({ name }) => name)).groups.get('kazoo-lock') ?? [];
   const all = new Map([...nodes, ...byName(beside)]);
   const sessionOf = (name: string): string | null => all.get(name)?.stat.ephemeralOwner ?? null;
@@ -240,16 +241,13 @@ export function pathWarnings(chosen: Line, lines: readonly Line[], others: reado
       ({ recipe, queue }) =>
         `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
     );
-  const foreign =
-    others.length === 0
-      ? []
-      : [
-          `The path also has znodes that are not contenders: ${others
-            .slice(0, 3)
-            .map((name) => `"${name}"`)
-            .join(', ')}${others.length > 3 ? ', ...' : ''}`,
-        ];
-  return [...chosen.warnings, ...blind, ...foreign];
+  const warnings = [...chosen.warnings, ...blind];
+  if (others.length > 0) {
+    const names = others.slice(0, 3).map((name) => `"${name}"`);
+    if (others.length > 3) names.push('...');
+    warnings.push(`The path also has znodes that are not contenders: ${names.join(', ')}`);
+  }
+  return warnings;
 }
 
 export interface Found<State> {

@@ -113,7 +113,9 @@ class ContenderWatches {
       this.#active.delete(name);
     };
     void fired()
-      .catch((error: unknown) => (this.#failure = { error }))
+      .catch((error: unknown) => {
+        this.#failure = { error };
+      })
       .then(() => this.#notify());
   }
 

@@ -5,6 +5,7 @@ import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js'
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface TreeLocation {
   readonly session: ZooKeeperSession;
@@ -30,10 +31,10 @@ export async function copyTree(
     throw refusal(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
-  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
-    options.ignoreAcl !== true && path !== from.path && isWithin(path, from.path)
-      ? readParentAcl(from, path, options)
-      : OPEN_ACL;
+  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] => {
+    const isParentOfSource = path !== from.path && isWithin(path, from.path);
+    return isParentOfSource && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
+  };
   return writeTree(to.session, to.path, records, { ...options, ephemerals, parentAcl });
 }
 
@@ -46,9 +47,8 @@ async function readParentAcl(
   path: string,
   { onOpenParent }: Partial<ParentRules>,
 ): Promise<readonly AclEntry[]> {
-  const found = await session.getAcl(path).catch((error: unknown) => {
-    if (!hasReason(error, 'no-auth')) throw error;
-  });
+  const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
+  const found = await session.getAcl(path).catch(ignoreError('The parent gets an open ACL', { only: isDenied }));
   if (found !== undefined && isUnmaskedAcl(found.acl)) return found.acl;
   onOpenParent?.(path);
   return OPEN_ACL;

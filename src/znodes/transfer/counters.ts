@@ -74,6 +74,7 @@ const UNREADABLE: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permis
 /** Higher numbers are more likely to be Unix times. */
 const NUMBERED = /(?<!\d)0\d{9}$/;
 const LOST_REPLIES = 5;
+const RESTRICTED_PARENT = 'Its ACL does not let you create children';
 
 /** Returns the lowest counter that the parent of a znode with this name can have had; 0 if the name has no number. */
 export function numberAfter(path: string): number {
@@ -110,8 +111,9 @@ export class Counters {
     const counter = { path, found, expected };
     const isOverLimit = expected - found > limit;
     if (isOverLimit || (!isInScope && found < expected)) {
-      const obstacle = !isOverLimit && parent.isRestricted && { error: 'Its ACL does not let you create children' };
-      this.#add({ ...counter, outcome: isOverLimit ? 'overLimit' : 'skipped', ...obstacle });
+      if (isOverLimit) this.#add({ ...counter, outcome: 'overLimit' });
+      else if (parent.isRestricted) this.#add({ ...counter, outcome: 'skipped', error: RESTRICTED_PARENT });
+      else this.#add({ ...counter, outcome: 'skipped' });
       return;
     }
     try {

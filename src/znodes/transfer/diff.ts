@@ -52,7 +52,8 @@ export class TreeComparison {
     const fields = left && right ? differingFields(left, right) : [];
     if (left && right && fields.length === 0) return undefined;
     this.#different += 1;
-    return { path, kind: !right ? 'missing' : left ? 'changed' : 'extra', fields };
+    if (left && right) return { path, kind: 'changed', fields };
+    return { path, kind: left ? 'missing' : 'extra', fields };
   }
 
   /** Throws if nodes could not be read. */

@@ -7,6 +7,7 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** The sessions that have got the key, or are getting it. */
 const authenticated = new WeakMap<ZooKeeperSession, Promise<void>>();
@@ -33,13 +34,14 @@ export async function regainImporterIdentity(session: ZooKeeperSession): Promise
 /** Makes sure that the session has an identity. Returns false if it has no credentials, and no key can be stored. */
 export async function ensureIdentity(session: ZooKeeperSession): Promise<boolean> {
   if (session.hasCredentials || (await regainImporterIdentity(session))) return true;
-  // This also fails if another process has stored its key first. That key is then used.
-  await storeKey().catch(() => undefined);
+  await storeKey().catch(ignoreError('Another process may have stored its key first, and that key is used'));
   return regainImporterIdentity(session);
 }
 
 async function readKey(): Promise<string | undefined> {
-  const text = await readFile(importerKeyFile(), 'utf8').catch(() => '');
+  const text = await readFile(importerKeyFile(), 'utf8').catch(
+    ignoreError('A key is created when one is needed', { fallback: '' }),
+  );
   return /^[0-9a-f]{48}$/m.exec(text)?.[0];
 }
 

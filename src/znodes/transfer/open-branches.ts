@@ -5,7 +5,7 @@
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
-import { numberAfter, type Counters } from './counters.js';
+import { numberAfter, type Counters, type WrittenParent } from './counters.js';
 import type { NodeAccess } from './create-node.js';
 import { readAcl, type ParentAccess } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
@@ -47,6 +47,11 @@ export class Branch {
   noteAcl(acl: readonly AclEntry[]): readonly AclEntry[] {
     this.isTemporary ||= isTemporaryAcl(acl);
     return acl;
+  }
+
+  get origin(): WrittenParent['origin'] {
+    if (this.isResumed) return 'resumed';
+    return this.outcome === 'created' ? 'created' : 'existing';
   }
 
   /** Whether its counter can be too low. It is never below the number of children. */
@@ -147,9 +152,8 @@ export class OpenBranches {
 
   async finish(branch: Branch): Promise<void> {
     const { counters, failures, dryRun } = this.#tools;
-    const { path, outcome, isResumed, createdChildren } = branch;
+    const { path, origin, createdChildren } = branch;
     try {
-      const origin = isResumed ? 'resumed' : outcome === 'created' ? 'created' : 'existing';
       const expected = branch.nextSequence;
       const isRestricted = branch.isTemporary;
       if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });

@@ -6,6 +6,8 @@ export type Pair<L, R> =
   | { readonly path: string; readonly left: L; readonly right: undefined }
   | { readonly path: string; readonly left: undefined; readonly right: R };
 
+type NextNode = IteratorResult<{ readonly path: string }, void>;
+
 /** Yields each path of either tree once, in order. Closes both trees when the reader stops. */
 export async function* pair<L extends { readonly path: string }, R extends { readonly path: string }>(
   lefts: AsyncGenerator<L, void, undefined>,
@@ -14,7 +16,7 @@ export async function* pair<L extends { readonly path: string }, R extends { rea
   try {
     let [left, right] = await Promise.all([lefts.next(), rights.next()]);
     while (left.done !== true || right.done !== true) {
-      const order = left.done === true ? 1 : right.done === true ? -1 : comparePaths(left.value.path, right.value.path);
+      const order = compareNext(left, right);
       if (order === 0 && left.done !== true && right.done !== true) {
         yield { path: left.value.path, left: left.value, right: right.value };
         [left, right] = await Promise.all([lefts.next(), rights.next()]);
@@ -29,4 +31,11 @@ export async function* pair<L extends { readonly path: string }, R extends { rea
   } finally {
     await Promise.all([lefts.return(), rights.return()]);
   }
+}
+
+/** Compares the next paths of two trees. A tree that has no more nodes comes last. */
+function compareNext(left: NextNode, right: NextNode): number {
+  if (left.done === true) return 1;
+  if (right.done === true) return -1;
+  return comparePaths(left.value.path, right.value.path);
 }

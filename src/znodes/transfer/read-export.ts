@@ -56,7 +56,7 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
       );
     if (count > 0 && comparePaths(last, path) >= 0)
       throw formatError(`Line ${number} of the export is out of order: ${path}`, number);
-    count = count + 1;
+    count += 1;
     last = path;
     yield line.record;
   }
@@ -90,9 +90,10 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
 }
 
 function decoderFor(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {
-  const [first, second] = typeof chunk === 'string' ? [] : chunk;
-  if (first === 0x1f && second === 0x8b) throw formatError('The export is compressed: decompress it with gunzip', 1);
-  return new TextDecoder((typeof chunk !== 'string' && detectUtf16(chunk)) || 'utf-8', { fatal: true });
+  if (typeof chunk === 'string') return new TextDecoder('utf-8', { fatal: true });
+  const isGzip = chunk[0] === 0x1f && chunk[1] === 0x8b;
+  if (isGzip) throw formatError('The export is compressed: decompress it with gunzip', 1);
+  return new TextDecoder(detectUtf16(chunk) ?? 'utf-8', { fatal: true });
 }
 
 function textOf(chunk: Uint8Array | string, decoder: InstanceType<typeof TextDecoder>, line: number): string {

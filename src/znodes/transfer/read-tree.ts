@@ -21,12 +21,8 @@ export async function* readTree(
 ): AsyncGenerator<TreeRecord, void, undefined> {
   const { chroot } = session;
   const skip = isReserved(root, chroot) ? {} : { skip: (path: string) => isReserved(path, chroot) };
-  for await (const { path, stat, data, acl } of walk(session, root, {
-    withData: true,
-    withAcl: true,
-    ...skip,
-    ...(signal && { signal }),
-  })) {
+  const walkOptions = { withData: true, withAcl: true, ...skip, ...(signal && { signal }) };
+  for await (const { path, stat, data, acl } of walk(session, root, walkOptions)) {
     if (stat?.kind === 'ephemeral' && !ephemerals) continue;
     const { kind, ttlMs } = stat ?? { kind: null, ttlMs: null };
     const wholeAcl = acl && isUnmaskedAcl(acl) ? acl : null;

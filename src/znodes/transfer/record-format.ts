@@ -87,7 +87,8 @@ export function parseLine(text: string, lineNumber: number): TreeLine {
     line = JSON.parse(text);
   } catch {
     if (/^\s*\[/.test(text)) return fail(LIST);
-    return fail(/^\s*{\s*$/.test(text) ? 'starts a record that spans several lines: use "jq -c ."' : 'is not JSON');
+    if (/^\s*{\s*$/.test(text)) return fail('starts a record that spans several lines: use "jq -c ."');
+    return fail('is not JSON');
   }
   if (!isObject(line)) return fail(Array.isArray(line) ? LIST : 'is not a JSON object');
   if (lineNumber === 1) return parseHeader(line, fail);
@@ -117,9 +118,8 @@ function parseHeader(line: Fields, fail: Fail): TreeLine {
   if (format !== FORMAT) return fail(`is not the header of a zkd export ("format":"${FORMAT}")`);
   if (version !== VERSION) {
     const newer = newerFormatError('it', { version, known: VERSION });
-    return fail(
-      `has format version ${JSON.stringify(version)}; this zkd reads ${VERSION}${newer ? `: ${newer.message}` : ''}`,
-    );
+    const hint = newer ? `: ${newer.message}` : '';
+    return fail(`has format version ${JSON.stringify(version)}; this zkd reads ${VERSION}${hint}`);
   }
   if (
     typeof root !== 'string' ||
@@ -142,8 +142,8 @@ function parseRecord(line: Fields, fail: Fail): TreeRecord {
   if (typeof path !== 'string') return fail('has no path');
   const isUnseen = data === null && kind === null && stat === null;
   if (!isUnseen && !KINDS.includes(kind)) return fail(`has an invalid "kind": ${JSON.stringify(kind)}`);
-  if ((kind === 'ttl') !== (typeof ttlMs === 'number') || (typeof ttlMs === 'number' && !isTtl(ttlMs)))
-    return fail('has no valid "ttlMs"');
+  const hasValidTtl = typeof ttlMs === 'number' ? kind === 'ttl' && isTtl(ttlMs) : kind !== 'ttl';
+  if (!hasValidTtl) return fail('has no valid "ttlMs"');
   if (!isCount(nextSequence) || nextSequence >= 2 ** 31) return fail('has an invalid "nextSequence"');
   return {
     path: validPath(path, fail),

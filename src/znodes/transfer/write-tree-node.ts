@@ -83,7 +83,8 @@ async function tryOnce(
   const found = await readAsImporter(session, path);
   if (!found) {
     if (planned) throw new StalePlanError(path, 'deleted');
-    if (dryRun || (mayCreate && isExpected && (await isCreated(session, path, wanted, access)))) return 'created';
+    if (dryRun) return 'created';
+    if (mayCreate && isExpected && (await isCreated(session, path, wanted, access))) return 'created';
     throw vanished(path);
   }
   if (found === 'denied') return writeUnseen(session, path, wanted, options);
@@ -185,9 +186,8 @@ function isLeftHalf({ stat, acl, data }: Found, wanted: Wanted): boolean {
  */
 function isLeftClosed(stat: Stat, wanted: Wanted): boolean {
   const isFilled = stat.version === 1 && stat.dataLength === wanted.data.length;
-  return (
-    isUnfinished(stat, wanted) && stat.aversion === 1 && (isFilled || (stat.version === 0 && stat.dataLength === 0))
-  );
+  const isEmpty = stat.version === 0 && stat.dataLength === 0;
+  return isUnfinished(stat, wanted) && stat.aversion === 1 && (isFilled || isEmpty);
 }
 
 const fieldsToWrite = (found: Found, wanted: Wanted): Field[] =>

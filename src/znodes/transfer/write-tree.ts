@@ -22,6 +22,7 @@ import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 /**
  * Writes records below `target`, parents first, and creates missing parents of the target. Nodes that cannot be written
@@ -158,7 +159,10 @@ class TreeWriter {
     const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {
       // A plan may consist only of a parent that an interrupted run has not finished.
-      if (plan) await (this.#parentsReady ??= this.#createParents());
+      if (plan) {
+        this.#parentsReady ??= this.#createParents();
+        await this.#parentsReady;
+      }
       for await (const record of toWrite) await this.#begin(record);
     } finally {
       await this.#flush();
@@ -209,9 +213,12 @@ class TreeWriter {
   #enter(path: string, record: AnnotatedRecord): Begun {
     let settle: Begun['settle'] = () => undefined;
     let fail: Begun['fail'] = () => undefined;
-    const isThere = new Promise<boolean>((resolve, reject) => ([settle, fail] = [resolve, reject]));
+    const isThere = new Promise<boolean>((resolve, reject) => {
+      settle = resolve;
+      fail = reject;
+    });
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
-    isThere.catch(() => undefined);
+    void markHandled(isThere);
     this.#open.set(path, isThere);
     const branch = this.#branches.enter(path, record);
     return { path, parent: parentPath(path), record, branch, step: this.#stepFor(branch, record), settle, fail };
@@ -225,9 +232,9 @@ class TreeWriter {
     const { path } = branch;
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
     const { dryRun = false } = this.#options;
-    if (planned || this.#hasParentFailed) return undefined;
-    if (this.#writer.wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
-      return undefined;
+    const mayExist = Boolean(planned) || this.#writer.wasThere || path === '/' || this.#isReserved(path);
+    if (mayExist || dryRun || this.#hasParentFailed) return undefined;
+    if (!isPlain || !data || !acl) return undefined;
     const initialAcl = this.#access.knownInitialAcl(acl, work);
     return initialAcl && { kind: 'create', path, data, acl: branch.noteAcl(initialAcl) };
   }
@@ -298,7 +305,8 @@ class TreeWriter {
     const { dryRun = false, plan, parentAcl = () => OPEN_ACL, signal } = this.#options;
     const planned = plan?.checksRevisions ? null : undefined;
     const options = { dryRun, planned, signal, raisesCounters: this.#counterScope !== 'none' };
-    for (const parent of plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl))) {
+    const parents = plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl));
+    for (const parent of parents) {
       try {
         const action = await createParent(this.#session, parent, this.#branches, options);
         if (action === 'created') this.#createdParents.push(parent);

@@ -1,6 +1,7 @@
 /** Collects the failures of single nodes while the others are processed, and reports them together at the end. */
 import { ZkdError } from '../../errors.js';
 import { StalePlanError } from './revision.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export interface NodeFailure {
   readonly path: string;
@@ -59,7 +60,7 @@ export class Failures {
     // An outdated plan always has the same exit code and details, however many znodes it had.
     if (this.#count === 1 && done === 0 && this.#first && !this.#isPlanStale) throw this.#first;
     const more = this.#describePaths();
-    throw new ZkdError('partial', `${this.#count} znode${this.#count === 1 ? '' : 's'} could not be ${what}${more}`, {
+    throw new ZkdError('partial', `${formatCount(this.#count, 'znode')} could not be ${what}${more}`, {
       cause: this.#first,
       suggestions: this.#first?.suggestions ?? [],
       details: {

@@ -4,7 +4,7 @@ import type { NodeKind, Stat, ZooKeeperSession } from '../../zookeeper/index.js'
 import { nodeName } from '../../zookeeper/index.js';
 import { decompress } from '../compressed.js';
 import { deniedFailure, Failures } from './failures.js';
-import { walk } from './walk.js';
+import { walk, type WalkedNode } from './walk.js';
 
 type Bounds = readonly [least: number | undefined, most: number | undefined];
 
@@ -56,7 +56,7 @@ export async function* findNodes(
     if (query.owner !== undefined && stat.ephemeralOwner !== query.owner) continue;
     if (name && !name.test(nodeName(path))) continue;
     try {
-      if (data && !(node.data && data.test(decompress(path, node.data).data.toString()))) continue;
+      if (data && !matchesData(node, data)) continue;
     } catch (error) {
       if (!(error instanceof ZkdError)) throw error;
       failures.add(path, error);
@@ -65,6 +65,11 @@ export async function* findNodes(
     yield { path, stat };
   }
   failures.throwIfAny('read completely', looked, { looked });
+}
+
+function matchesData({ path, data }: WalkedNode, pattern: RegExp): boolean {
+  if (!data) return false;
+  return pattern.test(decompress(path, data).data.toString());
 }
 
 /** Removes the flags `g` and `y`, with which a search continues where the last match ended. */

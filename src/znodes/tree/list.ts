@@ -1,7 +1,7 @@
 /** Lists the children of a node with their stats. */
-import { hasReason } from '../../errors.js';
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { joinPath } from '../../zookeeper/index.js';
+import { readStat } from './removal-guard.js';
 import { relativePath } from './tree-path.js';
 import { walk } from './walk.js';
 
@@ -28,7 +28,7 @@ export async function listChildren(session: ZooKeeperSession, path: string): Pro
   const denied: string[] = [];
   for (let at = 0; at < children.length; at += WIDTH) {
     const names = children.slice(at, at + WIDTH);
-    const stats = await Promise.all(names.map((name) => look(session, joinPath(path, name))));
+    const stats = await Promise.all(names.map((name) => readStat(session, joinPath(path, name))));
     for (const [index, name] of names.entries()) {
       const stat = stats[index];
       if (stat === 'denied') denied.push(joinPath(path, name));
@@ -36,15 +36,6 @@ export async function listChildren(session: ZooKeeperSession, path: string): Pro
     }
   }
   return { nodes, denied };
-}
-
-async function look(session: ZooKeeperSession, path: string): Promise<Stat | 'denied' | null> {
-  try {
-    return await session.exists(path);
-  } catch (error) {
-    if (hasReason(error, 'no-auth')) return 'denied';
-    throw error;
-  }
 }
 
 export interface TreeNode extends ListedNode {

@@ -236,7 +236,8 @@ class Removal {
     } else if (names.length === 0) {
       await this.#finish(level);
     } else {
-      Object.assign(level, { names, at: 0 });
+      level.names = names;
+      level.at = 0;
       this.#levels.push(level);
     }
   }

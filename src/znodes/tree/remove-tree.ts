@@ -16,13 +16,8 @@ export interface RemoveTreeOptions {
 /** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */
 export function checkRemovable(path: string, chroot: string | null): void {
   if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
-  throw new ZkdError(
-    'refused',
-    `Znode "${path}" cannot be removed: ${path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there'}`,
-    {
-      details: { path, override: null },
-    },
-  );
+  const reason = path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there';
+  throw new ZkdError('refused', `Znode "${path}" cannot be removed: ${reason}`, { details: { path, override: null } });
 }
 
 /**

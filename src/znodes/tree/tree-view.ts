@@ -46,6 +46,7 @@ export async function viewTree(
   { depth, width, signal }: TreeViewOptions = {},
 ): Promise<TreeView> {
   const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
+  const walkOptions = { ...limits, ...(signal && { signal }) };
   const denied: string[] = [];
   /** The path from the root to the node read last. */
   const open: Drawn[] = [];
@@ -58,10 +59,7 @@ export async function viewTree(
     leftOut += node?.leftOut ?? 0;
   };
   let top: Drawn | undefined;
-  for await (const { path, depth: level, stat, isDenied } of walk(session, root, {
-    ...limits,
-    ...(signal && { signal }),
-  })) {
+  for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
     while (open.length > level) close();
     const { kind, ephemeralOwner, ttlMs, dataLength, numChildren } = stat ?? UNKNOWN;
     const node = {

@@ -55,7 +55,8 @@ export async function measureUsage(
     if (isDenied) denied.push(path);
   }
   const [top = { path: root, nodes: 0, ephemerals: 0, bytes: 0 }, ...below] = entries;
-  return { root: top, entries: below.sort((one, other) => other.bytes - one.bytes || other.nodes - one.nodes), denied };
+  below.sort((a, b) => b.bytes - a.bytes || b.nodes - a.nodes);
+  return { root: top, entries: below, denied };
 }
 
 type Counted = { -readonly [Field in keyof UsageEntry]: UsageEntry[Field] };
@@ -80,10 +81,8 @@ async function askCounts(
       counts.set(at, (counts.get(at) ?? 0) + nodes);
   };
   const subtrees: string[] = [];
-  for await (const { path, depth: level, stat, isDenied } of walk(session, root, {
-    depth,
-    ...(signal && { signal }),
-  })) {
+  const walkOptions = { depth, ...(signal && { signal }) };
+  for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
     count(path, 1);
     if (level === depth && stat?.numChildren !== 0) subtrees.push(path);
     if (isDenied || subtrees.length > MOST_COUNTS) return undefined;

@@ -172,7 +172,8 @@ class ReadAhead {
       const most = isFirst ? NODES_AHEAD + limit : NODES_AHEAD;
       while (item.at < item.names.length && this.#underWay < limit && this.#nodesAhead < most) {
         if (this.#bytesAhead > BYTES_AHEAD && this.#end.next !== item) return;
-        const name = item.names[item.at++] ?? '';
+        const name = item.names[item.at] ?? '';
+        item.at += 1;
         if (item.isAhead) this.#namesAhead -= 1;
         this.#begin(joinPath(item.parent, name), item.depth, item);
       }
@@ -199,7 +200,9 @@ class ReadAhead {
   #run(requests: number, work: Promise<void>): void {
     this.#underWay += requests;
     work
-      .catch((error: unknown) => (this.#failure ??= { error }))
+      .catch((error: unknown) => {
+        this.#failure ??= { error };
+      })
       .finally(() => {
         this.#underWay -= requests;
         if (!this.#isOver && !this.#failure && this.#options.signal?.aborted !== true) this.#readOn();
@@ -217,7 +220,7 @@ class ReadAhead {
       // Begins a moment later: the client sends reads that follow each other as one request.
       withAcl
         ? this.#unlessGone(path, () => Promise.resolve().then(() => this.#session.getAcl(path)))
-        : 'not asked for',
+        : 'not requested',
     ]);
     const found = content === 'denied' && withData ? await this.#unlessGone(path, () => this.#statOnly(path)) : content;
     if (found === 'gone' || acl === 'gone') {
@@ -238,9 +241,8 @@ class ReadAhead {
       if (!hasReason(error, 'no-auth')) throw error;
       return this.#statOnly(path);
     };
-    const { stat } = await (this.#usualBytes < SMALL_BYTES
-      ? this.#session.get(path).catch(unlessDenied)
-      : this.#statOnly(path));
+    const request = this.#usualBytes < SMALL_BYTES ? this.#session.get(path).catch(unlessDenied) : this.#statOnly(path);
+    const { stat } = await request;
     this.#usualBytes += (stat.dataLength - this.#usualBytes) / 64;
     return { data: null, stat };
   }

@@ -96,9 +96,11 @@ export class OneTimeWatches {
     if (listed === 'gone' || listed === 'denied') return undefined;
     const wasListed = this.#reported.seeChildren(path, listed.children, listed.stat.pzxid, isNews);
     const { recursive, shouldWatch = () => true } = this.#request;
-    if (recursive)
-      for (const name of listed.children)
-        if (shouldWatch(joinPath(path, name))) void this.#follow(joinPath(path, name), wasListed || isNews);
+    if (!recursive) return listed.watch;
+    for (const name of listed.children) {
+      const child = joinPath(path, name);
+      if (shouldWatch(child)) void this.#follow(child, wasListed || isNews);
+    }
     return listed.watch;
   }
 

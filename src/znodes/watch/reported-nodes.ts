@@ -15,6 +15,10 @@ interface Known {
 const NONE: ReadonlySet<string> = new Set();
 const UNREAD = { czxid: null, mzxid: null, children: null } as const;
 
+function hasSameNames(known: ReadonlySet<string>, names: readonly string[]): boolean {
+  return known.size === names.length && names.every((name) => known.has(name));
+}
+
 export class ReportedNodes {
   /** Events that the reader has not received yet. */
   readonly events: ZnodeEvent[] = [];
@@ -69,8 +73,8 @@ export class ReportedNodes {
     const isSame = before !== undefined && (before.czxid ?? czxid) === czxid;
     if (!isSame) this.gone(path);
     this.#known.set(path, { czxid, mzxid, children: isSame ? before.children : null, pass: this.#pass });
-    if (isSame ? before.mzxid !== mzxid : before !== undefined || isNews)
-      this.#report({ type: isSame ? 'changed' : 'created', path, zxid: mzxid, node });
+    const hasChanged = isSame ? before.mzxid !== mzxid : before !== undefined || isNews;
+    if (hasChanged) this.#report({ type: isSame ? 'changed' : 'created', path, zxid: mzxid, node });
   }
 
   /** Returns whether the children had been read before. */
@@ -82,10 +86,9 @@ export class ReportedNodes {
     known.children = now;
     if (this.#request.recursive) {
       for (const name of before ?? []) if (!now.has(name)) this.gone(joinPath(path, name));
-    } else if (
-      before ? before.size !== now.size || names.some((name) => !before.has(name)) : isNews && names.length > 0
-    ) {
-      this.#report({ type: 'children', path, zxid, children: names });
+    } else {
+      const hasChanged = before ? !hasSameNames(before, names) : isNews && names.length > 0;
+      if (hasChanged) this.#report({ type: 'children', path, zxid, children: names });
     }
     return before !== null;
   }

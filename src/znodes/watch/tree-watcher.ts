@@ -50,8 +50,8 @@ export class TreeWatcher {
   /** Must be called for a change before the answer to any request that shows it. */
   changed({ type, path }: NodeChange): void {
     const { shouldWatch = () => true } = this.#request;
-    if (this.#own.isOver || this.#reported.isHidden(path) || (path !== this.#request.path && !shouldWatch(path)))
-      return;
+    if (this.#own.isOver || this.#reported.isHidden(path)) return;
+    if (path !== this.#request.path && !shouldWatch(path)) return;
     const refresh = this.#refreshes.get(path);
     // The node existed at the start, and has not been read yet.
     if (type !== 'created' && !refresh?.isNew && !this.#reported.has(path)) this.#reported.assume(path);
@@ -69,7 +69,8 @@ export class TreeWatcher {
   }
 
   async #readAll(onRoot?: () => void): Promise<void> {
-    const pass = (this.#lastPass += 1);
+    this.#lastPass += 1;
+    const pass = this.#lastPass;
     this.#reported.beginPass();
     await this.#readTree(this.#request.path, onRoot);
     if (pass === this.#lastPass) this.#reported.endPass();

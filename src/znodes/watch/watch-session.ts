@@ -79,16 +79,14 @@ export class WatchSession {
     if (this.isOver || isConnected === this.isConnected) return;
     this.isConnected = isConnected;
     clearTimeout(this.#expiry);
-    if (!isConnected) {
-      const over = (): void =>
-        this.#fail(
-          new ZkdError('zookeeper-unavailable', 'The connection to ZooKeeper was lost, and the session has expired', {
-            details: { reason: 'connection-lost', path: this.#path },
-          }),
-        );
-      this.#expiry = setTimeout(over, this.session.timeoutMs);
-    }
+    if (!isConnected) this.#expiry = setTimeout(() => this.#expire(), this.session.timeoutMs);
     this.#onConnection?.(isConnected);
+  }
+
+  #expire(): void {
+    const details = { reason: 'connection-lost', path: this.#path } as const;
+    const message = 'The connection to ZooKeeper was lost, and the session has expired';
+    this.#fail(new ZkdError('zookeeper-unavailable', message, { details }));
   }
 
   #fail(error: Error): void {
