@@ -5,7 +5,7 @@ import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 import { ignoreError } from './runtime/ignore-error.js';
 
-/** Connects to the engine in advance, because there is no time for that at the deadline. */
+/** Returns the functions that stop and kill the container. It connects now, because the deadline leaves no time. */
 export async function containerTarget(
   { id, engine: options }: WatchedTarget & { readonly kind: 'container' },
   tree: ProcessTree,

@@ -15,13 +15,13 @@ import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/w
  * deadline is checked at least this often.
  */
 const LONGEST_SLEEP_MS = 200;
-/** How often to list the process tree where the mark does not identify all of its members. */
+/** How often to list the process tree on systems where the environment mark does not identify all of its members. */
 const POLL_MS = 1000;
 /** How long to retry after zkd's exit if the processes cannot be listed. */
 const RETRY_MS = 30_000;
 
 interface Target {
-  /** Asks the target to end. */
+  /** Asks the target to exit within the grace period. */
   end(graceMs: number): void;
   kill(): Promise<void>;
 }
@@ -37,7 +37,7 @@ class Watchdog {
   /** When to list the process tree next, by the monotonic clock. */
   #pollAtMs = 0;
   #guarded: { readonly rules: DeadlineRules; readonly proof: Timestamp } | undefined;
-  /** When to kill the target after it was asked to end, by the monotonic clock. */
+  /** When to kill the target after it was asked to exit, by the monotonic clock. */
   #killAtMs: number | undefined;
   #isAlone = false;
   #timer: NodeJS.Timeout | undefined;
@@ -70,7 +70,7 @@ class Watchdog {
     this.#lookSoon();
   }
 
-  /** Called when zkd has exited: ends the target. */
+  /** Stops the target, if there is one, after zkd has exited. */
   async beAlone(): Promise<void> {
     this.#isAlone = true;
     if (!this.#target) process.exit();
@@ -90,7 +90,10 @@ class Watchdog {
     };
   }
 
-  /** Kills the tree. This is repeated until zkd answers, so it reports only news: a stopped zkd reads nothing. */
+  /**
+   * Kills the process tree. This is repeated until zkd responds, so it reports only changed findings: a stopped zkd
+   * does not read the pipe.
+   */
   #killTree(): void {
     const { uncertainty } = this.#tree;
     this.#tree.kill(() => {
@@ -98,7 +101,7 @@ class Watchdog {
     });
   }
 
-  /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end sooner. */
+  /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end first. */
   #timeToKillMs(): number {
     if (!this.#guarded) return 0;
     const { rules, proof } = this.#guarded;
@@ -106,7 +109,7 @@ class Watchdog {
     return Math.min(toDeadlineMs, (this.#killAtMs ?? Infinity) - performance.now());
   }
 
-  /** Lists the process tree if that is due, so that members stay known after their parents have ended. */
+  /** Lists the process tree if that is due, so that members stay known after their parents have exited. */
   #poll(): void {
     if (!this.#tree.needsPolling || performance.now() < this.#pollAtMs) return;
     this.#tree.list({ timeoutMs: this.#timeToKillMs() / 2 });
@@ -139,7 +142,7 @@ class Watchdog {
     this.#soon = setImmediate(() => void this.#look());
   }
 
-  /** Ends or kills the target if that is due, and schedules the next check. */
+  /** Stops or kills the target if that is due, and schedules the next check. */
   async #look(): Promise<void> {
     clearTimeout(this.#timer);
     if (!this.#target || !this.#guarded) return;
@@ -159,7 +162,7 @@ class Watchdog {
         ? msUntilNextAction(rules, proof, currentTimestamp())
         : this.#killAtMs - performance.now();
     const leftMs = Math.min(LONGEST_SLEEP_MS, untilNextActionMs);
-    // After a kill, check again: a process may have been starting at that moment.
+    // Check again after a kill, because a process may have been starting at that time.
     this.#timer = setTimeout(() => this.#lookSoon(), leftMs <= 0 ? LONGEST_SLEEP_MS : Math.ceil(leftMs));
   }
 }

@@ -7,13 +7,13 @@ export { keepLock } from './hold/holding.js';
 export { contenderName, REVOKE_REQUEST } from './inspect/contender.js';
 export { fencingToken, type RunOutcome } from './hold/run-holding.js';
 
-/** Reads and finds locks and elections of other clients; loaded at first use. */
+/** Loads the code that finds and inspects locks and elections. */
 export const loadInspection = () => import('./inspect/looking.js');
 export { lockReportFields, type HolderContext, type LockGrant } from './hold/holder.js';
 export { takeLock } from './hold/take-lock.js';
 export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';
 export type { GraphResult } from './inspect/reports.js';
-/** Containers that follow a leader; the engine client is loaded with them. */
+/** Loads the code that runs a leader's container, and with it the engine client. */
 export const loadLedContainers = () => import('./hold/container-work.js');
 export { runWithLock } from './hold/run-with-lock.js';

@@ -1,16 +1,16 @@
-/** Data that applications have compressed: with gzip, as Curator does, or with zlib, as Solr does. */
+/** Decompresses data that applications have stored with gzip, as Curator does, or with zlib, as Solr does. */
 import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { hasSystemCode, ZkdError } from '../errors.js';
 import { MIB } from '../runtime/bytes.js';
 
-/** A znode of 1 MB can unpack to a thousand times that. */
+/** The limit for decompressed data. A znode of 1 MB can expand to a thousand times that size. */
 const LARGEST_MB = 32;
-/** By the two bits in a zlib header. Solr knows its data by that header. */
+/** The compression levels for the two level bits of a zlib header. Solr recognizes its data by that header. */
 const LEVELS = [1, 5, 6, 9];
 
 export interface DecompressedData {
   readonly data: Buffer;
-  /** Gives other data the same form. */
+  /** Compresses new data in the same format as the stored data. */
   readonly compress: (data: Buffer) => Buffer;
 }
 
@@ -20,7 +20,7 @@ interface InflateInfo {
   readonly engine: { readonly bytesWritten: number };
 }
 
-/** Other data, also damaged data, stays as it is. Throws `refused` beyond the limit. */
+/** Decompresses gzip or zlib data, and returns other or damaged data unchanged. Throws `refused` above the limit. */
 export function decompress(path: string, stored: Buffer): DecompressedData {
   const plain: DecompressedData = { data: stored, compress: (data) => data };
   const header = stored.length > 2 ? stored.readUInt16BE() : 0;
@@ -31,7 +31,7 @@ export function decompress(path: string, stored: Buffer): DecompressedData {
     const options = { maxOutputLength: LARGEST_MB * MIB, info: true };
     const inflate = isGzip ? gunzipSync : inflateSync;
     const { buffer, engine } = inflate(stored, options) as unknown as InflateInfo;
-    // What follows the compressed part would be lost by an edit.
+    // An edit would lose any bytes after the compressed part.
     if (engine.bytesWritten < stored.length) return plain;
     return {
       data: buffer,

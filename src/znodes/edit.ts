@@ -22,7 +22,7 @@ export interface EditResult {
   readonly path: string;
   readonly changed: boolean;
   readonly stat: Stat;
-  /** Only in a dry run with a change: the text before and after, and the file that keeps the new data. */
+  /** The text before and after the edit, and the file with the new data. Present only in a dry run with a change. */
   readonly unsaved?: { readonly before: string; readonly after: string; readonly file: string };
 }
 
@@ -95,7 +95,7 @@ async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSess
   }
 }
 
-/** A node that was created again may have the same version. */
+/** Rejects with `conflict` if the node was removed or recreated. Its version cannot show that, but its `czxid` does. */
 export async function checkSameNode(session: ZooKeeperSession, path: string, czxid: string): Promise<void> {
   const now = await session.exists(path);
   if (now?.czxid !== czxid) {

@@ -26,7 +26,7 @@ export async function holdNode(
   }
 }
 
-/** If the session may not read its own node, the names of the parent's children show whether the node exists. */
+/** Sets a watch on the session's own node. If it may not be read, the parent's children show whether it exists. */
 async function watchOwn(
   session: ZooKeeperSession,
   path: string,

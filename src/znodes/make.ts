@@ -29,7 +29,7 @@ export async function createNode(
   return session.create(path, data, options);
 }
 
-/** The error for a node that cannot be created because its parent is missing. */
+/** Returns the error for a node that cannot be created because its parent is missing. */
 export function noParent(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return new ZkdError('not-found', `Cannot create "${path}": "${parent}" does not exist`, {
@@ -54,7 +54,7 @@ async function makeParents(session: ZooKeeperSession, path: string): Promise<voi
   });
 }
 
-/** Returns false if the node's own parent is missing. */
+/** Creates an empty node unless it exists. Returns false if the node's own parent is missing. */
 async function isMade(session: ZooKeeperSession, path: string): Promise<boolean> {
   try {
     await session.create(path, new Uint8Array());

@@ -9,9 +9,9 @@ import { checkVersion } from './tree/revision.js';
 export interface WriteRequest {
   readonly path: string;
   readonly data: Uint8Array;
-  /** Write only if the node has this version. */
+  /** The version that the node must have, if any. */
   readonly version: number | undefined;
-  /** Whether to create a missing node; only without a version. */
+  /** Whether to create the node if it is missing. This cannot be combined with a version. */
   readonly create: boolean;
 }
 
@@ -50,8 +50,8 @@ export async function writeNode(
 }
 
 /**
- * Rejects where {@link writeNode} would, except for missing permissions, and writes nothing. The result has the current
- * stat, or a placeholder if the node would be created.
+ * Predicts the result of {@link writeNode} without writing, and rejects in the same cases, except for missing
+ * permissions. The result has the current stat, or a placeholder if the node would be created.
  */
 export async function previewWrite(
   session: ZooKeeperSession,

@@ -45,7 +45,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
     wait: durationFlag({
       env: 'ZKD_WAIT',
       default: DEFAULT_WAIT,
-      // For other commands, the variable with the same name contains yes or no. Such a value means the default here.
+      // Other commands read ZKD_WAIT as a boolean. Here such a value selects the default.
       parse: (input) => parseDurationMs(parseBoolean(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
       summary: 'Longest time to wait for the leader to resign.',
     }),
@@ -66,8 +66,8 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
         });
       const owners = await readOwners(lookup, [declarationOf(leader)]);
       const own = withOwner(owners.of);
-      // The node contains the request if the leader was asked before. A lock holder of zkd also has a declaration, but
-      // does not react to requests.
+      // If the leader was asked before, the request has replaced its declaration. A zkd that holds a lock also has a
+      // declaration, but ignores such requests.
       if (recipe !== 'curator-latch' || (!declarationOf(leader) && leader.data !== REVOKE_REQUEST)) {
         throw new ZkdError(
           'refused',
@@ -85,7 +85,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
           try {
             return (await inspectElection(session, path)).state.leader;
           } catch (error) {
-            // The last candidate has gone, and perhaps the path with it.
+            // The last candidate has left, and the servers may have removed the path.
             if (hasReason(error, 'no-node', 'no-contenders')) return null;
             throw error;
           }

@@ -14,7 +14,7 @@ interface BreakResult {
   readonly holders: readonly Contender[];
   /** The minimum hold that was removed; absent if there was none. */
   readonly minimumHold?: MinimumHold;
-  /** If true, the other fields say what would be removed. */
+  /** Whether this was a dry run. The other fields then describe what would be removed. */
   readonly dryRun: boolean;
 }
 

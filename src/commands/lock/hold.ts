@@ -59,7 +59,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const over = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
     const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...over]);
     signal.throwIfAborted();
-    // The process of `--pid` has ended, so the lock is no longer needed.
+    // The process given with `--pid` has exited, so the lock is no longer needed.
     if (grant === null) return {};
     const { session, acquired, rules, readTicks } = grant;
     const holding = await keepLock(session, acquired.node, rules, {

@@ -40,7 +40,7 @@ function modeOf({ sequential, ephemeral, container, ttl }: Kind): CreateMode {
   return sequential ? 'persistent-sequential' : 'persistent';
 }
 
-/** Servers support such nodes only if that is enabled in their configuration. */
+/** Explains the error of servers that are not configured for TTL nodes. Returns other errors unchanged. */
 function withoutTtl(error: unknown): unknown {
   if (!(error instanceof ZkdError) || !hasReason(error, 'unsupported')) return error;
   return new ZkdError(

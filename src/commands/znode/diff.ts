@@ -20,8 +20,8 @@ interface DiffResult {
 type Side = { readonly path: string } | { readonly file: string };
 
 /**
- * A word with a leading slash is a znode path, and any other word a file. `file:` marks a file whose path begins with a
- * slash.
+ * Parses an argument as a znode path if it starts with a slash, and otherwise as a file. The prefix `file:` marks a
+ * file whose path starts with a slash.
  */
 function sideOf(word: string): Side {
   if (word.startsWith('file:')) return { file: word.slice('file:'.length) };
@@ -92,7 +92,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
   }
 }
 
-/** If there is no such znode but a file with this path, suggests the prefix `file:`. */
+/** Adds a suggestion to use the prefix `file:` if the missing znode has the path of an existing file. */
 async function orFile(error: unknown, words: readonly string[], ephemerals: boolean): Promise<unknown> {
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
   const { code, message, cause, details } = error;

@@ -11,7 +11,7 @@ import { editNode, type EditResult } from '../../znodes/index.js';
 
 interface Edited extends Omit<EditResult, 'unsaved'> {
   readonly dryRun: boolean;
-  /** Only in a dry run with a change: the file that keeps the new data. */
+  /** The file with the new data. Present only in a dry run in which the data was changed. */
   readonly file?: string;
 }
 

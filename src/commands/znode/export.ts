@@ -43,7 +43,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
 
   #hasFile = false;
 
-  /** The file "-" is stdout, so nothing is changed. */
+  /** Whether the export goes to a file. An export to stdout changes nothing. */
   protected override get isChanging(): boolean {
     return this.#hasFile;
   }
@@ -109,7 +109,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       apply: async () => {
         const result = await replaceFile(file, replacement, (write) =>
           exportTo(write).catch((error: unknown) => {
-            // What could be read is kept.
+            // After a partial failure, the file keeps the znodes that could be read.
             if (hasCode(error, 'partial')) return error as ZkdError;
             throw error;
           }),

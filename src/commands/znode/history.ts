@@ -79,7 +79,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     return {};
   }
 
-  /** Returns false if the reader of the output has gone. */
+  /** Prints the changes and a summary. Returns false if stdout was closed before the end. */
   async #list(
     history: History,
     source: DataSource,
@@ -112,7 +112,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     if (next) this.suggestNext(next);
   }
 
-  /** Plain lines, because a display that is redrawn would mix with the result. */
+  /** Returns a callback that prints progress as plain lines, because a redrawn display would mix with the result. */
   #onProgress(): (note: string) => void {
     let shownAt = performance.now();
     return (note) => {

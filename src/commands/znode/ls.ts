@@ -9,9 +9,9 @@ import { listChildren, listTree, type ListedNode, type TreeNode } from '../../zn
 interface LsResult {
   readonly path: string;
   readonly children: readonly string[];
-  /** Only with `--long` or `--output wide`. */
+  /** The children with their stats. Present only with `--long` or `--output wide`. */
   readonly nodes?: readonly ListedNode[];
-  /** Nodes that could not be read completely, if there are any. Only with these flags and with `--recursive`. */
+  /** The nodes that could not be read completely. Present only with `--long`, `--output wide` or `--recursive`. */
   readonly denied?: readonly string[];
 }
 
@@ -69,8 +69,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   }
 
   /**
-   * Plain names are written as they arrive, so that the memory does not grow with the tree. A table or a JSON document
-   * needs all nodes first.
+   * Collects the nodes of a tree for a table or a JSON document. With `isStreamed`, it prints their names as they
+   * arrive instead, so that memory use does not grow with the tree.
    */
   async #tree(tree: AsyncIterable<TreeNode>, isStreamed: boolean): Promise<Listing> {
     const nodes: ListedNode[] = [];

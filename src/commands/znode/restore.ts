@@ -16,7 +16,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import type { Difference, RevertPlan } from '../../znodes/index.js';
 
 interface Restored extends WriteTreeCommandResult {
-  /** The last change of the state that is restored. */
+  /** The zxid of the last transaction in the restored state. */
   readonly zxid: string;
   readonly different: AsyncIterable<Difference>;
 }
@@ -107,7 +107,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
     if (lowCounters > 0)
       this.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounters)}`);
-    // A dry run names the counters afterwards.
+    // A dry run lists the counters after the plan instead.
     if (plan.hasCounterGaps && !this.isDryRun)
       this.printInfo('To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
     const count = changeCount + parents.length + lowCounters;

@@ -14,7 +14,7 @@ interface RmResult {
   readonly path: string;
   /** Number of removed nodes. */
   readonly removed: number;
-  /** How many of the counted nodes are ephemeral. Only with `--recursive`. */
+  /** How many of the counted nodes are ephemeral. Present only with `--recursive`. */
   readonly ephemerals?: number;
   readonly dryRun: boolean;
 }

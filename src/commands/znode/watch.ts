@@ -63,12 +63,12 @@ The first command that fails ends the watch with its exit code. If the exit code
     return {};
   }
 
-  /** Returns false if the reader has gone. */
+  /** Prints the event. Returns false if stdout was closed. */
   #tell(event: ZnodeEvent): Promise<boolean> {
     return this.writePart(eventDocument(event), () => renderEvent(event, this.style.stdout));
   }
 
-  /** Returns false if the command failed. */
+  /** Runs the user's command for the event. Returns false if the command failed. */
   async #act(event: ZnodeEvent, command: readonly [string, ...string[]], signal: AbortSignal): Promise<boolean> {
     const env = { ...this.context.env, ZKD_EVENT: event.type, ZKD_PATH: event.path };
     const { exitCode, startError } = await runChild({ command, input: stateBytes(event), env, signal });

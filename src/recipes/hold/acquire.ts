@@ -1,10 +1,10 @@
 /**
- * Queues for a lock or for leadership with the formats of Curator's recipes (see `contender-kind.ts`).
+ * Queues for a lock or for leadership in the formats of Curator's recipes (see `contender-kind.ts`).
  *
- * Guarantees: the order is fair, by sequence number. A release wakes one waiter, not all. Locks are not re-entrant. A
- * contender's node is ephemeral: it disappears with its session, at the latest when that expires. A lock holder has to
- * stop before that: see `holding.ts`. The servers do not order contenders of different recipes in one path, so
- * `acquire` checks for other recipes before and after queueing.
+ * Locks are granted in the order of the sequence numbers, and are not re-entrant. A release wakes only one waiter. A
+ * contender's node is ephemeral, so it disappears at the latest when its session expires. A lock holder has to stop
+ * before that: see `holding.ts`. Contenders of different recipes in one path do not exclude each other, so `acquire`
+ * checks for other recipes before and after it joins the queue.
  */
 import { performance } from 'node:perf_hooks';
 import { hasReason } from '../../errors.js';
@@ -23,7 +23,7 @@ import { removed } from './holding.js';
 import { Queueing, type Wait } from './queueing.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
-/** From this number on, the counter may overflow while a contender waits. */
+/** Above this sequence number, the counter may overflow while a contender waits. */
 const HIGH_SEQUENCE = LAST_SEQUENCE / 2;
 
 export interface AcquireRequest {
@@ -31,7 +31,7 @@ export interface AcquireRequest {
   readonly contender: ContenderKind;
   /** Data of the contender's node. */
   readonly data: Uint8Array;
-  /** How long to wait for the lock; 0: do not wait; null: no limit. */
+  /** How long to wait for the lock. Zero means not at all, and null means without a limit. */
   readonly waitMs: number | null;
   readonly signal: AbortSignal;
   /** Called when the contender has to wait, and again whenever its position changes. */
@@ -49,11 +49,11 @@ export interface Acquired {
 }
 
 /**
- * Resolves with the lock. Creates missing parent nodes as container nodes, which the servers delete once they are
- * empty. Rejects, and removes the contender's node, with
+ * Waits for the lock and returns it. Creates missing parents as container nodes, which the servers delete once they
+ * are empty. On failure it removes the contender's node, and rejects with
  * - `conflict` if contenders of another recipe use the path, or if the contender's sequence number is ambiguous,
  * - `timeout` after `waitMs`, or `zookeeper-unavailable` if the connection is lost at that time,
- * - `lost` if another client deletes the node of a waiting contender; a latch queues again at the end instead,
+ * - `lost` if another client deletes the node of a waiting contender; a latch rejoins the queue at the end instead,
  * - the signal's reason if it aborts, and the session's error if the session ends.
  */
 export async function acquire(session: ZooKeeperSession, request: AcquireRequest): Promise<Acquired> {
@@ -109,9 +109,10 @@ interface AwaitGrant {
 
 async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWait }: AwaitGrant): Promise<void> {
   const path = parentPath(node) ?? '/';
-  // Newer contenders queue behind this one, with three exceptions. A writer that also reads keeps its position as a
-  // reader. A latch has to check that its own node still exists, because it can queue again. Other clients put a
-  // contender with a negative number first.
+  // When the last blocker has left, the lock is normally granted without another listing, because newer contenders
+  // queue behind this one. There are three exceptions. A writer that also reads keeps its position as a reader. A latch
+  // has to check that its own node still exists, because it can rejoin the queue. After an overflow, other clients put
+  // a contender with a negative number first.
   const mustListAgain =
     kind === 'write' || kind === 'latch' || Number(sequenceOf(kind, nodeName(node))) > HIGH_SEQUENCE;
   let children = names;
@@ -130,16 +131,17 @@ async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWai
 }
 
 /**
- * Contenders take leases one at a time: the first in the queue `locks` waits until a lease is free. That queue only
- * makes the order fair. The limit holds without it, because a lease is granted only if fewer than `permits` older ones
- * exist. So a contender whose time is over in the queue still takes a lease if one is free.
+ * Waits for a lease of a semaphore, and returns its node. Contenders take leases one at a time: the first in the queue
+ * `locks` waits until a lease is free. That queue only makes the order fair. The limit is enforced without it, because
+ * a lease is granted only if fewer than `permits` older ones exist. So a contender that times out in the queue still
+ * takes a lease if one is free.
  */
 async function joinLeaseQueue(queueing: Queueing, request: AcquireRequest, permits: number): Promise<string> {
   const { path, contender, data, onWait } = request;
   const leases = joinPath(path, 'leases');
   const queued = await awaitTurn(queueing, request, leases);
   const node = await queueing.enter(leases, prefixFor('lease'), data);
-  // Checked only now, because other contenders recognize this one by its lease.
+  // The second check has to follow the lease, because other contenders recognize this one only by its lease.
   await refuseOthers(queueing, path, contender);
   for (;;) {
     const { children, watch } = await queueing.insist(() => queueing.session.watchChildren(leases));
@@ -155,7 +157,7 @@ async function joinLeaseQueue(queueing: Queueing, request: AcquireRequest, permi
   return node;
 }
 
-/** Queues in `locks` of a semaphore until the contender is first or its time is over. Returns its node there. */
+/** Waits in the queue `locks` of a semaphore until the contender is first or times out. Returns its node there. */
 async function awaitTurn(
   queueing: Queueing,
   { path, data, waitMs, onWait }: AcquireRequest,

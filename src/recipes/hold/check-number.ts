@@ -31,7 +31,7 @@ export async function checkNumber(queueing: Queueing, node: string, check: Numbe
   if (tie !== undefined) throw sameNumber(path, tie);
 }
 
-/** Returns the znodes to remove so that the contender can queue again; none if other znodes would have to go, too. */
+/** Returns the znodes whose removal resets the sequence counter, or none if that would delete unrelated znodes. */
 async function planReset(queueing: Queueing, path: string, { names, nextParent }: NumberCheck): Promise<string[]> {
   const hasOtherChildren = names.some((name) => name !== MINIMUM_HOLD_NODE && readName(name) === undefined);
   if (path === '/' || hasOtherChildren) return [];
@@ -41,7 +41,7 @@ async function planReset(queueing: Queueing, path: string, { names, nextParent }
   return stat !== null && hasExhaustedCounter(stat) ? [...removals, nextParent] : removals;
 }
 
-/** Before the last number, this happens only if a client has chosen the number itself, as in a copy of a lock. */
+/** Returns the error for a duplicate sequence number, which a client has chosen itself, as in a copy of a lock. */
 function sameNumber(path: string, other: string): ZkdError {
   return new ZkdError(
     'conflict',

@@ -10,15 +10,15 @@ import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild } from '../../runtime/process/run-child.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 
-/** To read all processes takes longer than many a command runs. After a short one, only the newest are read. */
+/** After a command that ran shorter than this, only newer processes are listed, because a full listing is slow. */
 const SHORT_MS = 2000;
 
 export interface CommandRequest {
   readonly command: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
-  /** False if the command reads from this process's terminal. */
+  /** Whether the command gets its own process group. It does not if it reads from this process's terminal. */
   readonly hasOwnGroup: boolean;
-  /** The processes that are ended together. Default: a new tree for this command. */
+  /** The processes that are stopped together. By default, the command gets a new tree. */
   readonly tree?: ProcessTree;
 }
 

@@ -1,4 +1,4 @@
-/** Runs a container while a lock is held, which gives containers failover between engines. */
+/** Runs a container while a lock is held, so that containers can fail over between engines. */
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
@@ -15,14 +15,14 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
-/** How long to wait for the engine before looking for the container's processes on this machine. */
+/** How long to wait for the engine to kill a container or to remove the record of a term. */
 const PATIENCE_MS = 500;
 const BETWEEN_LOOKS_MS = 500;
-/** Enough time to send a request to the engine. */
+/** The time that is enough to send a request to the engine. */
 const REQUEST_MS = 50;
-/** An engine that takes longer to answer counts as ended. */
+/** An engine that takes longer than this to respond is considered down. */
 const ENGINE_MS = 10_000;
-/** Docker reports the same for containers that ended while it did not run. */
+/** The exit code to report if the real one is unknown. Docker uses it for containers that exited while it was down. */
 const UNKNOWN_EXIT_CODE = 255;
 
 interface StopWaitOptions extends Pick<ContainerRequest, 'warn'> {
@@ -35,14 +35,14 @@ export interface ContainerRequest {
   readonly container: ContainerDetails;
   /** How the watchdog connects to the engine. */
   readonly engineOptions: (WatchedTarget & { readonly kind: 'container' })['engine'];
-  /** The processes that were started under the same lock and are ended with the container. */
+  /** The processes that were started under the same lock. They are killed with the container. */
   readonly tree: ProcessTree;
   readonly warn: (text: string) => void;
 }
 
 /**
- * Rejects with `not-found` if the container does not exist, with `refused` if the engine would restart it on its own,
- * and with `conflict` if it runs although this candidate does not lead.
+ * Returns the container that the leader is to run. Rejects with `not-found` if it does not exist, and with `refused` if
+ * the engine would restart it on its own.
  */
 export async function checkLedContainer(engine: Engine, name: string): Promise<ContainerDetails> {
   const container = await engine.findContainer(name);
@@ -65,8 +65,8 @@ export async function checkLedContainer(engine: Engine, name: string): Promise<C
 }
 
 /**
- * Rejects with `conflict` if the container still runs after `patienceMs`. Until then the watchdog of another process
- * may be about to stop it, or the session of a killed zkd may expire.
+ * Waits until the container is not running: the watchdog of another process may be about to stop it, or the session of
+ * a killed zkd may expire. Rejects with `conflict` after `timeoutMs`.
  */
 export async function awaitNotRunning(
   election: Election,
@@ -85,7 +85,7 @@ export async function awaitNotRunning(
   });
 }
 
-/** Rejects if one of them cannot be ended. */
+/** Kills the containers that earlier leaders have left running. Rejects if one of them cannot be killed. */
 async function endAbandoned(election: Election, warn: ContainerRequest['warn']): Promise<void> {
   const { engine, path } = election;
   // An engine may deny access to volumes. zkd warns about that later, when it cannot record this term.
@@ -127,13 +127,13 @@ export function containerWork(request: ContainerRequest): GuardedWork {
     },
     async start() {
       const over = new AbortController();
-      // Subscribes before the start: a container with --rm is gone when its exit code could be requested.
+      // Subscribe before the start, because a container with --rm is removed before its exit code can be queried.
       const events = engine.events({ labels: {}, signal: over.signal });
       try {
         await engine.startContainer(container.id);
       } catch (error) {
         over.abort();
-        // The container may have started even though the answer was lost.
+        // The container may have started even though the response was lost.
         await endContainer(engine, container.id);
         if (!hasCode(error, 'engine-unavailable')) throw error;
         return neverStarted(messageOf(error));
@@ -143,7 +143,7 @@ export function containerWork(request: ContainerRequest): GuardedWork {
   };
 }
 
-/** This term is over. The next one starts only when the engine is available again. */
+/** Returns work that has already failed, which ends this term. The next term waits until the engine is available. */
 const neverStarted = (startError: string): StartedWork => ({
   pid: undefined,
   end: Promise.resolve({ exitCode: 126, startError }),
@@ -153,7 +153,10 @@ const neverStarted = (startError: string): StartedWork => ({
   leavesProcesses: () => false,
 });
 
-/** `reported`: the exit code from the engine's events, or undefined if their stream ends before the container. */
+/**
+ * Returns the handle of a running container. `reported` resolves with the exit code from the engine's events, or with
+ * undefined if the event stream ends first.
+ */
 function startedContainer(
   { engine, container, tree }: ContainerRequest,
   reported: Promise<number | undefined>,
@@ -200,8 +203,8 @@ async function readExitCode(
 }
 
 /**
- * Resolves when the container's processes have ended: with the exit code as soon as the engine has recorded it, or with
- * undefined if the engine has ended too.
+ * Waits until the container's processes on this machine have exited. Returns the exit code as soon as the engine has
+ * recorded it, or undefined if the engine is down.
  */
 async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Promise<number | undefined> {
   while (!signal.aborted) {
@@ -216,19 +219,16 @@ async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Pr
   return undefined;
 }
 
-/** Kills a led container and the processes that were started under the same lock. */
+/** Kills the leader's container and the processes that were started under the same lock. */
 export async function endLed(engine: Engine, id: string, tree: ProcessTree): Promise<void> {
   const ending = endContainer(engine, id);
-  // Listing processes blocks this thread, which must send the request to the engine first.
+  // Listing processes blocks this thread, so the request to the engine has to be sent first.
   await waitAtMost(REQUEST_MS, ending);
   tree.kill();
   await ending;
 }
 
-/**
- * Kills a container through its engine. If the engine does not answer in time, kills the container's processes on this
- * machine.
- */
+/** Kills a container through its engine. If the engine does not respond in time, kills its processes directly. */
 async function endContainer(engine: Engine, id: string): Promise<void> {
   const kill = engine.killContainer(id, 'KILL').catch(ignoreError('zkd also kills the processes of a local container'));
   await waitAtMost(PATIENCE_MS, kill);

@@ -1,7 +1,7 @@
 /**
- * The node formats zkd queues with. They are those of Curator's recipes, so that Curator's programs and zkd exclude
- * each other. The nodes are ephemeral and sequential. Their names begin with `_c_<uuid>-` (Curator's protection: it
- * finds the node again if the reply to the create is lost) and end with the server's sequence number. Formats:
+ * The node formats with which zkd joins a queue. They are those of Curator's recipes, so that zkd and programs that use
+ * Curator exclude each other. The nodes are ephemeral and sequential. Their names start with `_c_<uuid>-`, which lets a
+ * client find its node if the response to the create is lost, and end with the server's sequence number. Sources:
  * `StandardLockInternalsDriver`, `InterProcessReadWriteLock`, `InterProcessSemaphoreV2` and `LeaderLatch` of Curator 5.
  * Pure.
  */
@@ -44,10 +44,10 @@ const RULES: Readonly<Record<QueueKind, QueueRule>> = {
 
 const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
 
-/** The beginning of a new contender's name, unique to it. */
+/** Returns a unique prefix for the name of a new contender. */
 export const prefixFor = (kind: QueueKind): string => `_c_${randomUUID()}-${RULES[kind].marker}`;
 
-/** The contenders that block this one, the nearest last: that is the one to watch. Empty if this one holds the lock. */
+/** Returns the contenders that block `own`, or none if it holds the lock. The last one is the one to watch. */
 export function blockersOf(kind: QueueKind, own: string, names: readonly string[]): string[] {
   const ownNumber = sequenceOf(kind, own);
   const blockers: { name: string; number: string }[] = [];
@@ -61,7 +61,7 @@ export function blockersOf(kind: QueueKind, own: string, names: readonly string[
   return blockers.sort((a, b) => compare(a.number, b.number)).map(({ name }) => name);
 }
 
-/** The sequence number of a contender of this kind. */
+/** Returns the sequence number in the name of a contender of this kind. */
 export const sequenceOf = (kind: QueueKind, name: string): string => numberOf(name, RULES[kind].marker) ?? '';
 
 /** Finds a contender that excludes this one and has the same number, so that neither is ahead of the other. */
@@ -70,7 +70,7 @@ export function findTie(kind: QueueKind, own: string, names: readonly string[]):
   return names.find((name) => name !== own && RULES[kind].blockers.some((marker) => numberOf(name, marker) === number));
 }
 
-/** The contender that has queued longest and therefore holds the lock; undefined if there is none. */
+/** Returns the oldest contender, which holds the lock, or undefined if there is none. */
 export function firstOf(kind: QueueKind, names: readonly string[]): string | undefined {
   const markers = kind === 'read' ? RULES.write.blockers : RULES[kind].blockers;
   const numbered = names.flatMap((name) => {
@@ -80,13 +80,13 @@ export function firstOf(kind: QueueKind, names: readonly string[]): string | und
   return numbered.sort((a, b) => compare(a.number, b.number))[0]?.name;
 }
 
-/** The sequence number after the last marker in the name, as text, because Curator sorts it as text. */
+/** Returns the sequence number after the last marker in the name. It is a string, because Curator sorts it as text. */
 function numberOf(name: string, marker: string): string | undefined {
   const at = name.lastIndexOf(marker);
   const number = name.slice(at + marker.length);
   return at !== -1 && NUMBER.test(number) ? number : undefined;
 }
 
-/** Those children of `leases` that are leases. */
+/** Returns the names that belong to leases of a semaphore. */
 export const leasesOf = (names: readonly string[]): string[] =>
   names.filter((name) => numberOf(name, LEASE) !== undefined);

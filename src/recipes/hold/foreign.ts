@@ -1,8 +1,8 @@
-/** Finds contenders in a path that the contenders of a given recipe ignore. Pure. */
+/** Finds the contenders in a path that a given recipe would ignore, because they use another recipe. Pure. */
 import type { Recipe } from '../inspect/contender.js';
 import { groupNames, type ContenderName, type Family } from '../inspect/layouts.js';
 
-/** The recipes that zkd itself queues with. */
+/** The recipes that zkd itself uses to take locks. */
 export type OwnRecipe = 'curator-mutex' | 'curator-read-write' | 'curator-semaphore' | 'curator-latch';
 
 const FAMILY_OF: Readonly<Record<OwnRecipe, Family>> = {
@@ -12,7 +12,7 @@ const FAMILY_OF: Readonly<Record<OwnRecipe, Family>> = {
   'curator-latch': 'curator-latch',
 };
 
-/** The usual names of recipes that zkd recognizes by node names only. */
+/** The recipe to report for each family if only the names of the nodes are known. */
 const NAME_OF: Readonly<Record<Family, Recipe>> = {
   'curator-lock': 'curator-mutex',
   'curator-read-write': 'curator-read-write',
@@ -30,7 +30,7 @@ const NAME_OF: Readonly<Record<Family, Recipe>> = {
   'ruby-lock': 'ruby-zk-lock',
 };
 
-/** The children of a path that belong to another family than the wanted recipe, grouped by recipe. */
+/** Returns the children of a path that belong to another family than zkd's own recipe, grouped by recipe. */
 export function foreignContenders(
   wanted: OwnRecipe,
   names: readonly string[],

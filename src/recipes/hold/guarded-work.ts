@@ -7,13 +7,13 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 
 export interface GuardedWork {
-  /** What the watchdog ends if zkd cannot. */
+  /** The process or container that the watchdog stops if zkd cannot. */
   readonly target: WatchedTarget;
-  /** The processes on this machine that are ended if the lock is lost. */
+  /** The processes on this machine that are stopped if the lock is lost. */
   readonly tree: ProcessTree;
-  /** Called when the lock is certain, before the start. */
+  /** Prepares the start of the work. It is called after the lock has been confirmed. */
   prepare?(session: ZooKeeperSession, acquired: Acquired): Promise<void>;
-  /** Undoes that, also if the work was not started. Never rejects. */
+  /** Undoes `prepare`, even if the work was not started. It never rejects. */
   cleanUp?(): Promise<void>;
   /**
    * Starts the work with environment variables that describe the lock. If the work cannot be started, `end` reports it,
@@ -23,18 +23,18 @@ export interface GuardedWork {
 }
 
 export interface StartedWork {
-  /** Process id of a command that was started. */
+  /** The process id of the command. It is undefined for a container, and if the command could not be started. */
   readonly pid: number | undefined;
   /** Resolves when the work has ended. */
   readonly end: Promise<ChildExit>;
   /**
-   * Sends a signal to the work. `isPassedOn`: this process received the signal, and the work may have received it too.
-   * Returns false if this process has no permission to signal the work.
+   * Sends a signal to the work, and returns false if this process has no permission to do so. `isPassedOn` means that
+   * this process received the signal, so the work may have received it, too.
    */
   signal(name: NodeJS.Signals, options?: { readonly isPassedOn: boolean }): boolean;
   /** Kills the work and all processes it started, except those that {@link foreign} returns. */
   kill(): Promise<void>;
-  /** Processes of the work that run as another user, so that this process cannot end them. */
+  /** Returns the processes of the work that run as another user, which this process cannot stop. */
   foreign(): readonly OtherUserProcess[];
   /** Whether processes started by the work are still running after its end. */
   leavesProcesses(): boolean;

@@ -1,14 +1,15 @@
 /**
  * Computes how long a lock holder may assume that it still holds the lock. Pure.
  *
- * Only an answered quorum write proves that a session is alive. The state of the connection, reads and pings do not: if
- * a follower is cut off from its leader, they keep working for seconds after the leader has expired the session.
+ * Only the response to a quorum write proves that a session is alive. Such a write is called a proof. The state of the
+ * connection, reads and pings prove nothing: on a follower that is partitioned from its leader, they keep working for
+ * seconds after the leader has expired the session.
  *
- * The leader measures the session timeout from the last message that has reached it, which is at the earliest the time
- * when the last answered proof was sent. It expires sessions in ticks, and a proof may be as old as the interval
- * between two proofs. So the usable time is the timeout less half a tick, less that interval, and less half a second as
- * a reserve. An observer may report to a follower (`observerMasterPort`), which reports to the leader: that costs
- * another half a tick.
+ * The leader measures the session timeout from the last message that it has received, which was no earlier than the
+ * time when the last successful proof was sent. It expires sessions in ticks, and a proof may be as old as the interval
+ * between two proofs. So the usable time is the timeout minus half a tick, that interval, and a safety margin of half a
+ * second. An observer may report to a follower (`observerMasterPort`), which reports to the leader: that costs another
+ * half a tick.
  */
 import { ZkdError } from '../../errors.js';
 import type { DeadlineRules } from '../../runtime/watchdog/deadline.js';
@@ -20,7 +21,7 @@ import type { ServerTicks } from '../../zookeeper/index.js';
 export interface SessionTerms extends ServerTicks {
   /** The session timeout that the servers granted. */
   readonly sessionMs: number;
-  /** When the connection with these terms was requested. */
+  /** When the client requested the connection to which these values apply. */
   readonly connectedAt: Timestamp;
 }
 
@@ -32,14 +33,14 @@ export interface HoldRules extends DeadlineRules, SessionTerms {
    * server's reports plus the interval between two heartbeats.
    */
   readonly renewMs: number;
-  /** The age of the last proof at which to warn. It is always reached before the grace period begins. */
+  /** The age of the last proof at which zkd warns. It is always reached before the grace period starts. */
   readonly suspendAfterMs: number;
 }
 
 const RESERVE_MS = 500;
 const LONGEST_PAUSE_MS = 1000;
 const DEFAULT_GRACE_MS = 5000;
-/** Time for an answer to arrive. */
+/** The time that is allowed for a response to arrive. */
 const SLACK_MS = 200;
 
 /**
@@ -52,10 +53,13 @@ function longerSession(graceMs: number, tickMs: number | null): string[] {
   return isAboveServerLimit ? [] : [`--session-timeout ${seconds}s`];
 }
 
-/** Interval between heartbeats of a session that holds a lock or may get one at any moment. */
+/** Returns the interval between the heartbeats of a session that holds a lock or is about to get one. */
 export const pauseMs = (sessionMs: number): number => Math.min(sessionMs / 6, LONGEST_PAUSE_MS);
 
-/** `mostMs`: the longest grace period that leaves time to prove the session; negative if there is none. */
+/**
+ * Computes the intervals and limits of a session. `maxGraceMs` is the longest grace period that leaves time for the
+ * proofs. It is negative if the session is too short for any grace period.
+ */
 function timesOf({ sessionMs, tickMs, hasObservers }: SessionTerms) {
   const proveEveryMs = pauseMs(sessionMs);
   // If the tick is unknown, assume half the session timeout: a session lasts at least two ticks.
@@ -76,8 +80,8 @@ function rulesOf(terms: SessionTerms, wantedGraceMs: number): HoldRules {
 }
 
 /**
- * Throws `usage` if the grace period is longer than a third of the session timeout, or leaves no time to prove the
- * session.
+ * Returns the timing rules for a lock holder. Throws `usage` if the grace period is longer than a third of the session
+ * timeout, or leaves no time for the proofs.
  */
 export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly graceMs: number | undefined }): HoldRules {
   const { sessionMs, tickMs } = terms;
@@ -102,15 +106,15 @@ export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly grace
   return rulesOf(terms, graceMs ?? DEFAULT_GRACE_MS);
 }
 
-/** The last proof of the session, and the rules that say how long it is valid. */
+/** The time of the last successful proof of the session, and the rules for how long it is valid. */
 export interface Belief {
   readonly rules: HoldRules;
   readonly proof: Timestamp;
 }
 
 /**
- * Applies the terms of a new connection. The servers restart the session timeout when the connection is requested, but
- * that request is no proof. So unless the session has been proven since, its deadline does not move further away.
+ * Applies the session timeout and tick of a new connection. The servers restart the timeout when the connection is
+ * requested, but that request is not a proof. So the deadline is not extended unless a proof has succeeded since then.
  */
 export function renegotiated({ rules, proof }: Belief, terms: Partial<SessionTerms>): Belief {
   const renewed = rulesOf({ ...rules, ...terms }, rules.graceMs);

@@ -1,4 +1,4 @@
-/** What a process needs to take locks and to work under them. */
+/** The services that a command provides to the code that takes locks and runs work under them. */
 import type { OpenSessions } from '../../connection/index.js';
 import { type ConnectedSession } from '../../connection/index.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
@@ -8,17 +8,17 @@ import type { HoldRules } from './hold-rules.js';
 
 export interface HolderContext {
   readonly env: NodeJS.ProcessEnv;
-  /** Opens a session, as one of `sessions`. Closing them releases the locks. */
+  /** Opens a session and adds it to `sessions`. Closing the sessions releases their locks. */
   connect(): Promise<ConnectedSession>;
   readonly sessions: OpenSessions;
-  /** Aborts when the holder is asked to end. After `handOverSignals` it returns a new signal. */
+  /** Returns a signal that aborts when the process is asked to exit. After `handOverSignals`, it returns a new one. */
   interruption(): AbortSignal;
-  /** Called before work starts that takes the signals of the process itself. */
+  /** Stops handling process signals, so that they can be forwarded to the work. */
   handOverSignals(): void;
-  /** One for each lock. Its pipe buffers messages until it is ready, so nothing has to wait for its start. */
+  /** Starts the watchdog for one lock. Its pipe buffers messages, so callers need not wait until it is ready. */
   startWatchdog(): Promise<Watchdog>;
   closeWatchdogs(): void;
-  /** What is known of the lock so far, and whether work has started: for the report of a failure. */
+  /** The data for the report of a failure: what is known about the lock so far, and whether the work has started. */
   readonly report: { failureFields: object; isStarted: boolean };
   info(text: string): void;
   warn(text: string): void;

@@ -1,9 +1,9 @@
 /**
- * Keeps a lock: proves the session periodically, and detects when the lock is lost.
+ * Keeps a lock: periodically sends a proof that the session is alive (see `hold-rules.ts`), and detects a lost lock.
  *
- * Guarantees: `lost` resolves before another contender can get the lock, as long as this process runs. If this process
- * is stopped, a watchdog ends the work it has started. The lock holder must start nothing new after `suspended`, and
- * must stop at once after `lost`.
+ * As long as this process runs, `lost` resolves before another contender can get the lock. If this process is stopped,
+ * a watchdog stops the work that it has started. The lock holder must start nothing new after `onSuspend`, and must
+ * stop at once after `lost`.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
@@ -18,33 +18,31 @@ export interface HoldingEvents {
   /** Called once each time the proofs of the session fall behind schedule. */
   readonly onSuspend?: () => void;
   /**
-   * Called for each answered proof, with the time it was sent, and whenever a new connection changes how long a proof
-   * is valid.
+   * Called for each successful proof, with the time when it was sent, and whenever a new connection changes how long a
+   * proof is valid.
    */
   readonly onProof?: (proof: Timestamp, rules: HoldRules) => void;
-  /** Called after each new connection, because the servers' tick may have been reconfigured. */
+  /** Reads the servers' tick time. It is called after each new connection, because the tick may have changed. */
   readonly readTicks?: () => Promise<ServerTicks>;
 }
 
 export interface Holding extends Belief {
-  /** Creation zxid of the contender's node. It only grows during the lifetime of an ensemble. */
+  /** The creation zxid of the contender's node. It increases from holder to holder during an ensemble's lifetime. */
   readonly czxid: string;
   readonly lost: Promise<LossReason>;
   /** Resolves when another client asks the holder to release the lock. */
   readonly revoked: Promise<void>;
-  /**
-   * Whether the lock is still held. Once this is false, the lock is lost for good, even if a proof is answered later.
-   */
+  /** Whether the lock is still held. Once this is false, the lock stays lost, even if a proof succeeds later. */
   isProven(): boolean;
-  /** Stops proving the session. */
+  /** Stops sending proofs. */
   stop(): void;
 }
 
 const MOST_FIRST_PROOFS = 10;
 
 /**
- * Resolves once the session is proven for the first time and the contender's node has been read. Rejects with `lost` if
- * the node has been deleted.
+ * Starts to keep a granted lock. Resolves when the first proof has succeeded and the contender's node has been read.
+ * Rejects with `lost` if the node has been deleted.
  */
 export async function keepLock(
   session: ZooKeeperSession,
@@ -60,14 +58,14 @@ export async function keepLock(
     if (seen.node === null) throw removed(node);
     const holder = new Holder(session, node, events, { proof, rules, czxid: seen.node.stat.czxid });
     holder.begin(seen);
-    // If the connection was lost meanwhile, the proof may be too old. Nothing has been started yet, so the session is
-    // proven again. If answers always take that long, the holder reports the lock as lost.
+    // If the connection was lost meanwhile, the proof may be too old. No work has started yet, so it is safe to send
+    // another one. If the responses always take that long, the lock is reported as lost.
     if (attempt === MOST_FIRST_PROOFS) return holder;
     if (holder.isProven() || elapsedMs(proof, currentTimestamp()) < rules.proveEveryMs) return holder;
   }
 }
 
-/** The error for a contender whose node was deleted while its session is alive. */
+/** Returns the error for a contender whose node was deleted while its session is alive. */
 export function removed(node: string): ZkdError {
   return new ZkdError('lost', `Another client removed "${node}" from the queue`, {
     details: { reason: 'removed', node },
@@ -80,10 +78,10 @@ interface Seen {
 }
 
 /**
- * Proves the session by creating a child below its own ephemeral node, which ZooKeeper does not allow. Only the leader
- * refuses with this error, after a quorum write, and only while the node exists. Other refusals prove nothing: with
- * `enableEagerACLCheck` any server checks access on its own, even one that is cut off. Returns the time when the
- * request was sent. Rejects with `no-node` if the node no longer exists.
+ * Verifies that the session is alive, and returns the time when the request was sent. It tries to create a child of the
+ * contender's ephemeral node, which ZooKeeper does not allow. Only the leader returns that error, after a quorum write,
+ * and only while the node exists. Other errors prove nothing: with `enableEagerACLCheck` each server checks access on
+ * its own, even if it is partitioned. Rejects with `no-node` if the node no longer exists.
  */
 async function prove(session: ZooKeeperSession, node: string): Promise<Timestamp> {
   const sentAt = currentTimestamp();
@@ -157,7 +155,7 @@ class Holder implements Holding {
     ];
   }
 
-  /** Each new connection may have been granted a shorter session timeout. */
+  /** Updates the rules after a reconnect, because the servers may have granted a shorter session timeout. */
   #renegotiate(): void {
     if (this.#isOver) return;
     const { timeoutMs, connectedAt } = this.session;
@@ -193,8 +191,8 @@ class Holder implements Holding {
       const proof = await prove(this.session, this.node);
       this.#renegotiate();
       if (this.#isOver || proof.monotonicMs <= this.proof.monotonicMs) return;
-      // While this process was stopped, the leader received no heartbeats. If its follower is cut off now, the leader
-      // may never receive this one, so the proof does not count yet.
+      // While this process was stopped, the leader received no heartbeats. If the connected follower is partitioned
+      // now, the leader may never receive this heartbeat, so the proof does not count yet.
       if (this.#wokeAt && elapsedMs(this.#wokeAt, proof) < this.rules.renewMs) return;
       this.proof = proof;
       this.#isSuspended = false;
@@ -214,7 +212,7 @@ class Holder implements Holding {
     this.events.onSuspend?.();
   }
 
-  /** Watches the contender's own node: other clients may delete it or write to it. */
+  /** Watches the contender's own node, because other clients may delete it or write a revoke request to it. */
   async #watch(first: Seen): Promise<void> {
     let seen: Seen | undefined = first;
     while (!this.#isOver) {

@@ -1,4 +1,4 @@
-/** Stands for election, and runs a command or a container in each term. */
+/** Takes part in an election, and runs a command or a container in each term as the leader. */
 import { constants } from 'node:os';
 import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
@@ -18,8 +18,8 @@ import { runWithLock } from './run-with-lock.js';
 import { takeLock, type LockRequest } from './take-lock.js';
 
 /**
- * Shortest and longest pause between two terms. After a quick failure the pause gives other candidates a chance and
- * spares the servers.
+ * After a term that was shorter than this, zkd pauses for at least this long. The pause gives other candidates a chance
+ * and reduces the load on the servers.
  */
 const SHORTEST_TERM_MS = 1000;
 const LONGEST_PAUSE_MS = 10_000;
@@ -35,12 +35,13 @@ interface LedContainer {
 export interface LeadRequest extends Omit<LockRequest, 'contender'> {
   readonly led: Command | LedContainer;
   readonly sessionMs: number;
-  /** Ends after the first term. */
+  /** Whether to return after the first term. */
   readonly once: boolean;
   readonly hasOwnGroup: boolean;
   readonly suspendSignal: NodeJS.Signals | undefined;
-  /** Lines for the shell. */
+  /** The shell command to run at the start of each term. */
   readonly onElected: string | undefined;
+  /** The shell command to run after each term. */
   readonly onLost: string | undefined;
 }
 
@@ -49,13 +50,13 @@ interface TermResult {
   readonly end: RunOutcome;
 }
 
-/** Returns the last term. */
+/** Leads for one term after another until zkd has to exit, and returns the result of the last term. */
 export async function runAsLeader(holder: HolderContext, request: LeadRequest): Promise<TermResult> {
   let pauseMs = 0;
   for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
     const { grant, end } = await term(holder, request, isFirst);
-    // Work that may still be running is not started again. What restarts zkd may have permission to end it.
+    // Work that may still be running must not be started again. A supervisor of zkd may have permission to stop it.
     const mayStillRun = end.left.length > 0 || end.uncertainty !== null;
     const isCommand = !('engine' in request.led);
     if (request.once || mayStillRun || isAskedToEnd(end, isCommand)) return { grant, end };
@@ -65,9 +66,9 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
   }
 }
 
-/** Waits for the election, and leads until the work ends. */
+/** Waits until this candidate is elected, and leads until the work ends. */
 async function term(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
-  // Processes started by --on-elected belong to this tree, so that they are ended if the leadership is lost.
+  // Processes started by --on-elected belong to this tree, so that they are killed if the leadership is lost.
   const tree = new ProcessTree();
   const { path, led, hasOwnGroup, suspendSignal, onElected, onLost } = request;
   const workOf = (command: Command): GuardedWork => createCommandWork({ command, env: holder.env, hasOwnGroup, tree });
@@ -85,7 +86,7 @@ async function term(holder: HolderContext, request: LeadRequest, isFirst: boolea
     await letGo(holder, path, messageOf(error), onLost);
     throw error;
   });
-  // This is also needed if the leadership was lost before the work was started.
+  // --on-elected may have started processes even if the leadership was lost before the work started.
   if (end.loss !== null) tree.kill();
   const ended = end.wasRevoked ? 'this candidate was asked to resign' : `${what} exited with code ${end.exitCode}`;
   const why = end.loss === null ? ended : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
@@ -103,7 +104,7 @@ async function letGo(holder: HolderContext, path: string, why: string, line: str
   hook(holder, line, exit);
 }
 
-/** Runs --on-elected. Returns how the term ended if it ended meanwhile, else undefined. */
+/** Runs --on-elected. Returns the outcome of the term if it ended meanwhile, and otherwise undefined. */
 async function announce(
   holder: HolderContext,
   grant: LockGrant,
@@ -137,7 +138,7 @@ async function ledContainer(
   { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
 ): Promise<GuardedWork> {
   const { checkLedContainer, awaitNotRunning, containerWork } = await import('./container-work.js');
-  // Only an engine that has answered before is waited for.
+  // Wait for an unavailable engine only if it responded in an earlier term.
   const policy: OutagePolicy = {
     signal: holder.interruption(),
     isOutage: (error) => !isFirst && hasCode(error, 'engine-unavailable'),
@@ -176,8 +177,8 @@ async function runsInContainer(engine: Engine): Promise<boolean> {
 }
 
 /**
- * Whether a signal has asked the work to end. A command may survive SIGHUP and end days later for another reason, so
- * its exit code decides. A container is stopped by any signal, and work that was never started has received none.
+ * Whether a signal has asked the work to exit. After SIGHUP the exit code decides, because a command may survive that
+ * signal and exit days later for another reason. For a container, and for work that never started, any signal counts.
  */
 function isAskedToEnd({ passedSignal, exitCode, token }: RunOutcome, isCommand: boolean): boolean {
   if (passedSignal !== 'SIGHUP' || !isCommand || token === null) return passedSignal !== null;

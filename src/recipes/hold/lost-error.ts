@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import type { Acquired } from './acquire.js';
 import type { RunOutcome } from './run-holding.js';
 
-/** Why a lock or leadership was lost, for messages. */
+/** The texts that explain why a lock or leadership was lost. */
 export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, string>> = {
   unproven: 'no quorum responded in time',
   expired: 'the session expired',
@@ -21,8 +21,8 @@ function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncer
 }
 
 /**
- * Returns the error for a loss. `topic` selects the command to suggest. `command`: how the command ended, if one was
- * started, and which of its processes could not be ended.
+ * Returns the error for a lost lock or leadership. `topic` selects the command to suggest. If the user's command was
+ * started, `command` describes how it exited, and which of its processes could not be stopped.
  */
 export function lockLostError(
   topic: 'lock' | 'leader',

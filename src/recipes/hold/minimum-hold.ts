@@ -2,10 +2,10 @@
  * Keeps a lock held for a minimum time from the start of the work, even if the work ends sooner, zkd is killed or its
  * machine fails. This prevents hosts whose clocks differ slightly from running the same job one after the other.
  *
- * The minimum hold is a persistent znode beside the contenders of a mutex, and contains the duration. Its time runs
- * from its last modification by the servers' clock, so the hosts' clocks do not matter. Only the lock holder writes it,
- * and the first contender after its expiry removes it. Other clients ignore it: Curator, kazoo and others sort
- * contenders by the number at the end, and this node sorts after all of them.
+ * The minimum hold is a persistent znode next to the contenders of a mutex, and contains the duration. The duration
+ * counts from the znode's last modification by the servers' clock, so the hosts' clocks do not matter. Only the lock
+ * holder writes the znode, and the first contender after its expiry removes it. Other clients ignore it: Curator, kazoo
+ * and others sort contenders by the number at the end, and this node sorts after all of them.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
@@ -21,9 +21,9 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface MinimumHoldWait {
   readonly acquired: Acquired;
-  /** A time of `performance.now()`, not before the contender's node was created. */
+  /** A `performance.now()` time at which the contender's node already existed. */
   readonly queuedAt: number;
-  /** A time of `performance.now()`; null: no limit. */
+  /** The `performance.now()` time at which the wait times out, or null for no limit. */
   readonly waitUntil: number | null;
   readonly signal: AbortSignal;
   /** Called once, if the contender has to wait. */
@@ -31,8 +31,8 @@ export interface MinimumHoldWait {
 }
 
 /**
- * Called by the new lock holder: waits until the previous holder's minimum hold is over, and removes it. Rejects with
- * `timeout` if that takes too long. Releases the lock whenever it rejects.
+ * Waits until the previous holder's minimum hold has expired, and removes it. The caller must hold the lock. Rejects
+ * with `timeout` if that takes too long. Releases the lock whenever it rejects.
  */
 export async function awaitMinimumHold(session: ZooKeeperSession, wait: MinimumHoldWait): Promise<void> {
   try {
@@ -61,15 +61,15 @@ async function outwait(
     const serverNowMs = Date.parse(own.ctime) + now - queuedAt;
     const leftMs = Date.parse(hold.until) - serverNowMs;
     if (leftMs <= 0) {
-      // No other contender holds the lock. So if the node is missing, an earlier delete succeeded and its answer was
+      // No other contender holds the lock. So if the node is missing, an earlier delete succeeded and its response was
       // lost.
       await queueing.insist(() => unlessMissing(session.delete(node, { version: found.stat.version })));
       return;
     }
     if (waitUntil !== null && now >= waitUntil) throw stillHeld(acquired.path, hold);
     if (isFirst) onWait(hold);
-    // Wake up as often as a lock holder sends heartbeats, because this contender may become one at any moment, and
-    // because the minimum hold may be removed early.
+    // Poll as often as a lock holder sends heartbeats, because this contender is about to become one, and because the
+    // minimum hold may be removed early.
     const untilTimeoutMs = waitUntil === null ? Infinity : waitUntil - now;
     await sleep(Math.min(leftMs, pauseMs(session.timeoutMs), untilTimeoutMs), undefined, { signal });
   }

@@ -1,7 +1,7 @@
 /**
- * Finds out whether the servers of a connection string are several ensembles, each of which would grant the lock. Their
- * status can only raise a doubt, because one server may have two names. The proof is a server without the holder's
- * znode.
+ * Detects a connection string whose servers belong to several ensembles, each of which would grant the lock. The status
+ * of the servers is only a hint, because one server may have two names. It is certain only if a server does not have
+ * the holder's znode.
  */
 import type { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
@@ -18,12 +18,15 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 const ANSWER_MS = 10_000;
 const LOOK_MS = 2000;
-/** How long other servers are waited for if one is standalone. Otherwise a slow server is not waited for. */
+/** How long to wait for the first status, and then for the others if the first ones suggest several ensembles. */
 const STRAGGLER_MS = 250;
-/** Members of one ensemble are seldom further apart. */
+/** The zxids of the members of one ensemble seldom differ by more than this. */
 const TRANSACTIONS_APART = 10_000n;
 
-/** Asks the servers now. The returned function rejects with `refused` if they are proven to be several ensembles. */
+/**
+ * Starts to query the status of all servers, and returns a function to call when the lock has been granted. That
+ * function rejects with `refused` if the servers certainly belong to several ensembles.
+ */
 export function checkOneEnsemble(connection: Connection, signal: AbortSignal) {
   const answers = new Map<Address, ServerStatus>();
   const query = async (server: Address): Promise<void> => {
@@ -77,7 +80,7 @@ async function isMissing(session: ZooKeeperSession, node: string): Promise<boole
 }
 
 function isInDoubt(answers: readonly ServerStatus[]): boolean {
-  // A leader is alone in its epoch until the first write.
+  // Until the first write of an epoch, only the leader reports a zxid of that epoch.
   const hasWrites = (zxid: bigint): boolean => zxid % 2n ** 32n !== 0n;
   const zxids = answers.flatMap(({ zxid }) => (zxid && hasWrites(zxid) ? [zxid] : []));
   const hasStandalone = answers.some(({ mode }) => mode === 'standalone');

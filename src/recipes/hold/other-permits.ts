@@ -6,10 +6,10 @@ import { readPermits } from '../../sessions/index.js';
 import { joinPath, nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { leasesOf } from './contender-kind.js';
 
-/** One holder with another number is enough to report, so only this many are read. */
+/** The maximum number of leases to read. One holder with a different number of permits is enough for a warning. */
 const MOST_ASKED = 20;
 
-/** The number of permits that another holder uses, if it states one and it differs from `permits`. */
+/** Returns the number of permits that another holder declares, if it differs from `permits`. */
 export async function findOtherPermits(
   session: ZooKeeperSession,
   lease: string,

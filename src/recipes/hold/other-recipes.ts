@@ -1,4 +1,4 @@
-/** Detects contenders of other recipes. Recipes ignore each other's contenders, so zkd refuses to queue beside them. */
+/** Detects contenders of other recipes. Recipes ignore each other's contenders, so zkd does not join such a path. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
@@ -17,7 +17,7 @@ const RECIPE_OF: Readonly<Record<ContenderKind['kind'], OwnRecipe>> = {
 
 const LEASE = new RegExp(`-lease-${SEQUENCE_NUMBER}$`);
 
-/** Recipes whose locks and elections use the same node names, with the name of the election. */
+/** Maps a lock recipe to the election recipe that uses the same node names. */
 const ELECTION_OF: Partial<Readonly<Record<Recipe, Recipe>>> = {
   'kazoo-lock': 'kazoo-election',
   'curator-mutex': 'curator-selector',
@@ -66,7 +66,7 @@ async function namesIn({ session }: Queueing, path: string): Promise<readonly st
   }
 }
 
-/** Contenders of Curator's semaphores are one level deeper. */
+/** Returns the leases of a Curator semaphore in the path. They are one level deeper than other contenders. */
 async function leasesBelow(
   queueing: Queueing,
   path: string,

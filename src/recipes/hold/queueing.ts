@@ -12,7 +12,7 @@ import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
 
 const BETWEEN_TRIES_MS = 100;
 const MOST_CREATES = 20;
-/** A contender with at most this many others ahead may get the lock at any moment. */
+/** A contender with at most this many others ahead sends heartbeats, because it may get the lock very soon. */
 const NEAR = 16;
 
 /** Why a contender does not hold the lock yet. */
@@ -31,14 +31,14 @@ export class Queueing {
   #isLeaving = false;
   #parentMode: 'container' | 'persistent' = 'container';
 
-  /** `waitUntil`: a time of `performance.now()`; null: no limit. */
+  /** `waitUntil` is the `performance.now()` time at which waiting times out, or null for no limit. */
   constructor(session: ZooKeeperSession, signal: AbortSignal, waitUntil: number | null) {
     this.session = session;
     this.#signal = signal;
     this.#waitUntil = waitUntil;
   }
 
-  /** Retries a request while the connection is lost but the session is alive, until the time to wait is over. */
+  /** Retries a request while the connection is lost but the session is alive, until the wait times out. */
   async insist<T>(ask: () => Promise<T>): Promise<T> {
     for (;;) {
       this.#signal.throwIfAborted();
@@ -64,7 +64,7 @@ export class Queueing {
     return this.insist(() => this.#keep(findOrCreate()));
   }
 
-  /** Finds a node whose create succeeded although the reply was lost. */
+  /** Finds a node whose create succeeded although the response was lost. */
   async #find(path: string, prefix: string): Promise<string | undefined> {
     try {
       await this.session.sync(path);
@@ -77,7 +77,7 @@ export class Queueing {
     }
   }
 
-  /** If the create succeeds after the contender has given up, the node is deleted again. */
+  /** Remembers the new node for `leaveAll`, or deletes it if the contender has given up meanwhile. */
   async #keep(entering: Promise<string>): Promise<string> {
     const node = await entering;
     if (this.#isLeaving) await this.leave(node);
@@ -86,8 +86,8 @@ export class Queueing {
   }
 
   /**
-   * Retries if the parent is missing: servers delete empty container nodes, possibly just before the first child is
-   * created.
+   * Creates the contender's node, and retries if the parent is missing: servers delete empty container nodes, possibly
+   * just before the first child is created.
    */
   async #create(path: string, prefix: string, data: Uint8Array): Promise<string> {
     for (let attempt = 1; ; attempt += 1) {
@@ -101,7 +101,10 @@ export class Queueing {
     }
   }
 
-  /** ZooKeeper 3.4 and ClickHouse Keeper have no container nodes. There the parents stay, as those of Curator do. */
+  /**
+   * Creates `path` and its missing parents as container nodes. ZooKeeper 3.4 and ClickHouse Keeper do not support
+   * those, so the nodes are persistent there, as with Curator.
+   */
   async #makeParent(path: string): Promise<void> {
     try {
       await this.session.create(path, new Uint8Array(), { mode: this.#parentMode });
@@ -150,9 +153,10 @@ export class Queueing {
   }
 
   /**
-   * Sends heartbeats. A write through a follower does not renew the session at the leader; only the follower's next
-   * ping reports the session as active. Clients are normally silent for up to a third of the session timeout. A
-   * contender that does so until it gets the lock could lose its session that much before its first deadline.
+   * Starts to send heartbeats, and returns a function that stops them. A write through a follower does not renew the
+   * session at the leader; only the follower's next ping reports the session as active. Clients are normally idle for
+   * up to a third of the session timeout. Without heartbeats, the session of a new lock holder could therefore expire
+   * that much earlier than its first deadline.
    */
   #giveSigns(): () => void {
     let timer: NodeJS.Timeout;

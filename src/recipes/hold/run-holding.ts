@@ -1,4 +1,4 @@
-/** Runs work while a lock is held, and ends it before the lock can pass to another contender. */
+/** Runs work while a lock is held, and stops it before the lock can pass to another contender. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
@@ -21,21 +21,18 @@ export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
   readonly watchdog: Watchdog;
   readonly work: GuardedWork;
   /**
-   * Called when the lock is certain, right before the work is started. If the lock is lost meanwhile, the signal aborts
-   * and nothing is started.
+   * Called when the lock has been confirmed, right before the work is started. If the lock is lost meanwhile, the
+   * signal aborts and nothing is started.
    */
   readonly prepare: (signal: AbortSignal) => Promise<void>;
-  /** Whether to end the work when another client asks the holder to release the lock. */
+  /** Whether to stop the work when another client asks the holder to release the lock. */
   readonly isRevocable: boolean;
   readonly onStart: () => void;
   /** Called when the proofs of the session fall behind schedule. */
   readonly onSuspend: (started: StartedWork) => void;
-  /**
-   * Called once, soon after the start or later, when processes of the work run as another user. zkd cannot end those if
-   * the lock is lost.
-   */
+  /** Called once, when processes of the work are found to run as another user, so that zkd cannot stop them. */
   readonly onForeign: (processes: readonly OtherUserProcess[]) => void;
-  /** Called with a signal that could not be passed on to the work for that reason. */
+  /** Called with a signal that could not be forwarded, because the work runs as another user. */
   readonly onUnheard: (signal: NodeJS.Signals) => void;
 }
 
@@ -45,16 +42,16 @@ interface RanToItsEnd extends ChildExit {
   /** Whether the holder was asked to release the lock. */
   readonly wasRevoked: boolean;
   /**
-   * The last terminating signal that was passed on to the work. SIGHUP counts only if there was no other, because many
-   * programs reload their settings on it.
+   * The last terminating signal that was forwarded to the work. SIGHUP counts only if there was no other, because many
+   * programs use it to reload their settings.
    */
   readonly passedSignal: ShutdownSignal | null;
   /**
-   * After the lock was lost: the processes that still run because this process may not end them. If the command itself
-   * is among them, `exitCode` is meaningless.
+   * The processes that still run after a lost lock, because this process has no permission to stop them. If the command
+   * itself is among them, `exitCode` is meaningless.
    */
   readonly left: readonly OtherUserProcess[];
-  /** After the lock was lost: why other processes of the work may still run; null if all were found. */
+  /** Why other processes of the work may still run after a lost lock, or null if all of them were found. */
   readonly uncertainty: string | null;
   /** Whether processes started by the work are still running. This reads the list of all processes. */
   readonly leavesProcesses: () => boolean;
@@ -62,20 +59,20 @@ interface RanToItsEnd extends ChildExit {
 }
 
 /**
- * `loss`: why the lock was lost and the work was ended; null if the work ended on its own. `token`: the fencing token;
- * null if the lock was lost before anything was started.
+ * The result of running work under a lock. `loss` is why the lock was lost and the work was stopped, or null if the
+ * work ended on its own. `token` is the fencing token, or null if the lock was lost before anything was started.
  */
 export type RunOutcome = RanToItsEnd &
   ({ readonly loss: null; readonly token: string } | { readonly loss: Loss; readonly token: string | null });
 
-/** The fencing token in decimal. It only grows during the lifetime of an ensemble. */
+/** Returns the fencing token in decimal. It increases from holder to holder during an ensemble's lifetime. */
 export const fencingToken = (czxid: string): string => BigInt(czxid).toString();
 
 /**
- * Runs the work to its end. Signals that this process receives are passed on to the work; the third one kills it. If
- * the lock is lost, the work is asked to end before the deadline, as early as `rules` say. At the deadline it is killed
- * with all processes it started. The watchdog does this if this process cannot. Rejects with `interrupted` or
- * `terminated` if signals request the end but this process has no permission to end the work, which then keeps running.
+ * Runs the work until it ends. Signals that this process receives are forwarded to the work; the third one kills it. If
+ * the lock is lost, the work is asked to stop one grace period before the deadline. At the deadline it is killed with
+ * all processes that it started. The watchdog does this if this process cannot. Rejects with `interrupted` or
+ * `terminated` if signals ask this process to exit but it has no permission to stop the work, which then keeps running.
  */
 export async function runWhileHolding(request: RunWhileHolding): Promise<RunOutcome> {
   const passing = new Passing(request.onUnheard);
@@ -88,7 +85,7 @@ export async function runWhileHolding(request: RunWhileHolding): Promise<RunOutc
   }
 }
 
-/** Passes signals on to the work. Those that arrive before its start are delivered right after it. */
+/** Forwards signals to the work. A signal that arrives before the work starts is delivered right after the start. */
 class Passing {
   last: ShutdownSignal | null = null;
   #started: StartedWork | undefined;
@@ -102,7 +99,7 @@ class Passing {
 
   constructor(readonly onUnheard: RunWhileHolding['onUnheard']) {}
 
-  /** Rejects if the work was killed but still runs. */
+  /** Starts to forward signals. The promise rejects if repeated signals have killed the work, but it still runs. */
   begin(started: StartedWork): Promise<never> {
     this.#started = started;
     // The signal arrived before the work had started.
@@ -119,7 +116,7 @@ class Passing {
   }
 }
 
-/** Whether the command itself cannot be ended by this process. */
+/** Whether the command itself runs as another user, so that this process cannot stop it. */
 const isLeft = (started: StartedWork): boolean => started.foreign().some(({ pid }) => pid === started.pid);
 
 async function startAndStay(request: RunWhileHolding, passing: Passing): Promise<RunOutcome> {
@@ -171,7 +168,7 @@ async function untilLost(prepare: (signal: AbortSignal) => Promise<void>, holdin
   over.abort();
 }
 
-/** Environment variables that describe the lock to the work. */
+/** Returns the environment variables that describe the lock to the work. */
 function holderVariables(session: ZooKeeperSession, { path, node }: Acquired, token: string): Record<string, string> {
   return { ZKD_LOCK_PATH: path, ZKD_LOCK_NODE: node, ZKD_SESSION: session.id, ZKD_FENCING_TOKEN: token };
 }
@@ -200,8 +197,8 @@ async function stay(
     });
   }
   let loss = await Promise.race([started.end.then(() => null), whyLost(request, holding)]);
-  // The watchdog may have ended the work while this process was stopped. Both events then arrive at once, so check for
-  // the loss first.
+  // The watchdog may have killed the work while this process was stopped. Both events then arrive at once, and the loss
+  // takes precedence.
   if (loss === null && !holding.isProven())
     loss = await Promise.race([holding.lost, Promise.resolve('unproven' as const)]);
   if (loss === null) {
@@ -226,7 +223,7 @@ function whyLost({ watchdog }: RunWhileHolding, holding: Holding): Promise<Loss>
   ]);
 }
 
-/** Does the same as the watchdog at the deadline, because the watchdog may have been stopped. */
+/** Waits until the work exits or the deadline passes, and then kills it. The watchdog may be unable to do that. */
 async function endInTime(
   loss: Loss,
   { watchdog }: RunWhileHolding,

@@ -1,4 +1,4 @@
-/** Runs work under a granted lock, and warns of what may outlive the lock. */
+/** Runs work under a granted lock, and warns about processes that may outlive the lock. */
 import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { detectRemoteWork } from '../../runtime/process/remote-work.js';
 import { declareSelf } from '../../sessions/index.js';
@@ -19,7 +19,7 @@ interface GrantedWork {
   readonly atLeastMs?: number | undefined;
   readonly isRevocable?: boolean;
   readonly suspendSignal?: NodeJS.Signals | undefined;
-  /** The warning if processes started by the work are still running. */
+  /** The warning to print if processes that the work started are still running after its end. */
   readonly onLeft?: string;
   /** Whether more work follows under this lock. Otherwise the lock is released after the work. */
   readonly goesOn?: boolean;

@@ -1,4 +1,4 @@
-/** Waits for a lock through outages, and says what it waits for. */
+/** Waits for a lock, even through outages of ZooKeeper, and reports whom it is waiting for. */
 import type { ConnectedSession } from '../../connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
@@ -23,14 +23,14 @@ const HEARTBEAT_MS = 30_000;
 export interface LockRequest {
   readonly path: string;
   readonly contender: ContenderKind;
-  /** Null for no limit. */
+  /** How long to wait for the lock, or null for no limit. */
   readonly waitMs: number | null;
   readonly graceMs?: number | undefined;
 }
 
 /**
- * If the session expires while waiting, a new one queues again, at the end of the queue. A signal ends the wait at
- * once. If the servers cannot be reached then, the contender's node disappears with the session.
+ * Waits for the lock and returns it. If the session expires meanwhile, a new session rejoins the queue at the end. A
+ * signal cancels the wait at once. If the servers are unavailable then, the contender's node expires with the session.
  */
 export function takeLock(holder: HolderContext, request: LockRequest): Promise<LockGrant> {
   const { path, contender, waitMs } = request;

@@ -1,7 +1,7 @@
 /**
- * Notes on the engine that a container runs for an election, so that it can be stopped after zkd and its watchdog were
- * killed together. The note is the labels of an empty volume: an existing container takes no new labels, and a znode
- * could be written by anybody.
+ * Records on the engine that a container runs for an election, so that the next leader can stop it if zkd and its
+ * watchdog are both killed. The record consists of the labels of an empty volume, because labels cannot be added to an
+ * existing container, and anybody could write a znode.
  */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -14,32 +14,32 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Its value is the version of the format. */
+/** The label that marks a volume as the record of a term. Its value is the version of the format. */
 const LABEL = 'zkd.term';
 const VERSION = '1';
 
-/** The keys of the other labels, after `zkd.term.`. */
+/** The other labels of the record. Their keys have the prefix `zkd.term.`. */
 interface Term {
   readonly path: string;
-  /** When the election's znode was created. It tells elections of the same path in different ensembles apart. */
+  /** When the election's znode was created. This distinguishes elections with the same path in different ensembles. */
   readonly election: string;
   readonly node: string;
   readonly container: string;
-  /** When the container had ended last. The engine keeps this time until the start of this term ends. */
+  /** When the container last exited before this term. The engine reports this time until the container exits again. */
   readonly after: string;
-  /** The container of zkd and its start, if that is on this engine. */
+  /** The id of the container in which zkd runs, if it is on this engine. `guard-start` is its start time. */
   readonly guard: string;
   readonly 'guard-start': string;
-  /** The process of zkd, if that is in no container. */
+  /** The host on which zkd runs, if it does not run in a container. `pid` is its process id. */
   readonly host: string;
   readonly pid: string;
-  /** Distinguishes that process from a later one with the same id. Earlier releases did not write it. */
+  /** The start time of that process, in case its id is reused. Earlier releases did not write it. */
   readonly 'pid-start': string;
 }
 
 export interface Election {
   readonly engine: Engine;
-  /** Called only if the engine alone cannot tell. */
+  /** Returns a session. It is called only if the engine's data does not show whether a term is over. */
   readonly session: () => Promise<ZooKeeperSession>;
   readonly path: string;
   /** Id of this candidate's container. */
@@ -51,7 +51,7 @@ async function identify({ session, path }: Election): Promise<string> {
   return stat ? `${stat.czxid} ${stat.ctime}` : '';
 }
 
-/** To be called before the container is started. Returns the name of the volume. */
+/** Records the term, and returns the name of the volume. Call it before the container is started. */
 export async function recordTerm(of: Election, { node }: Acquired): Promise<string> {
   const { engine, path, container } = of;
   const [election, led, own] = await Promise.all([
@@ -77,7 +77,7 @@ export async function recordTerm(of: Election, { node }: Acquired): Promise<stri
   return name;
 }
 
-/** Returns the containers that an earlier term has left running, and removes the notes of terms that are over. */
+/** Returns the containers that an earlier term has left running, and removes the records of finished terms. */
 export async function findAbandoned(of: Election): Promise<ContainerDetails[]> {
   const { engine } = of;
   const volumes = await engine.listVolumes({ labels: { [LABEL]: VERSION } });
@@ -99,10 +99,10 @@ export async function findAbandoned(of: Election): Promise<ContainerDetails[]> {
 /** Whether the zkd process that recorded the term still runs on this machine. */
 function isLeaderRunning(read: (key: keyof Term) => string): boolean {
   const pid = Number(read('pid'));
-  // Other numbers stand for process groups.
+  // Zero and negative numbers would select process groups.
   if (!Number.isInteger(pid) || pid < 1) return false;
   if (read('pid-start') !== '') return isRunning({ pid, startedAt: read('pid-start') });
-  // Without a start time, a process of another user is more likely to have reused the id.
+  // Without a start time, assume that a process of another user has merely reused the id.
   return signalCommand({ pid, hasOwnGroup: false }, 0) && isRunning({ pid, startedAt: null });
 }
 
@@ -110,7 +110,7 @@ async function isOver(of: Election, read: (key: keyof Term) => string): Promise<
   if (read('guard')) {
     const guard = await of.engine.findContainer(read('guard'));
     if (!guard || !isUp(guard) || guard.startedAt !== read('guard-start')) return true;
-    // A zkd that runs stops its container itself. It may lead in the ensemble from whose backup this one was made.
+    // A running zkd stops its container itself. It may be the leader in another ensemble, of which this one is a copy.
     if (guard.state === 'running') return false;
   } else if (read('host') === hostname() && isLeaderRunning(read)) return false;
   const session = await of.session();

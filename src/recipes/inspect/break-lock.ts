@@ -16,18 +16,18 @@ import type { Contender, MinimumHold, QueuedNode } from './contender.js';
 import { declarationOf, inspectLock, withOwner } from './inspect.js';
 import { endMinimumHold } from './minimum-hold-node.js';
 
-/** What is known about a holder. `isGone`: the holder is certainly gone. */
+/** Whether a holder is certainly gone, with the reason for that conclusion. */
 export interface Evidence {
   readonly isGone: boolean;
   readonly why: string;
-  /** False if a newer version of zkd wrote the holder's data. */
+  /** Whether zkd can read the holder's data. It cannot if a newer version wrote it. */
   readonly isReadable?: boolean;
 }
 
 /**
- * A holder is certainly gone only if all of this is true: its node names its container, the engine knows that
- * container, the container stopped after the holder had queued, no other container shares its network, every ensemble
- * member was asked, and none has a connection of the session. Otherwise the holder counts as alive. Pure.
+ * Decides whether a holder is certainly gone. That requires all of the following: its node names its container, the
+ * engine knows that container, the container stopped after the holder had joined the queue, no other container shares
+ * its network, every ensemble member was queried, and none has a connection of the session. Pure.
  */
 export function assessHolder(
   holder: QueuedNode,
@@ -116,7 +116,7 @@ export async function removeHolder(
   }
 }
 
-/** What breaking a lock removes. */
+/** The holders and the minimum hold that are removed when a lock is broken. */
 export interface BrokenLock {
   readonly holders: readonly Contender[];
   readonly minimumHold?: MinimumHold;

@@ -35,18 +35,18 @@ export type Recipe = (typeof RECIPES)[number];
 export type LockKind = 'mutex' | 'read-write' | 'semaphore';
 export type ContenderMode = 'exclusive' | 'read' | 'write' | 'lease' | 'leader';
 
-/** A contender as its znode shows it. */
+/** A contender, with the information that its znode provides. */
 export interface QueuedNode {
-  /** Full path. */
+  /** The full path of its znode. */
   readonly node: string;
-  /** Null for contenders without a number, such as leases of kazoo. */
+  /** The sequence number, or null if there is none, as for leases of kazoo. */
   readonly sequence: number | null;
   readonly mode: ContenderMode;
-  /** Null for a persistent node, which stays until a client deletes it. */
+  /** The session that owns the node, or null for a persistent node, which stays until a client deletes it. */
   readonly session: string | null;
-  /** Null if the data is not text. */
+  /** The node's data, or null if it is not text. */
   readonly data: string | null;
-  /** When the contender queued: ISO 8601, UTC. */
+  /** When the contender joined the queue, in ISO 8601 and UTC. */
   readonly since: string;
   readonly ageMs: number;
   /** Position in the queue, from 1; 0 for a lock holder. */
@@ -60,8 +60,8 @@ export interface Contender extends QueuedNode {
 }
 
 /**
- * The name that a contender gives itself, such as `broker 3`. An address that is already shown does not count as a
- * name.
+ * Returns the name that a contender gives itself, such as `broker 3`, or null if it has none. Data that only repeats
+ * the owner's address does not count as a name.
  */
 export function contenderName({ data, owner }: Contender): string | null {
   const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]{1,60}$/u.test(data);
@@ -82,7 +82,7 @@ export interface LockState<Who extends QueuedNode = Contender> {
   readonly holders: readonly Who[];
   readonly waiters: readonly Who[];
   readonly warnings: readonly string[];
-  /** Absent if there is none or if it has expired. */
+  /** The minimum hold. It is absent if there is none or if it has expired. */
   readonly minimumHold?: MinimumHold;
 }
 

@@ -5,7 +5,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 const LONGEST = 60;
 
-/** Does not fail if the node is missing or unreadable. */
+/** Returns a short description of the holder, even if its node is missing or unreadable. */
 export async function describeHolder(session: ZooKeeperSession, node: string): Promise<string> {
   try {
     const { data, stat } = await session.get(node);

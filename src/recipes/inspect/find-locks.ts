@@ -20,7 +20,7 @@ export interface FindRequest {
 }
 
 export interface FoundStates<State> {
-  /** Sorted by path. */
+  /** The locks or elections, sorted by path. */
   readonly states: readonly State[];
   /** Paths that could not be read completely. */
   readonly denied: readonly string[];
@@ -51,7 +51,7 @@ export async function findElections(
 }
 
 function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
-  // zkd uses these names for locks only.
+  // zkd uses these node names only for locks, so the path is no election if all contenders are zkd processes.
   if (recipe === 'curator-selector') return [leader, ...candidates].some((one) => one && !declarationOf(one));
   return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPES.test(recipe);
 }
@@ -68,7 +68,7 @@ async function findStates<State extends { readonly recipe: string; readonly path
     try {
       states.push(...(await inspect(path)).filter(({ recipe }) => recipe !== 'unknown'));
     } catch (error) {
-      // The node was deleted meanwhile, or it is something else with a similar name.
+      // The node was deleted meanwhile, or its children only have names like those of contenders.
       if (!hasReason(error, 'no-node', 'no-contenders')) throw error;
     }
   });
@@ -82,7 +82,7 @@ async function findPaths(
   signal: AbortSignal,
 ): Promise<{ readonly paths: string[]; readonly denied: string[] }> {
   const paths = new Set<string>();
-  /** Nodes with a child `leases`. */
+  /** The nodes that have a child `leases`, as Curator's semaphores do. */
   const semaphores = new Set<string>();
   const denied: string[] = [];
   const skip = (path: string): boolean => path === '/zookeeper' || path === '/zkd';

@@ -1,4 +1,4 @@
-/** The graph of sessions that wait for each other over many locks. Pure. */
+/** Builds the graph of sessions that wait for each other across locks, and finds deadlocks in it. Pure. */
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { LockState, QueuedNode } from './contender.js';
 
@@ -11,7 +11,7 @@ export interface WaitEdge {
   readonly lock: string;
   /** The names that the session's waiting contenders give themselves; absent if there are none. */
   readonly waiterNames?: readonly string[];
-  /** The same for the holders. */
+  /** The names that the session's lock holders give themselves; absent if there are none. */
   readonly holderNames?: readonly string[];
 }
 
@@ -27,11 +27,11 @@ export interface WaitGraph {
   readonly edges: readonly WaitEdge[];
   /** Groups of sessions that wait for each other in a cycle. */
   readonly deadlocks: readonly (readonly string[])[];
-  /** Absent if there are none. */
+  /** The waits for persistent znodes; absent if there are none. */
   readonly orphanWaits?: readonly OrphanWait[];
 }
 
-/** One wait of a session. It ends when all of these sessions release, or, for a semaphore, when one does. */
+/** One wait of a session. It ends when all of these sessions release the lock, or, for a semaphore, when one does. */
 interface Need {
   readonly of: readonly string[];
   readonly isAny: boolean;
@@ -40,8 +40,8 @@ interface Need {
 type NameOf<Who> = (contender: Who) => string | null;
 
 /**
- * Every waiter waits for the holders of its lock. A session may hold and wait for several locks. It is in a deadlock if
- * one of its waits can never end. A session that waits for itself is not, because it may have several threads.
+ * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
+ * waits can never end. A session that waits for itself is not, because it may have several threads.
  */
 export function graphOf<Who extends QueuedNode>(
   locks: readonly LockState<Who>[],
@@ -98,7 +98,7 @@ function needsOf(locks: readonly LockState<QueuedNode>[]): Map<string, Need[]> {
     const holding = new Set(holders.map(({ session }) => session));
     for (const { session, waitsFor } of waiters) {
       if (session === null) continue;
-      // Those who queue ahead of a holder's second contender wait for that same holder, which is no deadlock.
+      // If the session also holds this lock, the waiters ahead of it are waiting for it. That is not a deadlock.
       const awaited = holding.has(session) ? holders.map(({ node }) => node) : waitsFor;
       const of = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
       const isAny = kind === 'semaphore' && awaited.length > 1;
@@ -109,8 +109,8 @@ function needsOf(locks: readonly LockState<QueuedNode>[]): Map<string, Need[]> {
 }
 
 /**
- * Repeatedly removes every session whose waits can all end. The remaining sessions are stuck, and the cycles among them
- * are deadlocks.
+ * Finds the deadlocks. It repeatedly removes every session whose waits can all end. The remaining sessions are stuck,
+ * and the cycles among them are deadlocks.
  */
 function deadlocksOf(needs: ReadonlyMap<string, readonly Need[]>): string[][] {
   const stuck = new Set(needs.keys());
@@ -130,8 +130,8 @@ function deadlocksOf(needs: ReadonlyMap<string, readonly Need[]>): string[][] {
 }
 
 /**
- * Strongly connected components with more than one member, by Tarjan's algorithm. It uses an explicit stack, because
- * long chains of waiters would overflow the call stack.
+ * Finds the strongly connected components with more than one member, by Tarjan's algorithm. It uses an explicit stack,
+ * because long chains of waiters would overflow the call stack.
  */
 function cyclesIn(nodes: readonly string[], next: (node: string) => readonly string[]): string[][] {
   const index = new Map<string, number>();
@@ -188,7 +188,7 @@ export function sessionsOf({ edges, orphanWaits = [] }: Omit<WaitGraph, 'deadloc
 /** Quotes any text as one Graphviz string. */
 const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '\\$&')}"`;
 
-/** The lines of a Graphviz file. `label` returns the display name of a session. */
+/** Returns the graph as the lines of a Graphviz file. `label` returns the display name of a session. */
 export function toDot({ edges, deadlocks, orphanWaits = [] }: WaitGraph, label: (session: string) => string): string[] {
   const isDead = new Set(deadlocks.flat());
   const sessions = sessionsOf({ edges, orphanWaits }).sort();

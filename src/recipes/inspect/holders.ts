@@ -7,7 +7,7 @@ import { lineUpAll } from './queue.js';
 import { readNodes } from './read-snapshot.js';
 import { electionStateOf, lockStateOf, type Topic } from './states.js';
 
-/** Rejects with `not-found` as `inspectLock` does. */
+/** Returns the holders of a lock, or the leader of an election. Rejects with `not-found` as `inspectLock` does. */
 export async function readHolders(
   session: ZooKeeperSession,
   path: string,

@@ -18,7 +18,7 @@ export type OwnerOf = (session: string | null, declared: DeclaredOwner | null) =
 
 const now = (): number => Date.now();
 
-/** What the owner of a contender has written about itself. */
+/** Returns what the owner of a contender has written about itself. */
 export const declarationOf = ({ data }: QueuedNode): DeclaredOwner | null =>
   data === null ? null : readDeclaration(Buffer.from(data));
 
@@ -36,7 +36,7 @@ export function ownElection(state: ElectionState<QueuedNode>, ownerOf: OwnerOf):
   return { ...state, leader: state.leader && own(state.leader), candidates: state.candidates.map(own) };
 }
 
-/** Rejects with `not-found` if the node does not exist, or if its children are not contenders. */
+/** Reads the state of a lock. Rejects with `not-found` if the node is missing, or its children are not contenders. */
 export async function inspectLock(session: ZooKeeperSession, path: string): Promise<Found<LockState<QueuedNode>>> {
   const snapshot = await readSnapshot(session, { path, now });
   const children = snapshot.children.filter(({ name }) => name !== MINIMUM_HOLD_NODE);
@@ -57,7 +57,7 @@ function checkCounter<State extends Pick<LockState, 'warnings'>>(
   return { state: { ...state, warnings: withCounterWarning(state.warnings, snapshot) }, others };
 }
 
-/** The minimum hold as part of the state; undefined if there is none, or if it has expired by this machine's clock. */
+/** Returns the minimum hold and its warning, or undefined if there is none or it has expired by the local clock. */
 function holdIn({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'minimumHold'> | undefined {
   const node = children.find(({ name }) => name === MINIMUM_HOLD_NODE);
   if (!node?.data) return undefined;
@@ -94,7 +94,7 @@ function inspectContenders(snapshot: Snapshot): Found<LockState<QueuedNode>> {
   };
 }
 
-/** Like {@link inspectLock}, but `path` may also be the leader node of a well-known system. */
+/** Reads the state of an election, like {@link inspectLock}. `path` may also be the leader node of a known system. */
 export async function inspectElection(
   session: ZooKeeperSession,
   path: string,
@@ -120,7 +120,7 @@ async function readSiblings(session: ZooKeeperSession, path: string): Promise<re
   return listing?.children ?? [];
 }
 
-/** An ephemeral node has no children: the session that created it is the lock holder or leader. */
+/** Returns the node itself as the only holder if it is ephemeral, because such a node cannot have children. */
 function itself({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
   if (node.stat.ephemeralOwner === null) return [];
   const holder = plain({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: textOf(node.data) });
@@ -141,9 +141,9 @@ async function knownElection(
   const numberOf = ({ name }: ReadNode): string => readName(name)?.number ?? '';
   const queue = others
     .filter(({ stat }) => stat.ephemeralOwner !== null)
-    // Solr's names begin with the session. Other systems do not number theirs, and have no order.
+    // Solr's names start with the session, so only the number gives the order. Other systems have no numbers or order.
     .sort((one, other) => compareSequence(numberOf(one), numberOf(other)));
-  // One Solr can have several replicas of a shard.
+  // One Solr node can have several replicas of a shard, so only the first entry of the leader's session is skipped.
   const own = queue.find(({ stat }) => stat.ephemeralOwner === node.stat.ephemeralOwner);
   const candidates = queue
     .filter((one) => one !== own)

@@ -16,17 +16,17 @@ export interface KnownLeader {
   readonly name: string | null;
   /** The path whose children are the next candidates; null if the system does not store them. */
   readonly candidates: string | null;
-  /** Returns what a candidate's node says about it, by its data or its name; null if that is not text. */
+  /** Returns a candidate's display name, from the data or the name of its node, or null if that is not text. */
   readonly readCandidate: (data: Buffer | null, name: string) => string | null;
 }
 
 interface KnownSystem {
   readonly recipe: Recipe;
-  /** Matches the end of the path, because the beginning may be a chroot or configurable. */
+  /** The usual path of the leader node. It matches only the end, because the start may be a chroot or configurable. */
   readonly path: RegExp;
-  /** Away from its usual path: the name of the node, and other nodes beside it, by which the system is known. */
+  /** The name of the leader node and the siblings that identify the system at an unusual path. */
   readonly layout?: { readonly name: string; readonly beside: readonly string[] };
-  /** Returns undefined if the data does not belong to this system. */
+  /** Returns the leader's name, null if it is not text, or undefined if the data does not belong to this system. */
   readonly read: (data: Buffer | null) => string | null | undefined;
   readonly candidates?: (path: string) => string;
   readonly readCandidate?: KnownLeader['readCandidate'];
@@ -34,7 +34,7 @@ interface KnownSystem {
 
 const anyText = (data: Buffer | null): string | undefined => textOf(data) || undefined;
 
-/** A field of a JSON object, as text. */
+/** Creates a function that returns the first of these fields of a JSON object, as text. */
 const field =
   (...names: readonly string[]) =>
   (data: Buffer | null): string | undefined => {
@@ -54,8 +54,8 @@ const VARINT = 0;
 const LENGTH_DELIMITED = 2;
 
 /**
- * Reads the fields of a protocol buffer by their numbers: texts and messages as bytes, numbers as numbers. Undefined if
- * the data is none.
+ * Returns the fields of a protocol buffer by their numbers: strings and messages as bytes, and integers as numbers.
+ * Returns undefined if the data is not a protocol buffer.
  */
 function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | undefined {
   const found = new Map<number, Buffer | number>();
@@ -87,7 +87,7 @@ function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | un
   return position === data.length ? found : undefined;
 }
 
-/** `host:port`, from the fields with these numbers; null if the data has another form. */
+/** Returns `host:port` from the protobuf fields with these numbers, or null if the data has another form. */
 function serverIn(data: Buffer, hostField: number, portField: number): string | null {
   const fields = protobufFields(data);
   const host = fields?.get(hostField);
@@ -95,16 +95,16 @@ function serverIn(data: Buffer, hostField: number, portField: number): string | 
   return Buffer.isBuffer(host) && typeof port === 'number' ? `${host.toString()}:${port}` : null;
 }
 
-/** `ActiveNodeInfo` of HDFS. */
+/** Returns the name node's address from an `ActiveNodeInfo` of HDFS. */
 const hdfsNode = (data: Buffer | null): string | null => (data ? serverIn(data, 3, 4) : null);
 
-/** `ActiveRMInfoProto` of YARN: the id of the resource manager, such as `rm1`. */
+/** Returns the id of the resource manager, such as `rm1`, from an `ActiveRMInfoProto` of YARN. */
 function yarnManager(data: Buffer | null): string | null {
   const id = data ? protobufFields(data)?.get(2) : undefined;
   return Buffer.isBuffer(id) ? textOf(id) : null;
 }
 
-/** HBase writes a header that ends with `PBUF`, and then a message whose first field is the `ServerName`. */
+/** Returns the address of an HBase master. It is the first field of the message that follows the marker `PBUF`. */
 function hbaseServer(data: Buffer | null): string | null {
   const start = data?.indexOf('PBUF') ?? -1;
   const name = data && start !== -1 ? protobufFields(data.subarray(start + 4))?.get(1) : undefined;
@@ -172,11 +172,11 @@ const LATCHES: readonly { readonly recipe: Recipe; readonly path: RegExp; readon
 export const latchRecipe = (latchPath: string, data: Buffer | null): Recipe =>
   LATCHES.find(({ path, name }) => path.test(latchPath) && name.test(textOf(data) ?? ''))?.recipe ?? 'curator-latch';
 
-/** Whether a path looks like the leader node of a known system. This needs no read. */
+/** Whether a path looks like the leader node of a known system, without reading the node. */
 export const looksLikeLeader = (path: string): boolean =>
   SYSTEMS.some((system) => system.path.test(path) || system.layout?.name === nodeName(path));
 
-/** Returns undefined if the node belongs to no known system. `path` includes the chroot. */
+/** Identifies the system and its leader, or returns undefined if no system matches. `path` includes the chroot. */
 export function readLeader(
   path: string,
   data: Buffer | null,
@@ -194,7 +194,7 @@ export function readLeader(
   return undefined;
 }
 
-/** Where the candidates of an election are, if that is another path than its leader's. */
+/** Returns the path that has the candidates of an election, if it differs from the leader's path. */
 export function queueOf({ recipe, path }: { readonly recipe: Recipe; readonly path: string }): string | undefined {
   const queue = SYSTEMS.find((system) => system.recipe === recipe)?.candidates?.(path);
   return queue === path ? undefined : queue;

@@ -28,7 +28,7 @@ export type Family =
 
 interface Layout {
   readonly family: Family;
-  /** The last group matches the sequence number. */
+  /** The pattern for a contender's name. Its last group matches the sequence number. */
   readonly name: RegExp;
   readonly mode: ContenderMode;
 }
@@ -68,11 +68,11 @@ export interface ContenderName {
   readonly name: string;
   readonly family: Family;
   readonly mode: ContenderMode;
-  /** Kept as text, because most clients sort it as text; null if there is none. */
+  /** The sequence number, or null if there is none. It is a string, because most clients sort it as text. */
   readonly number: string | null;
 }
 
-/** Returns undefined if no recipe uses such a name. */
+/** Parses the name of a contender. Returns undefined if no recipe uses such a name. */
 export function readName(name: string): ContenderName | undefined {
   for (const { family, mode, name: pattern } of LAYOUTS) {
     const match = pattern.exec(name);
@@ -81,7 +81,7 @@ export function readName(name: string): ContenderName | undefined {
   return undefined;
 }
 
-/** The name of a candidate in one of Solr's elections, such as `10.0.0.1:8983_solr`. Its znode has no data. */
+/** Returns a Solr candidate's name, such as `10.0.0.1:8983_solr`, from the name of its znode, which has no data. */
 export const solrCandidate = (name: string): string | null => /^-?[0-9]+-(.+)-n_/.exec(name)?.[1] ?? null;
 
 /** Families whose clients sort the sequence number by value, not as text. */
@@ -89,13 +89,13 @@ const VALUES: Partial<Record<Family, (number: string) => number>> = {
   'zookeeper-election': Number,
   'mesos-election': Number,
   'bookkeeper-election': Number,
-  // This client looks for the last dash, and takes a minus sign for it.
+  // This client reads the number after the last dash, so it drops a minus sign.
   'zookeeper-lock': (number) => Math.abs(Number(number)),
 };
 
 /**
- * Sorts as the family's own clients do. Two contenders have the same number if a Curator writer also reads: the reader
- * comes after the writer. Any other pair with the same number is sorted by name.
+ * Compares contenders as the family's own clients do. Two contenders have the same number if a Curator writer also
+ * reads: the reader then comes after the writer. Any other pair with the same number is sorted by name.
  */
 export function compareContenders(one: ContenderName, other: ContenderName): number {
   const a = one.number ?? '';
@@ -134,6 +134,6 @@ export function groupNames(names: readonly string[]): {
 export const haveWrapped = (names: readonly ContenderName[]): boolean =>
   names.some(({ number }) => number?.startsWith('-'));
 
-/** Sorts by arrival, regardless of how the clients sort. Two contenders with the same number keep their order. */
+/** Compares contenders by arrival, regardless of how their clients sort. Those with the same number are equal. */
 export const byArrival = (one: ContenderName, other: ContenderName): number =>
   compareSequence(one.number ?? '', other.number ?? '');

@@ -1,4 +1,4 @@
-/** Read-only access to locks and elections. Contenders do not need it, so they start faster without loading it. */
+/** Finds, inspects and breaks locks and elections. Commands that only take a lock start faster without this code. */
 export { planBreak } from './break-lock.js';
 export { graphOf, toDot } from './graph.js';
 export { declarationOf, inspectElection, withOwner } from './inspect.js';

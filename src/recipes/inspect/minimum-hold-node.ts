@@ -4,12 +4,10 @@ import { newerDeclarationError, readMinimumHoldMs, readDeclaration } from '../..
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { MinimumHold } from './contender.js';
 
-/**
- * The highest possible sequence number: clients look for the lowest one, so they never take this node for the holder.
- */
+/** The name of the znode. It ends with the highest sequence number, so no client mistakes it for the lock holder. */
 export const MINIMUM_HOLD_NODE = 'zkd-hold-2147483647';
 
-/** Returns undefined if the node is empty. Throws `refused` if a newer version of zkd wrote it. */
+/** Parses the znode, or returns undefined if it has no duration. Throws `refused` if a newer zkd wrote it. */
 export function readMinimumHold(
   node: string,
   { data, stat }: Pick<NodeData, 'data' | 'stat'>,

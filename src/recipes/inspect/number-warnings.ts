@@ -1,4 +1,4 @@
-/** Warnings about sequence numbers that do not tell which contender came first. Pure. */
+/** Warnings about sequence numbers that do not show which contender came first. Pure. */
 import { hasExhaustedCounter, isExhaustedSequence } from '../../zookeeper/index.js';
 import type { ContenderName } from './layouts.js';
 import type { Snapshot } from './snapshot.js';
@@ -14,7 +14,10 @@ export function numberWarnings(contenders: readonly ContenderName[]): string[] {
   return [`Several contenders have the sequence number ${Number(tied)}, so they may hold the lock at once`];
 }
 
-/** Readers are left out: they share the lock, and Curator gives a writer that also reads the same number twice. */
+/**
+ * Returns a sequence number that two contenders share. Readers are skipped, because they share the lock, and because
+ * Curator gives a writer that also reads the same number twice.
+ */
 function findTiedNumber(contenders: readonly ContenderName[]): string | undefined {
   const seen = new Set<string>();
   for (const { family, mode, number } of contenders) {
@@ -27,7 +30,7 @@ function findTiedNumber(contenders: readonly ContenderName[]): string | undefine
   return undefined;
 }
 
-/** Puts the warning first if the path's counter is used up. That needs no contender with the last number. */
+/** Prepends a warning if the path's sequence counter is exhausted, even if no contender has the last number. */
 export function withCounterWarning(warnings: readonly string[], snapshot: Snapshot): readonly string[] {
   const { node, children, semaphore } = snapshot;
   const parents = semaphore ? children.filter(({ name }) => name === 'locks' || name === 'leases') : [node];

@@ -3,17 +3,17 @@ import { byArrival, haveWrapped, type ContenderName } from './layouts.js';
 
 export interface QueueEntry {
   readonly contender: ContenderName;
-  /** 0 for a lock holder; waiters count from 1 in queue order. */
+  /** The position in the queue: 0 for a lock holder, and from 1 for the waiters. */
   readonly position: number;
   /** Names of the contenders that have to leave first. */
   readonly waitsFor: readonly string[];
 }
 
 /**
- * Takes the sorted contenders of one family. The first one holds the lock; if it is a reader, all readers before the
- * first writer hold it. A writer waits for the readers right before it, or for the previous writer. A reader with the
- * same number as the writer before it belongs to that writer, which may also read (CURATOR-621), so it holds the lock,
- * too.
+ * Builds the queue from the sorted contenders of one family. The first one holds the lock; if it is a reader, all
+ * readers before the first writer hold it. A writer waits for the readers right before it, or for the previous writer.
+ * A reader with the same number as the writer before it belongs to that writer, which may also read (CURATOR-621), so
+ * it holds the lock, too.
  */
 export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
   let position = 0;
@@ -40,9 +40,9 @@ export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
 }
 
 /**
- * Like {@link lineUp}, but counts everybody as a holder who may be one. After sequence numbers overflow, clients grant
- * the lock to newcomers while earlier holders continue. Of contenders with the same number, each may take itself for
- * the first. Names do not tell whether there are even more.
+ * Builds the queue like {@link lineUp}, but counts every contender that may hold the lock as a holder. After the
+ * sequence numbers overflow, clients grant the lock to newcomers while earlier holders continue. Contenders with the
+ * same number may each consider themselves first. The names do not show whether there are even more holders.
  */
 export function lineUpAll(contenders: readonly ContenderName[]): QueueEntry[] {
   const line = lineUp(contenders);
@@ -61,14 +61,14 @@ export interface LeaseLine {
   readonly leases: readonly ContenderName[];
   /** Contenders for a lease, in queue order. Only the first one takes a lease at a time. */
   readonly line: readonly ContenderName[];
-  /** Null if unknown. */
+  /** The number of permits, or null if it is unknown. */
   readonly capacity: number | null;
   readonly sessionOf: (name: string) => string | null;
 }
 
 /**
- * Does the same for a semaphore. While the first contender in the queue still exists, its lease, the newest one, is not
- * granted yet: the contender waits for another lease to be released, or is about to leave the queue.
+ * Builds the queue of a semaphore. While the first contender in the queue still exists, its lease, the newest one, is
+ * not granted yet: the contender waits for another lease to be released, or is about to leave the queue.
  */
 export function lineUpLeases({ leases, line, capacity, sessionOf }: LeaseLine): QueueEntry[] {
   const [first] = line;

@@ -6,7 +6,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { readName } from './layouts.js';
 import type { ReadNode, Snapshot } from './snapshot.js';
 
-/** More parallel requests are not faster. */
+/** The maximum number of concurrent reads. A higher number is not faster. */
 const AT_ONCE = 64;
 
 export interface ReadRequest {
@@ -14,7 +14,7 @@ export interface ReadRequest {
   readonly now: () => number;
 }
 
-/** Rejects with `not-found` if the node does not exist. Contenders that are deleted meanwhile are left out. */
+/** Reads the node and its contenders, except those deleted meanwhile. Rejects with `not-found` if it is missing. */
 export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
   const [node, { children: names }] = await Promise.all([readOwn(session, path), session.children(path)]);
   const mayBeKazooSemaphore = names.some((name) => readName(name)?.family === 'kazoo-lease') || isNumber(node.data);
@@ -39,7 +39,7 @@ async function readOwn(session: ZooKeeperSession, path: string): Promise<Snapsho
   });
 }
 
-/** Returns an empty list if the path does not exist. */
+/** Reads all children of the path. Returns an empty list if the path does not exist. */
 export async function readChildren(session: ZooKeeperSession, path: string): Promise<ReadNode[]> {
   try {
     return await readNodes(session, path, (await session.children(path)).children);
@@ -63,7 +63,7 @@ export async function readNodes(
   return names.flatMap((name) => read.get(name) ?? []);
 }
 
-/** Returns null if the node no longer exists, and no data if it may not be read. */
+/** Reads a node. Returns null if it no longer exists, and only its stat if access to the data is denied. */
 async function readNode(session: ZooKeeperSession, path: string): Promise<Pick<ReadNode, 'stat' | 'data'> | null> {
   try {
     const { data, stat }: NodeData = await session.get(path);

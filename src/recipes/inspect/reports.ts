@@ -1,4 +1,4 @@
-/** Locks and elections with the owners of their contenders. */
+/** Reads locks and elections, and adds the owners of their contenders. */
 import { readOwners, type LookupContext, type Owner } from '../../sessions/index.js';
 import type { SessionSource } from '../../zookeeper/index.js';
 import { contenderName, type Contender, type QueuedNode } from './contender.js';
@@ -70,7 +70,7 @@ export async function reportElection(lookup: LookupContext, path: string) {
   return { election, ...(others.length > 0 && { others: others.map((one) => ownElection(one, of)) }) };
 }
 
-/** Yields each change of the holders, see {@link watchHolder}. One that has gone keeps the owner that it had. */
+/** Yields each change of the holders, see {@link watchHolder}. A released holder keeps the owner that it had. */
 export async function* reportHolders(
   path: string,
   topic: 'lock' | 'election',

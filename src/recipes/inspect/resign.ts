@@ -7,7 +7,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';
 import { REVOKE_REQUEST } from './contender.js';
 
-/** Resolves when the holder's node is deleted; rejects with `timeout` after `waitMs`. Repeated requests do no harm. */
+/**
+ * Writes a revoke request to the holder's node, and waits until the node is deleted. Rejects with `timeout` after
+ * `waitMs`. It is safe to repeat.
+ */
 export async function askToResign(
   session: ZooKeeperSession,
   { node }: QueuedNode,

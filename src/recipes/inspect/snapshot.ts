@@ -2,11 +2,11 @@
 import type { Stat } from '../../zookeeper/index.js';
 
 export interface ReadNode {
-  /** Full path. */
+  /** The full path of the znode. */
   readonly path: string;
   readonly name: string;
   readonly stat: Stat;
-  /** Null if it may not be read. */
+  /** The data, or null if access to it is denied. */
   readonly data: Buffer | null;
 }
 
@@ -16,7 +16,7 @@ export interface Snapshot {
   readonly children: readonly ReadNode[];
   /** The children of `locks` and `leases` of a Curator semaphore; null for other recipes. */
   readonly semaphore: { readonly locks: readonly ReadNode[]; readonly leases: readonly ReadNode[] } | null;
-  /** The children of the lock beside a kazoo semaphore. */
+  /** The children of `PATH-__lock__`, the sibling in which the contenders for a kazoo semaphore queue. */
   readonly beside: readonly ReadNode[];
   /** When the snapshot was taken. */
   readonly nowMs: number;

@@ -18,7 +18,7 @@ export interface Line {
   readonly kind: LockKind;
   readonly topic: Topic | 'both';
   readonly capacity: number | null;
-  /** Lock holders come first. */
+  /** The contenders, with the lock holders first. */
   readonly queue: readonly QueuedNode[];
   readonly warnings: readonly string[];
 }
@@ -130,7 +130,10 @@ function simpleLine(
   };
 }
 
-/** A thread that has Curator's write lock may also take the read lock. The znodes do not distinguish threads. */
+/**
+ * Returns a warning for each reader in the writer's session. A thread that has Curator's write lock may also take the
+ * read lock, but the znodes do not distinguish threads.
+ */
 function ownReaders(queue: readonly QueuedNode[]): string[] {
   const [writer] = queue;
   if (writer?.mode !== 'write' || writer.session === null) return [];
@@ -171,8 +174,8 @@ function curatorSemaphore(
 }
 
 /**
- * A kazoo semaphore stores the number of leases in its node. Without that data, names of 32 digits could belong to
- * anything.
+ * Returns the queue of a kazoo semaphore, which stores the number of leases in its node. Returns undefined without
+ * that number, because names of 32 hex digits could belong to anything.
  */
 function kazooSemaphore(
   { node, beside, nowMs }: Snapshot,
@@ -233,7 +236,7 @@ export function chooseLine(lines: readonly Line[], topic: Topic): Line | undefin
   return lines.find((line) => line.topic === topic) ?? lines.find((line) => line.topic === 'both') ?? lines[0];
 }
 
-/** Warnings about everything else in the path. */
+/** Returns the warnings of the chosen family, and warnings about all other znodes in the path. */
 export function pathWarnings(chosen: Line, lines: readonly Line[], others: readonly string[]): string[] {
   const blind = lines
     .filter((line) => line !== chosen)
@@ -256,7 +259,7 @@ export interface Found<State> {
   readonly others: readonly State[];
 }
 
-/** Returns undefined if the path has no contenders. */
+/** Returns the state of the lock in a snapshot, or undefined if the path has no contenders. */
 export function lockStateOf(snapshot: Snapshot): Found<LockState<QueuedNode>> | undefined {
   const { lines, others } = linesOf(snapshot, 'lock');
   const chosen = chooseLine(lines, 'lock');
@@ -281,7 +284,7 @@ export function lockStateOf(snapshot: Snapshot): Found<LockState<QueuedNode>> | 
   };
 }
 
-/** Returns undefined if the path has no candidates. */
+/** Returns the state of the election in a snapshot, or undefined if the path has no candidates. */
 export function electionStateOf(snapshot: Snapshot): Found<ElectionState<QueuedNode>> | undefined {
   const { lines, others } = linesOf(snapshot, 'election');
   const chosen = chooseLine(lines, 'election');

@@ -1,4 +1,4 @@
-/** A spool of znodes in the order of a walk, in which single znodes can be looked up. */
+/** A spool of znodes in tree order, in which single znodes can be looked up. */
 import { comparePaths } from '../tree/tree-path.js';
 import type { Scratch } from './scratch.js';
 import { Spool, type Codec } from './spool.js';
@@ -9,12 +9,12 @@ interface Page<Item> {
 }
 
 const PAGE_ITEMS = 256;
-/** Enough for each concurrent request of a removal to be at another page. */
+/** The number of pages to cache. It allows each concurrent request of a removal to use a different page. */
 const CACHED_PAGES = 128;
 
 export class IndexedSpool<Item extends { readonly path: string }> implements AsyncIterable<Item> {
   readonly #pages: Page<Item>[] = [];
-  /** The oldest entry comes first. */
+  /** The pages that were read, indexed by path. The oldest entry comes first. */
   readonly #cache = new Map<Page<Item>, Promise<ReadonlyMap<string, Item>>>();
 
   constructor(
@@ -32,7 +32,7 @@ export class IndexedSpool<Item extends { readonly path: string }> implements Asy
     page.items.add(item);
   }
 
-  /** Is fast if successive paths are near each other. Call it only after the last `add`. */
+  /** Returns the item with this path. It is fast for successive paths that are close. Call it after the last `add`. */
   async find(path: string): Promise<Item | undefined> {
     const page = this.#findPage(path);
     if (!page) return undefined;

@@ -1,4 +1,4 @@
-/** How revisions are stored in spools. Pure. */
+/** Encodes and decodes revisions for spools. Pure. */
 import type { PacketReader, PacketWriter } from '../../zookeeper/jute/index.js';
 import type { Revision } from '../tree/revision.js';
 

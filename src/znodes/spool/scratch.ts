@@ -1,6 +1,6 @@
 /**
  * Stores intermediate results of any size: the first megabytes in memory, and the rest in a temporary file. Only the
- * user can read that file. It has no name, so that nothing stays if zkd is killed.
+ * user can read that file. It is unlinked at once, so that nothing is left behind if zkd is killed.
  */
 import { randomUUID } from 'node:crypto';
 import { appendFileSync, closeSync, openSync, readSync, unlinkSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { setImmediate } from 'node:timers/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The bytes themselves, or their location in the file. */
+/** A stored block: either the bytes themselves, or their location in the file. */
 export type Block = Buffer | { readonly position: number; readonly length: number };
 
 const MEMORY_BYTES = 16 * MIB;
@@ -20,14 +20,14 @@ export class Scratch {
   #descriptor: number | undefined;
   #fileBytes = 0;
 
-  /** With `Infinity`, it never opens a file, and need not be closed. */
+  /** If `memoryBytes` is `Infinity`, the store never opens a file, and need not be closed. */
   constructor(readonly memoryBytes: number = MEMORY_BYTES) {}
 
-  /** Is synchronous, so that a producer cannot run ahead of the disk. */
+  /** Stores the bytes. It is synchronous, so that a producer cannot run ahead of the disk. */
   store(bytes: Buffer): Block {
     if (this.#heldBytes + bytes.length <= this.memoryBytes) {
       this.#heldBytes += bytes.length;
-      // The bytes may be a small part of a larger buffer.
+      // Copy the bytes, because they may be a small part of a larger buffer.
       return Buffer.from(bytes);
     }
     try {
@@ -43,7 +43,7 @@ export class Scratch {
 
   async load(block: Block): Promise<Buffer> {
     if (Buffer.isBuffer(block)) return block;
-    // Lets signals and the session's heartbeat through. An asynchronous read would, too, but takes much longer.
+    // Yield so that signals and the session's heartbeat are handled. An asynchronous read would take much longer.
     await setImmediate();
     const bytes = Buffer.allocUnsafe(block.length);
     try {

@@ -40,7 +40,7 @@ export class Spool<Item> implements AsyncIterable<Item> {
     this.flush();
     for (const block of this.#blocks) {
       const reader = new PacketReader(await this.scratch.load(block));
-      // The length of the packet.
+      // Skip the length prefix of the packet.
       reader.int();
       while (!reader.isAtEnd) yield this.codec.read(reader);
     }

@@ -1,4 +1,4 @@
-/** How records and differences are stored in spools. Pure. */
+/** Encodes and decodes records and differences for spools. Pure. */
 import type { AclEntry, NodeKind } from '../../zookeeper/index.js';
 import { permissionBits, toAcl, type PacketWriter } from '../../zookeeper/jute/index.js';
 import { readRevision, writeRevision } from '../spool/revision-codec.js';
@@ -10,7 +10,7 @@ import type { PlannedRecord } from './write-tree-options.js';
 
 const KINDS: readonly NodeKind[] = ['persistent', 'ephemeral', 'container', 'ttl'];
 
-/** Omits the stat. The data that it reads shares the memory of a whole block. */
+/** The codec for records, without their stats. The data of a decoded record keeps its entire block in memory. */
 export const RECORD_CODEC: Codec<TreeRecord> = {
   write(writer, { path, data, acl, kind, ttlMs, nextSequence = 0 }) {
     writer.string(path).bool(data !== null);
@@ -46,7 +46,7 @@ export const PLANNED_RECORD_CODEC: Codec<PlannedRecord> = {
   },
   read(reader) {
     const record = RECORD_CODEC.read(reader);
-    // Several times faster than a spread with additional fields.
+    // `Object.assign` is several times faster than a spread with additional fields.
     return Object.assign(record, { planned: readRevision(reader), isCounterOnly: reader.bool() });
   },
 };

@@ -7,22 +7,22 @@ import { readTree } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 
 export interface PastTree {
-  /** Yields the records in the order of a walk, each time that it is called. */
+  /** Yields the records in tree order. Each call starts at the root again. */
   readonly readRecords: () => AsyncGenerator<TreeRecord, void, undefined>;
   /** The parents of the root, by their paths including any chroot. */
   readonly parents: ReadonlyMap<string, TreeRecord>;
 }
 
 export interface ComparedNode {
-  /** Absolute, like the path of the difference. */
+  /** The absolute path of the znode. */
   readonly path: string;
   readonly past: TreeRecord | undefined;
   readonly current: TreeRecord | undefined;
-  /** Ephemeral znodes count as absent. */
+  /** How the two states differ, if they do. Ephemeral znodes count as absent. */
   readonly difference: Difference | undefined;
 }
 
-/** Yields each znode of either tree. Znodes that cannot be read are listed at the end (`partial`, 9). */
+/** Yields each znode of either tree. Znodes that cannot be read are listed at the end in a `partial` error. */
 export async function* compareWithPast(
   session: ZooKeeperSession,
   root: string,
@@ -53,7 +53,7 @@ function unlessEphemeral(record: TreeRecord | undefined): TreeRecord | undefined
   return record?.kind === 'ephemeral' ? undefined : record;
 }
 
-/** Servers show container and TTL znodes as persistent ones, so the kind counts only for those that are created. */
+/** Returns a container or TTL record as a persistent one, because servers report existing znodes that way. */
 export function plain(record: TreeRecord): TreeRecord {
   const isPlain = record.kind === 'ephemeral' || record.kind === 'persistent';
   return isPlain ? record : { ...record, kind: 'persistent', ttlMs: null };

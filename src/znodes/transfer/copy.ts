@@ -68,7 +68,7 @@ async function refuseOverlap(from: TreeLocation, to: TreeLocation, isMirror: boo
   throw refusal(`A mirror of "${source}" in "${target}" would remove the original`, from, to);
 }
 
-/** The path including the session's chroot. */
+/** Returns the path including the session's chroot. */
 const wholePath = ({ session, path }: TreeLocation): string => absolutePath(session.chroot ?? '/', path);
 
 /**
@@ -109,7 +109,7 @@ async function findLandmark(from: TreeLocation, to: TreeLocation): Promise<strin
   return children.map((name) => `/${name}`).find((path) => !isReserved(path, null));
 }
 
-/** The error for a chroot that does not exist yet, so that the ensembles cannot be compared. */
+/** Returns the error for a chroot that does not exist yet, so that the ensembles cannot be compared. */
 function notComparable(chroot: string, from: TreeLocation, to: TreeLocation): ZkdError {
   const why = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside it`;
   return new ZkdError('refused', `Znode "${wholePath(from)}" cannot be copied: ${why}`, {

@@ -17,17 +17,17 @@ import { concernsNodeOnly } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { compare } from '../../runtime/compare.js';
 
-/** By how much the counter of one parent is raised at most, by default. */
+/** The default for the maximum amount by which the counter of one parent is raised. */
 export const DEFAULT_COUNTER_LIMIT = 100_000;
-/** The child that is created and deleted in the same transaction. */
+/** The name of the child that is created and deleted in one transaction to raise a counter. */
 export const COUNTER_CHILD_NAME = 'zkd-counter';
 
-/** Whose counters are raised: those of no parents, of the ones that the command creates, or of existing ones, too. */
+/** Which parents get their counters raised: none, those that the command creates, or existing ones as well. */
 export type CounterScope = 'none' | 'created' | 'all';
 
 /**
- * `overtaken`: it was raised, but another client created children while it was too low. `skipped`: it is outside the
- * scope.
+ * What happened to a counter that was too low. `overtaken` means that it was raised, but another client created
+ * children before that. `skipped` means that the parent is outside the scope.
  */
 export type CounterOutcome = 'raised' | 'overtaken' | 'skipped' | 'overLimit' | 'failed';
 
@@ -37,21 +37,21 @@ export interface LowCounter {
   readonly found: number;
   readonly expected: number;
   readonly outcome: CounterOutcome;
-  /** Why it could not be raised, or cannot be by a second run. */
+  /** Why the counter could not be raised, or why a second run cannot raise it either. */
   readonly error?: string;
 }
 
-/** The number of parents with each outcome, and the first of them. */
+/** The number of parents with each outcome, and a list of the first parents for each. */
 export type CounterReport = Readonly<Record<CounterOutcome, number>> & { readonly parents: readonly LowCounter[] };
 
 /** A parent whose children have been written. */
 export interface WrittenParent {
   readonly path: string;
   readonly expected: number;
-  /** `resumed`: an interrupted run has created it. */
+  /** Who created the parent: this run, an interrupted run (`resumed`), or another client. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
-  /** It has a temporary ACL. Unless its counter is to be raised, that means that its final one is restrictive. */
+  /** Whether it has a temporary ACL. Unless its counter is to be raised, this means its final ACL is restrictive. */
   readonly isRestricted: boolean;
 }
 
@@ -67,11 +67,11 @@ interface CounterOptions {
 const LISTED = 1000;
 /** Maximum number of children that one transaction creates and deletes. */
 const MAX_PAIRS = 1000;
-/** Every server takes a request of this size. */
+/** A request size that every server accepts. */
 const SMALL_REQUEST = 1024;
-/** Servers from 3.9.2 on send no events about a znode that may not be read, so recursive watchers are spared. */
+/** The ACL of the temporary child. Servers from 3.9.2 on do not notify recursive watchers of unreadable znodes. */
 const UNREADABLE: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
-/** Higher numbers are more likely to be Unix times. */
+/** Matches a sequence number with a leading zero. Higher numbers are more likely to be Unix times. */
 const NUMBERED = /(?<!\d)0\d{9}$/;
 const LOST_REPLIES = 5;
 const RESTRICTED_PARENT = 'Its ACL does not let you create children';
@@ -130,7 +130,7 @@ export class Counters {
     if (this.#counts[counter.outcome] <= LISTED) this.#listed.push(counter);
   }
 
-  /** Returns the counter, or what it would be after a dry run. Undefined if the parent is gone, or nothing is known. */
+  /** Returns the parent's counter, or its predicted value in a dry run. Returns undefined if it cannot be known. */
   async #find({ path, origin, createdChildren }: WrittenParent): Promise<number | undefined> {
     const { dryRun } = this.#options;
     if (dryRun && origin === 'created') return createdChildren;
@@ -140,7 +140,7 @@ export class Counters {
     return nextSequenceOf(stat) + (dryRun ? createdChildren : 0);
   }
 
-  /** Returns false if another client may have created children meanwhile. */
+  /** Raises the counter to `expected`. Returns false if another client may have created children meanwhile. */
   async #raise(path: string, found: number, expected: number): Promise<boolean> {
     const child = joinPath(path, COUNTER_CHILD_NAME);
     const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE };
@@ -173,7 +173,7 @@ export class Counters {
     return steps.length <= 2 * AT_ONCE ? send() : this.#largeTransactions.run(send);
   }
 
-  /** Returns how many pairs fit into a request that the servers take. */
+  /** Returns how many pairs of a create and a delete fit into a request that the servers accept. */
   async #pairsAtOnce(pair: readonly TransactionStep[], missing: number): Promise<number> {
     const pairBytes = pair.reduce((sum, step) => sum + stepSize(step, this.#session.chroot ?? ''), 0);
     if (missing * pairBytes <= SMALL_REQUEST) return missing;

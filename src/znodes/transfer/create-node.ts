@@ -11,22 +11,22 @@ import { readStat } from '../tree/removal-guard.js';
 import type { TreeRecord } from './record-format.js';
 import { isTemporaryAcl } from './temporary-acl.js';
 
-/** The wanted state of a node. */
+/** The desired state of a node. */
 export type Wanted = Pick<TreeRecord, 'ttlMs'> & {
   readonly kind: NodeKind;
   readonly data: Buffer;
   readonly acl: readonly AclEntry[];
-  /** The ACL is only for a new node; an existing one keeps its own. */
+  /** Whether an existing node keeps its own ACL, so that `acl` applies only to a new node. */
   readonly isAclKept?: boolean;
 };
 
 /** Lets the writer create children, whatever the ACL of their parent is. */
 export interface NodeAccess {
-  /** Returns the ACL to write. It is the wanted one, or a temporary form of it. */
+  /** Returns the ACL to write, which is the desired one or a temporary form of it. */
   readonly initialAcl: () => Promise<readonly AclEntry[]>;
   /** Called if the node has a temporary ACL already. */
   readonly onUnfinished: () => void;
-  /** Called if the node may not be created. Returns whether its parent allows that now. */
+  /** Gives the parent a temporary ACL after a create was denied. Returns whether the parent now allows the create. */
   readonly unlockParent: () => Promise<boolean>;
 }
 
@@ -36,7 +36,7 @@ export interface NodeAccess {
  */
 export class CreateUnknown extends ZkdError {}
 
-/** Returns false if the node exists already. */
+/** Creates the node, and returns false if it already exists. */
 export async function isCreated(
   session: ZooKeeperSession,
   path: string,
@@ -49,14 +49,14 @@ export async function isCreated(
     return await attempt();
   } catch (error) {
     if (!hasReason(error, 'no-auth')) throw error;
-    // Servers check the parent's ACL before they look for the node.
+    // Servers check the parent's ACL before they check whether the node exists.
     if ((await readStat(session, path)) !== null) return false;
     if (!(await access.unlockParent())) throw error;
     return attempt();
   }
 }
 
-/** Falls back to the final ACL if the servers reject the temporary one, as those without the scheme `digest` do. */
+/** Calls `writeAcl` with the initial ACL. If the servers reject a temporary one, it uses the final ACL instead. */
 export async function withInitialAcl<T>(
   wanted: Wanted,
   access: NodeAccess,
@@ -66,6 +66,7 @@ export async function withInitialAcl<T>(
   try {
     return await writeAcl(acl);
   } catch (error) {
+    // Servers without the scheme `digest` reject every temporary ACL.
     if (!isTemporaryAcl(acl) || !hasReason(error, 'invalid-acl')) throw error;
     return writeAcl(wanted.acl);
   }

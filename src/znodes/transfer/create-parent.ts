@@ -17,7 +17,7 @@ export async function createParent(
   const { path, acl, nextSequence = 0 } = parent;
   const wanted = { data: Buffer.alloc(0), acl, kind: 'persistent', ttlMs: null } as const;
   const branch = branches.enter(path, parent);
-  // It gets exactly one child.
+  // The parent gets exactly one child, so a counter of 1 needs no additional work.
   const work = raisesCounters && nextSequence > 1 ? 'counter' : 'children';
   const access = branches.accessFor(branch, acl, work, 'above');
   try {

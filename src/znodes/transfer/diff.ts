@@ -7,18 +7,18 @@ import { differingFields, type Field } from './same-node.js';
 import { isWithin } from '../tree/tree-path.js';
 
 export interface Difference {
-  /** Relative to the roots of both trees. */
+  /** The path, relative to the roots of both trees. */
   readonly path: string;
-  /** `missing`: only the first tree has the node; `extra`: only the second. */
+  /** A `missing` node is only in the first tree, and an `extra` node only in the second. */
   readonly kind: 'missing' | 'extra' | 'changed';
   /** The fields that differ, if both trees have the node. */
   readonly fields: readonly Field[];
 }
 
 /**
- * Compares data, ACLs, kinds and times to live, but not versions. Streams the differences in the order of a walk while
+ * Compares data, ACLs, kinds and times to live, but not versions. Streams the differences in tree order while
  * it reads both trees. Nodes that cannot be read completely are compared as far as possible, but not the nodes below
- * them; they are listed at the end (`partial`, 9).
+ * them; they are listed at the end in a `partial` error.
  */
 export async function* diffTrees(
   first: AsyncGenerator<TreeRecord, void, undefined>,
@@ -37,10 +37,10 @@ export class TreeComparison {
   readonly #failures = new Failures();
   #compared = 0;
   #different = 0;
-  /** The last unreadable node of each tree: what is below it is unknown. */
+  /** The last unreadable node of each tree. The nodes below it are unknown. */
   readonly #unseen: { left?: string; right?: string } = {};
 
-  /** Call it in the order of a walk. */
+  /** Returns how the two records of a path differ, if they do. Call it in tree order. */
   compare(path: string, left: TreeRecord | undefined, right: TreeRecord | undefined): Difference | undefined {
     if (!left && !right) return undefined;
     if (left?.data === null) this.#unseen.left = path;

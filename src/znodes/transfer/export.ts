@@ -1,4 +1,4 @@
-/** Exports a tree as lines of text. Streams: memory use does not grow with the tree. */
+/** Exports a tree as a stream of text lines, so that memory use does not grow with the tree. */
 import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { deniedFailure, Failures } from '../tree/failures.js';
@@ -36,8 +36,8 @@ const CHUNK = 64 * 1024;
 
 /**
  * Writes a tree in the format of `record-format.ts`, a few lines at a time, and waits for each write. Nodes that cannot
- * be read completely are exported as far as possible, and listed at the end (`partial`, 9). If the export rejects for
- * any other reason, the last line is missing, so that readers notice.
+ * be read completely are exported as far as possible, and listed at the end in a `partial` error. If the export
+ * rejects for any other reason, the last line is missing, so that readers notice.
  */
 export async function exportTree(
   session: ZooKeeperSession,

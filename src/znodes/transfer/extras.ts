@@ -1,6 +1,6 @@
 /**
- * The znodes that only the target of a mirror or a restore has. Pruning them never removes an ephemeral znode or its
- * parents: if a held lock were removed, a second client could acquire it.
+ * Collects and prunes extra znodes, which exist only in the target of a mirror or a restore. Pruning never removes an
+ * ephemeral znode or its parents: if a held lock were removed, a second client could acquire it.
  */
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { parentPath, type NodeKind, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -15,14 +15,14 @@ import type { Revision } from '../tree/revision.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
 
 export interface KeptExtras {
-  /** Extra znodes that were not removed because they are ephemeral, or cannot be read and may be. */
+  /** Extra znodes that were not removed because they are ephemeral, or are unreadable and could be ephemeral. */
   readonly keptEphemerals: readonly string[];
   /** Extra znodes that were not removed because an ephemeral znode is below them. */
   readonly keptParents: readonly string[];
 }
 
 interface PruneOptions {
-  /** Without it, persistent znodes that appear or change meanwhile are removed, too. */
+  /** Whether to keep persistent znodes that were created or changed after the plan was made. */
   readonly checksRevisions: boolean;
   readonly signal: AbortSignal | undefined;
   readonly onRemoved: (path: string) => void;
@@ -43,22 +43,23 @@ const ROOTS_AT_ONCE = 1000;
 export class Extras {
   readonly #persistent: IndexedSpool<Extra>;
   #persistentCount = 0;
-  /** The last of the topmost persistent znodes. */
+  /** The root of the extra subtree that was added last. */
   #lastRoot: string | undefined;
-  /** The ephemeral znodes whose parents are not extra, and the others. */
+  /** The ephemeral znodes whose parents are not extra. */
   readonly #topEphemerals: string[] = [];
+  /** The ephemeral znodes inside extra subtrees. */
   readonly #innerEphemerals = new Set<string>();
   readonly #ephemeralParents = new Set<string>();
-  /** Znodes below a root that may not be read. */
+  /** The unreadable znodes inside extra subtrees. */
   readonly #unreadable: string[] = [];
-  /** The parents of ephemeral and unreadable znodes, as they were added. */
+  /** The parents of the ephemeral and unreadable znodes that were added. */
   readonly #blocked = new Set<string>();
 
   constructor(scratch: Scratch = new Scratch(Infinity)) {
     this.#persistent = new IndexedSpool(scratch, EXTRA_CODEC);
   }
 
-  /** Adds a znode. Call it in the order of a walk. `kind` is null if the znode may not be read. */
+  /** Adds a znode. Call it in tree order. `kind` is null if the znode may not be read. */
   add(path: string, kind: NodeKind | null, revision: Revision | null = null): void {
     const root = this.#lastRoot !== undefined && isWithin(this.#lastRoot, path) ? this.#lastRoot : undefined;
     if (kind !== null && kind !== 'ephemeral') {
@@ -86,7 +87,7 @@ export class Extras {
     return this.#persistentCount - this.#blocked.size;
   }
 
-  /** Whether pruning would leave this extra znode because of what is below it. */
+  /** Whether pruning would keep this extra znode because an ephemeral or unreadable znode is below it. */
   isBlocked(path: string): boolean {
     return this.#blocked.has(path);
   }
@@ -109,11 +110,11 @@ export class Extras {
     const { checksRevisions, signal, onRemoved } = options;
     const planned = checksRevisions ? this.planned : undefined;
     if (!planned) {
-      // The removal reports those again that still exist.
+      // The removal reports the ephemeral znodes again if they still exist.
       this.#innerEphemerals.clear();
       this.#ephemeralParents.clear();
     }
-    // A plan does not have the parents of ephemeral znodes. They stay, even if those have gone since.
+    // A plan excludes the parents of ephemeral znodes, so they stay even if those znodes have disappeared since.
     for await (const roots of inBatches(this.#readRoots({ skipsBlocked: checksRevisions }), ROOTS_AT_ONCE)) {
       const onEphemeral = (path: string): void =>
         this.#keepEphemeral(roots.find((root) => isWithin(root, path)) ?? path, path);
@@ -127,7 +128,7 @@ export class Extras {
     for (const parent of parentsUpTo(root, path)) this.#ephemeralParents.add(parent);
   }
 
-  /** Yields the topmost persistent znodes. */
+  /** Yields the roots of the extra subtrees. */
   async *#readRoots({ skipsBlocked }: { readonly skipsBlocked: boolean }): AsyncGenerator<string, void, undefined> {
     let lastRoot: string | undefined;
     for await (const { path } of this.#persistent) {

@@ -6,7 +6,7 @@ import { readExport } from './read-export.js';
 
 /**
  * Writes an exported tree below `target`, by default to its original path. Has the same guarantees as {@link
- * writeTree}. If the file is cut off, the import writes the nodes that it contains, removes nothing, and rejects with
+ * writeTree}. If the file is truncated, the import writes the nodes that it contains, removes nothing, and rejects with
  * `usage`.
  */
 export async function importTree(

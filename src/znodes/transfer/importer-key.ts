@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** The sessions that have got the key, or are getting it. */
+/** The sessions that are authenticated with the key, or are being authenticated. */
 const authenticated = new WeakMap<ZooKeeperSession, Promise<void>>();
 
 export function importerKeyFile(): string {
@@ -45,7 +45,7 @@ async function readKey(): Promise<string | undefined> {
   return /^[0-9a-f]{48}$/m.exec(text)?.[0];
 }
 
-/** Never replaces a key, and never leaves half of one. */
+/** Stores a new key atomically. It fails instead of replacing an existing key. */
 async function storeKey(): Promise<void> {
   const file = importerKeyFile();
   const part = `${file}.${randomBytes(6).toString('hex')}.part`;

@@ -10,7 +10,7 @@ import type { PlannedRecord } from './write-tree-options.js';
 import { MIB } from '../../runtime/bytes.js';
 
 export interface AnnotatedRecord extends PlannedRecord {
-  /** Absent for a leaf, and for an ordinary parent below which everybody may create children. */
+  /** The work below the znode that may need a temporary ACL. It is absent for a leaf and an ordinary open parent. */
   readonly work?: ParentWork;
 }
 
@@ -65,7 +65,7 @@ class RecordWindow {
     return this.#entries.length === 0;
   }
 
-  /** Whether further records cannot change the work for the first one, or there is no room for them. */
+  /** Whether the first record is ready, because more records cannot change its work or there is no room for them. */
   get hasDecided(): boolean {
     const [first] = this.#entries;
     if (!first) return false;

@@ -12,7 +12,7 @@ import type { TreeRecord } from './record-format.js';
 import { finalAclOf, isTemporaryAcl, type ParentWork, type Position } from './temporary-acl.js';
 import type { NodeAction } from './write-tree-node.js';
 
-/** `failed`: a later run may be able to create the znode. `omitted`: it is not written for another reason. */
+/** The result for a znode. A later run may be able to create a `failed` znode, but not an `omitted` one. */
 export type BranchOutcome = NodeAction | 'failed' | 'omitted';
 
 /** A znode, and what is known about its children. */
@@ -26,13 +26,13 @@ export class Branch {
   children = 0;
   createdChildren = 0;
   hasFailedChild = false;
-  /** It waits for its own write, for the end of its records, and for each branch below it. */
+  /** The number of pending events: its own write, the end of its records, and one for each branch below it. */
   waitsFor = 2;
   unlocked: Promise<boolean> | undefined;
 
   constructor(
     readonly path: string,
-    /** The nearest branch above it. A plan leaves out the znodes that need no change. */
+    /** The nearest branch above it. This need not be the parent, because a plan omits znodes that need no change. */
     readonly above: Branch | undefined,
     readonly source: Partial<Pick<TreeRecord, 'kind' | 'nextSequence'>>,
   ) {
@@ -43,7 +43,7 @@ export class Branch {
     return this.above?.path === parentPath(this.path) ? this.above : undefined;
   }
 
-  /** Notes the ACL that it is about to get. */
+  /** Records whether the ACL that the znode is about to get is temporary, and returns that ACL. */
   noteAcl(acl: readonly AclEntry[]): readonly AclEntry[] {
     this.isTemporary ||= isTemporaryAcl(acl);
     return acl;
@@ -54,10 +54,10 @@ export class Branch {
     return this.outcome === 'created' ? 'created' : 'existing';
   }
 
-  /** Whether its counter can be too low. It is never below the number of children. */
+  /** Whether its counter may be too low. A counter is never below the number of children. */
   get mayHaveLowCounter(): boolean {
     if (this.outcome === 'failed' || this.outcome === 'omitted') return false;
-    // Servers remove an empty container as soon as its counter is above 0, and the counter with it.
+    // Servers remove an empty container as soon as its counter is above 0, so raising the counter would delete it.
     if (this.outcome === 'created' && this.source.kind === 'container' && this.children === 0) return false;
     return this.nextSequence > this.children;
   }
@@ -93,7 +93,7 @@ export class OpenBranches {
     return this.#tools.dryRun ? [] : [...this.#leftTemporary, ...open].sort();
   }
 
-  /** Call it in the order of a walk, and {@link settle} for each result. */
+  /** Opens the branch of a record. Call it in tree order, and call {@link settle} for each branch that it returns. */
   enter(path: string, source: Branch['source']): Branch {
     while (this.#last && !isWithin(this.#last.path, path)) this.#leave(this.#last);
     const nextSequence = numberAfter(path);
@@ -104,7 +104,7 @@ export class OpenBranches {
     return this.#push(path, source);
   }
 
-  /** Call it after the last record. */
+  /** Marks the end of the records for all open branches. Call it after the last record. */
   leaveAll(): void {
     while (this.#last) this.#leave(this.#last);
   }
@@ -120,7 +120,7 @@ export class OpenBranches {
     this.#release(branch);
   }
 
-  /** Returns what the write of a branch's znode needs. `acl` is its final one. */
+  /** Returns the callbacks that manage temporary ACLs while the branch's znode is written. `acl` is its final ACL. */
   accessFor(branch: Branch, acl: readonly AclEntry[], work: ParentWork | undefined, position: Position): NodeAccess {
     return {
       initialAcl: async () => branch.noteAcl(await this.#tools.access.initialAcl(branch.path, acl, work, position)),
@@ -132,7 +132,7 @@ export class OpenBranches {
     };
   }
 
-  /** Gives an existing parent a temporary ACL, unless it is to be kept as it is. Returns whether that has worked. */
+  /** Gives an existing parent a temporary ACL, unless it must stay unchanged. Returns whether that succeeded. */
   async #unlock(parent: Branch | undefined): Promise<boolean> {
     if (this.#tools.ignoreAcl) return false;
     if (parent?.outcome !== 'unchanged' && parent?.outcome !== 'changed') return false;
@@ -166,14 +166,14 @@ export class OpenBranches {
     this.#forget(branch);
   }
 
-  /** Keeps the temporary ACL if a later run needs it for the children that have failed. */
+  /** Sets the final ACL, unless a later run needs the temporary one for the children that have failed. */
   async #lock({ path, hasFailedChild, above }: Branch): Promise<void> {
     const { session, access } = this.#tools;
     const acl = hasFailedChild ? (await readAcl(session, path))?.acl : undefined;
     const isNeeded = acl !== undefined && isTemporaryAcl(acl) && !(await access.allowsChildren(path, finalAclOf(acl)));
     if (!isNeeded) return access.lock(path);
     this.#leftTemporary.push(path);
-    // That run has to get here, through the parents.
+    // The later run also needs the temporary ACLs of the parents to reach this znode.
     if (above) above.hasFailedChild = true;
   }
 

@@ -1,4 +1,4 @@
-/** Merges two trees that are both in the order of a walk. Pure, apart from reading its inputs. */
+/** Merges two trees that are both in tree order. Pure, apart from reading its inputs. */
 import { comparePaths } from '../tree/tree-path.js';
 
 export type Pair<L, R> =

@@ -27,7 +27,7 @@ import { noIdentity } from './write-tree-errors.js';
 
 type Acl = readonly AclEntry[];
 
-/** Maximum number of ACLs whose probes are remembered. */
+/** The maximum number of ACLs whose probe results are cached. */
 const REMEMBERED = 10_000;
 const ATTEMPTS = 3;
 
@@ -82,10 +82,10 @@ export class ParentAccess {
     }
   }
 
-  /** Removes the temporary entries, if the znode has any. Keeps what others have changed in the final ones. */
+  /** Removes the temporary entries, if the znode has any. Changes that others made to the final entries are kept. */
   async lock(path: string): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
-      // A znode that has temporary entries of this session can be read.
+      // This session can always read a znode that has its temporary entries.
       const found = await readAcl(this.#session, path);
       if (!found || !isTemporaryAcl(found.acl)) return;
       try {
@@ -106,9 +106,9 @@ export class ParentAccess {
   }
 
   /**
-   * Only the servers know whom an entry matches, and who is a super user. This transaction asks them, and never changes
-   * anything: it creates a sibling with the ACL, and then the same child twice. Returns undefined if it fails
-   * for another reason.
+   * Tests whether the session may create children under this ACL, because only the servers know whom an entry matches
+   * and who is a super user. The transaction always fails, so it changes nothing: it creates a sibling with the ACL,
+   * and then the same child twice. Returns undefined if it fails for another reason.
    */
   async #probe(path: string, acl: Acl): Promise<boolean | undefined> {
     const sibling = joinPath(parentPath(path) ?? '/', `zkd-probe-${randomBytes(8).toString('hex')}`);

@@ -4,7 +4,7 @@ import { readStat } from '../tree/removal-guard.js';
 import { readAcl } from './parent-access.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
-/** A parent is created persistent and without data. */
+/** A parent that has to be created, as a persistent znode without data. */
 export interface MissingParent {
   readonly path: string;
   readonly acl: readonly AclEntry[];
@@ -14,10 +14,7 @@ export interface MissingParent {
 
 export type ParentAcl = (path: string) => Promise<readonly AclEntry[]> | readonly AclEntry[];
 
-/**
- * Returns the parents of `target` that do not exist, or that an interrupted run has not finished. The topmost is the
- * first.
- */
+/** Returns the parents of `target` that are missing, or that an interrupted run has not finished, from the top down. */
 export async function findMissingParents(
   session: ZooKeeperSession,
   target: string,

@@ -1,5 +1,5 @@
 /**
- * Sorts any number of items into the order of a walk, and combines those with the same path. It is an external merge
+ * Sorts any number of items into tree order, and combines those with the same path. It is an external merge
  * sort: whenever the items in memory reach the limit, they are stored as a sorted run.
  */
 import { pair } from './pair.js';
@@ -8,7 +8,7 @@ import type { Scratch } from '../spool/scratch.js';
 import { Spool, type Codec } from '../spool/spool.js';
 
 export interface SortRules<Item> extends Codec<Item> {
-  /** Must be associative, because the runs are combined separately. */
+  /** Combines two items with the same path. It must be associative, because the runs are combined separately. */
   combine(earlier: Item, later: Item): Item;
   /** Whether the item can be dropped if no earlier one has its path. */
   isVoid(item: Item): boolean;
@@ -18,14 +18,14 @@ export interface SortRules<Item> extends Codec<Item> {
 
 type Items<Item> = AsyncGenerator<Item, void, undefined>;
 
-/** A merge holds one block of each run in memory, and a block can be as large as a znode. */
+/** The maximum number of runs in a merge, which holds one block of each in memory. A block can be a znode's size. */
 const MAX_RUNS = 64;
 
 export class PathSorter<Item extends { readonly path: string }> {
-  /** By the sort keys of their paths. */
+  /** The items in memory, by the sort keys of their paths. */
   readonly #held = new Map<string, Item>();
   #heldBytes = 0;
-  /** The oldest run comes first. */
+  /** The sorted runs that have been stored, the oldest first. */
   #runs: Spool<Item>[] = [];
 
   constructor(

@@ -15,24 +15,24 @@ import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-t
 import { writeTree } from './write-tree.js';
 
 export interface RevertPlan {
-  /** `missing` znodes come back, `extra` ones are newer. Paths are absolute. */
+  /** All differences, with absolute paths. `missing` znodes were deleted since, and `extra` ones were created since. */
   readonly different: AsyncIterable<Difference>;
   readonly differentCount: number;
-  /** The differences that the plan removes. */
+  /** The differences that the plan undoes. */
   readonly changes: AsyncIterable<Difference>;
   readonly changeCount: number;
   /** The number of znodes that differ only by a lower sequence counter. */
   readonly lowCounterCount: number;
-  /** Whether a znode that comes back had a higher sequence counter than its restored children give it. */
+  /** Whether a znode that is recreated had a higher sequence counter than its restored children give it. */
   readonly hasCounterGaps: boolean;
   readonly parents: readonly MissingParent[];
-  /** Applies the plan. Znodes that have changed since are left alone, and listed at the end (`partial`, 9). */
+  /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
   readonly write: (options: RevertOptions) => Promise<WriteTreeResult>;
 }
 
 interface PlanOptions {
   readonly prune: boolean;
-  /** Must stay open as long as the plan is used. */
+  /** The storage for the plan. It must stay open as long as the plan is used. */
   readonly scratch: Scratch;
   readonly signal: AbortSignal;
   /** Called with the number of znodes that have been compared. */
@@ -40,11 +40,11 @@ interface PlanOptions {
 }
 
 interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
-  /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
+  /** Whether to write and remove the planned znodes even if they have changed. Ephemeral ones are never removed. */
   readonly ignoresRevisions?: boolean;
   /**
-   * If given, the tree is read again, and this gets the other znodes that have changed since the plan was made: the
-   * first paths, and the number of all.
+   * If set, the tree is read again before the write, and this is called if znodes outside the plan have changed since.
+   * It gets their first paths and their total number.
    */
   readonly onDrift?: (paths: readonly string[], count: number) => void;
 }
@@ -58,7 +58,7 @@ export async function planRevert(
   past: PastTree,
   { prune, scratch, signal, onProgress }: PlanOptions,
 ): Promise<RevertPlan> {
-  // Otherwise the znodes that an interrupted run has not finished may be unreadable.
+  // Without this identity, the znodes that an interrupted run has not finished may be unreadable.
   await regainImporterIdentity(session);
   const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
   const plan = new Plan(scratch, prune);
@@ -103,7 +103,7 @@ function hasLowerCounter({ nextSequence = 0 }: TreeRecord, past: TreeRecord): bo
 interface Drift {
   readonly paths: string[];
   count: number;
-  /** How many of them the past tree has. */
+  /** How many of these znodes exist in the past tree. */
   pastCount: number;
 }
 
@@ -115,9 +115,9 @@ class Plan {
   writeCount = 0;
   unchangedCount = 0;
   lowCounterCount = 0;
-  /** The sum of the counters of the znodes that come back, less the number of their children. */
+  /** The sum of the counters of the recreated znodes, minus the number of their children. */
   counterGap = 0;
-  /** The last of the topmost znodes that come back. */
+  /** The root of the deleted subtree that was added last. */
   #lastMissingRoot: string | undefined;
 
   constructor(

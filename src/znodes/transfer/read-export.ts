@@ -1,4 +1,4 @@
-/** Reads an export from a file or a pipe. Streams: memory use does not grow with the file. */
+/** Reads an export from a file or a pipe as a stream, so that memory use does not grow with the file. */
 import { detectUtf16 } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { formatError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
@@ -8,13 +8,13 @@ import { MIB } from '../../runtime/bytes.js';
 export interface TreeExport {
   readonly header: TreeHeader;
   /**
-   * Can be read once. Rejects with `usage` at a line that is invalid or out of order, and if the last line is missing
-   * or has another number of nodes: then the file was cut off or edited.
+   * The records, which can be read once. Reading rejects with `usage` at a line that is invalid or out of order, and if
+   * the last line is missing or has another number of nodes, which means that the file was truncated or edited.
    */
   readonly records: AsyncGenerator<TreeRecord, void, undefined>;
 }
 
-/** Several times the length of the largest possible node with every byte escaped. */
+/** The maximum length of a line: several times that of the largest possible node with every byte escaped. */
 const LONGEST_LINE = 32 * MIB;
 
 /** Reads the header. Rejects with `usage` if the input is not an export, or has a version that this zkd cannot read. */
@@ -63,7 +63,7 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
   throw formatError(`The export is truncated: its last line is missing (${count} nodes read)`, count + 1);
 }
 
-/** Splits at the line ends of any system: in JSON strings they are escaped. Skips empty lines. */
+/** Yields the non-empty lines. It splits at the line endings of any system, which are escaped inside JSON strings. */
 async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
@@ -71,7 +71,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
   for await (const chunk of chunks) {
     decoder ??= decoderFor(chunk);
     let text = textOf(chunk, decoder, number + 1);
-    // It may be the first half of a Windows line end.
+    // A trailing carriage return may be the first half of a Windows line ending.
     if (rest.endsWith('\r')) {
       rest = rest.slice(0, -1);
       text = `\r${text}`;

@@ -11,7 +11,7 @@ export interface ReadTreeOptions {
 }
 
 /**
- * Yields the records of a tree in the order of a walk. Omits ZooKeeper's own nodes, unless the root is one of them. If
+ * Yields the records of a tree in tree order. Omits ZooKeeper's own nodes, unless the root is one of them. If
  * a record's `data` or `acl` is null, the node could not be read completely, and nodes below it may be missing.
  */
 export async function* readTree(

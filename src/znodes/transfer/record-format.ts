@@ -7,13 +7,13 @@ import { checkPath, NULL_DATA, type AclEntry, type NodeKind, type Stat } from '.
 
 /** One node of a tree, from a session or an export. */
 export interface TreeRecord {
-  /** Relative to the root of the tree, which is `/`. */
+  /** The path relative to the root of the tree, which is `/`. */
   readonly path: string;
-  /** Null if it could not be read. */
+  /** The data, or null if it could not be read. */
   readonly data: Buffer | null;
-  /** Null if it could not be read completely. */
+  /** The ACL, or null if it could not be read completely. */
   readonly acl: readonly AclEntry[] | null;
-  /** Null, like `stat`, if nothing of the node could be read. */
+  /** The kind of node. It is null, like `stat`, if no part of the node could be read. */
   readonly kind: NodeKind | null;
   readonly ttlMs: number | null;
   readonly stat: RecordStat | null;
@@ -36,7 +36,7 @@ export interface TreeEnd {
   readonly nodes: number;
   /** Number of nodes that could not be read completely. */
   readonly denied: number;
-  /** The newest change among the nodes; null if there are none. */
+  /** The zxid of the newest change among the nodes; null if there are none. */
   readonly newestZxid: string | null;
   /** The ensemble's latest zxid after the export; null if unknown. */
   readonly lastZxid: string | null;
@@ -47,7 +47,7 @@ export type TreeLine =
   | { readonly type: 'node'; readonly record: TreeRecord }
   | ({ readonly type: 'end' } & TreeEnd);
 
-/** Empty data from an export that does not say whether it was null. It is recognized by its identity. */
+/** Stands for empty data from an export that does not state whether it was null. It is compared by identity. */
 export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
 
 const FORMAT = 'zkd-znodes';

@@ -27,7 +27,7 @@ interface RecordTools {
 }
 
 export class RecordWriter {
-  /** Whether the node written last existed already; the next one probably does, too. */
+  /** Whether the last written node already existed. If so, the next one probably exists, too. */
   wasThere = false;
   readonly #tools: RecordTools;
   readonly #options: WriteTreeOptions;
@@ -38,7 +38,7 @@ export class RecordWriter {
     this.#options = options;
   }
 
-  /** Notes that a node could not be written. */
+  /** Records that a node could not be written. */
   block(path: string): void {
     this.#blocked.add(path);
   }
@@ -47,7 +47,7 @@ export class RecordWriter {
     return this.#blocked.has(path);
   }
 
-  /** Records the failure if the node cannot be written. */
+  /** Writes the record's node, and adds it to the failures if it cannot be written. */
   async write(branch: Branch, record: AnnotatedRecord, mayBeOurs: boolean): Promise<Written> {
     const { path } = branch;
     const { session, access, branches, failures, count } = this.#tools;
@@ -68,7 +68,7 @@ export class RecordWriter {
         kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
         ttlMs,
       };
-      // An existing node needs neither a probe nor an identity.
+      // Read first if the initial ACL would take a probe or an identity, because an existing node needs neither.
       const isExpected = this.wasThere || access.knownInitialAcl(acl, work) === undefined;
       const written = await writeTreeNode(session, path, wanted, {
         access: branches.accessFor(branch, acl, work, 'within'),
@@ -79,7 +79,7 @@ export class RecordWriter {
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
-      // It loses its temporary ACL entries.
+      // A resumed node counts as changed, because it loses its temporary ACL entries.
       const action = written === 'unchanged' && branch.isResumed ? 'changed' : written;
       this.wasThere = action !== 'created';
       count(path, action);

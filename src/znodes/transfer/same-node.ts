@@ -25,7 +25,7 @@ function isSameData(one: Buffer, other: Buffer): boolean {
   return (one === NULL_DATA) === (other === NULL_DATA);
 }
 
-/** The order of entries and permissions does not matter. */
+/** Whether two ACLs are equal, regardless of the order of their entries and permissions. */
 function isSameAcl(one: readonly AclEntry[], other: readonly AclEntry[]): boolean {
   if (one.length !== other.length) return false;
   const left = one.map(textOf).sort();

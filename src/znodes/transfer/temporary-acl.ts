@@ -1,22 +1,22 @@
 /**
- * The ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. So the znode
- * itself tells a later run that it is unfinished, and which ACL it must get. Pure.
+ * The temporary ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. A later
+ * run can therefore see from the znode itself that it is unfinished, and which ACL it must get. Pure.
  */
 import { OPEN_ACL, type AclEntry, type Permission } from '../../zookeeper/index.js';
 
-/** `children`: children have to be created. `counter`: the sequence counter may have to be raised, too. */
+/** The work below a parent: only creating its `children`, or possibly raising its sequence `counter` as well. */
 export type ParentWork = 'children' | 'counter';
 
-/** `above`: the znode is a missing parent of the tree's root. A run finishes no other znode above its tree. */
+/** Whether a znode is `within` the written tree, or a missing parent `above` it. A run finishes no other znodes. */
 export type Position = 'within' | 'above';
 
 const MARKER_USERS: Readonly<Record<Position, string>> = { within: 'zkd-unfinished', above: 'zkd-unfinished-parent' };
-/** The marker grants nothing, because no password is known to have this hash. */
+/** The hash in the marker. It grants nothing, because no password is known to have this hash. */
 const NO_HASH = `${'A'.repeat(27)}=`;
-/** The servers replace it by the identities of the session. */
+/** The entry for the writer. The servers replace it with the identities of the session. */
 const WRITER: AclEntry = { scheme: 'auth', id: '', permissions: OPEN_ACL[0]?.permissions ?? [] };
 
-/** Ignores the hash, which the servers hide from clients without the `admin` permission. */
+/** Whether an entry is the marker. It ignores the hash, which servers hide from clients without `admin` permission. */
 const isMarkerOf = ({ scheme, id }: AclEntry, position: Position): boolean =>
   scheme === 'digest' && id.startsWith(`${MARKER_USERS[position]}:`);
 const isMarker = (entry: AclEntry): boolean => isMarkerOf(entry, 'within') || isMarkerOf(entry, 'above');
@@ -30,7 +30,10 @@ export function finalAclOf(acl: readonly AclEntry[]): readonly AclEntry[] {
   return index < 1 ? acl : acl.slice(0, index);
 }
 
-/** The super user needs no entry of its own, and must not leave the hash of its password in an ACL. */
+/**
+ * Returns the temporary form of an ACL. The super user gets no entry, because it needs none, and the hash of its
+ * password must not appear in an ACL.
+ */
 export function temporaryAclOf(
   acl: readonly AclEntry[],
   position: Position = 'within',

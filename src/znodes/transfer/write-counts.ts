@@ -1,4 +1,4 @@
-/** What has happened to the nodes of a tree that is written. */
+/** The number of nodes with each outcome after a tree was written. */
 export interface WriteCounts {
   readonly created: number;
   readonly changed: number;

@@ -26,7 +26,10 @@ export function noIdentity(path: string): ZkdError {
   });
 }
 
-/** The source could not be read completely. A user who may only read does not see all of an ACL. */
+/**
+ * Returns the error for a source node that could not be read completely. A user who may only read does not see all of
+ * an ACL.
+ */
 export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'data' | 'kind'>): ZkdError {
   const isAclOnly = data !== null && kind !== null;
   const what = isAclOnly ? 'all of the ACL' : 'the data';

@@ -12,20 +12,20 @@ import { regainImporterIdentity } from './importer-key.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
-/** `kept`: the node exists, differs or may not be read, and must not be overwritten. */
+/** What was done to a node. A `kept` node differs or is unreadable, but must not be overwritten. */
 export type NodeAction = 'created' | 'changed' | 'unchanged' | 'kept';
 
 export interface WriteTreeNodeOptions {
   readonly access: NodeAccess;
   /** Whether to overwrite an existing node that differs. */
   readonly overwrite: boolean;
-  /** Whether to return only what would be done. */
+  /** Whether to write nothing and only return what would be done. */
   readonly dryRun: boolean;
   /** Whether the node probably exists. Then it is read first, which is faster than a create that fails. */
   readonly isExpected?: boolean;
   /** Whether an earlier attempt with an unknown outcome may have created the node. */
   readonly mayBeOurs?: boolean;
-  /** The revision that a plan has seen, or null if the node did not exist. Any other state is left alone. */
+  /** The revision in the plan, or null if the node did not exist then. A node in any other state is skipped. */
   readonly planned?: Revision | null | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock;
@@ -35,7 +35,7 @@ export interface WriteTreeNodeOptions {
 const PAUSES_MS: readonly number[] = [50, 200, 500, 1000, 2000];
 
 /**
- * Creates the node, or changes it to the wanted state. Rejects with `conflict` if it has another kind, because that
+ * Creates the node, or changes it to the desired state. Rejects with `conflict` if it has another kind, because that
  * cannot be changed. Retries up to five times after a lost connection or a concurrent change. No retry starts later
  * than one session timeout after the first attempt: by then a new leader has been elected.
  */
@@ -67,7 +67,7 @@ export async function writeTreeNode(
 const isWorthAnotherTry = (error: unknown): boolean =>
   !(error instanceof StalePlanError) && hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
 
-/** `recreated`: replaced a node that an interrupted run, perhaps this one, had left unfinished. */
+/** The result of one attempt. A `recreated` node was left unfinished by an interrupted run or an earlier attempt. */
 type Tried = NodeAction | 'recreated';
 
 async function tryOnce(
@@ -91,7 +91,7 @@ async function tryOnce(
   if (found.isTemporary) access.onUnfinished();
   const fields = fieldsToWrite(found, wanted);
   if (fields.length === 0) return 'unchanged';
-  // A field that has the wanted value is no conflict: an earlier attempt may have written it.
+  // A field that already has the desired value is not a conflict, because an earlier attempt may have written it.
   checkPlan(path, options, {
     czxid: found.stat.czxid,
     version: planned && !fields.includes('data') ? planned.version : found.stat.version,
@@ -104,7 +104,7 @@ async function tryOnce(
   return 'changed';
 }
 
-/** Throws if there is a plan, and the existing node is not the one that it has seen. */
+/** Throws if there is a plan, and the existing node has changed since it was made. */
 function checkPlan(path: string, { planned }: WriteTreeNodeOptions, current: Revision): void {
   const change = planned === undefined ? undefined : findChange(planned, current);
   if (change !== undefined) throw new StalePlanError(path, change);
@@ -127,7 +127,7 @@ async function writeUnseen(
   throw deniedFailure(isLeft ? 'the check for an unfinished write' : 'reading', path);
 }
 
-/** Deletes the node only if it was not written since it was read. */
+/** Deletes the node and creates it again, but only if it has not been written since it was read. */
 async function recreate(
   session: ZooKeeperSession,
   path: string,
@@ -143,11 +143,11 @@ async function recreate(
 interface Found extends Wanted {
   readonly stat: Stat;
   readonly aversion: number;
-  /** Whether its ACL has temporary entries. `acl` is without them. */
+  /** Whether its ACL has temporary entries, which `acl` does not include. */
   readonly isTemporary: boolean;
 }
 
-/** An interrupted run without credentials may have left a node that only its identity can read and finish. */
+/** Reads a node, and retries with the importer's identity if an interrupted run may have left it unfinished. */
 async function readAsImporter(session: ZooKeeperSession, path: string): Promise<Found | 'denied' | undefined> {
   const found = await read(session, path);
   const mayBeLeft = found === 'denied' || found?.isTemporary === true;
@@ -181,8 +181,8 @@ function isLeftHalf({ stat, acl, data }: Found, wanted: Wanted): boolean {
 }
 
 /**
- * The same check for a closed node by its stat alone, which works without read permission: the ACL was changed once,
- * and the node is empty or has the full length.
+ * Whether a closed node was left unfinished, by its stat alone, which works without read permission: the ACL was
+ * changed once, and the node is empty or has the full length.
  */
 function isLeftClosed(stat: Stat, wanted: Wanted): boolean {
   const isFilled = stat.version === 1 && stat.dataLength === wanted.data.length;

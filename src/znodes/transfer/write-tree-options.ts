@@ -1,4 +1,4 @@
-/** What writing a tree takes and returns. */
+/** The options and the result of writing a tree. */
 import type { Revision } from '../tree/revision.js';
 import type { CounterReport, CounterScope } from './counters.js';
 import type { Extras, KeptExtras } from './extras.js';
@@ -16,7 +16,7 @@ export type WriteTreeMode = 'create' | 'overwrite' | 'mirror';
 export interface PlannedRecord extends TreeRecord {
   /** The revision that the node had when the plan was made; null if it did not exist. Absent without a plan. */
   readonly planned?: Revision | null;
-  /** The node is not written. It is in the plan only because its sequence counter is too low. */
+  /** Whether the node is in the plan only because its sequence counter is too low. It is then not written. */
   readonly isCounterOnly?: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface WritePlan {
   /** The number of nodes that need no change, and are therefore not among the records. */
   readonly unchanged: number;
   readonly extras: Extras;
-  /** Whether nodes are left alone if they no longer have their revisions. */
+  /** Whether to skip nodes that have changed since the plan was made. */
   readonly checksRevisions: boolean;
 }
 
@@ -39,19 +39,19 @@ export interface WriteTreeOptions {
    * default they are omitted.
    */
   readonly ephemerals?: boolean;
-  /** Gives new nodes open access, and keeps the ACLs of existing ones. */
+  /** Whether to give new nodes an open ACL, and to keep the ACLs of existing ones. */
   readonly ignoreAcl?: boolean;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
-  /** Whose sequence counters are raised. Default: with a plan those of created parents, otherwise none. */
+  /** Which parents get their sequence counters raised. Default: the created ones with a plan, and otherwise none. */
   readonly counters?: CounterScope | undefined;
-  /** By how much the counter of one parent is raised at most. */
+  /** The maximum amount by which the counter of one parent is raised. */
   readonly counterLimit?: number | undefined;
   /** Called between the transactions that raise a counter. */
   readonly onCounter?: (path: string, current: number, expected: number) => void;
   /** Called before a failure is reported, with the parents that may still have a temporary ACL. */
   readonly onUnfinished?: (paths: readonly string[]) => void;
-  /** The rest of the plan to which the records belong. */
+  /** The plan to which the records belong, if there is one. */
   readonly plan?: WritePlan;
   readonly signal?: AbortSignal;
   /** Called for each node, in any order. */

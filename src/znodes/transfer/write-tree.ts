@@ -26,8 +26,8 @@ import { markHandled } from '../../runtime/ignore-error.js';
 
 /**
  * Writes records below `target`, parents first, and creates missing parents of the target. Nodes that cannot be written
- * are listed at the end (`partial`, 9), together with those below them. Safe to repeat after any failure: it continues
- * where it stopped.
+ * are listed at the end in a `partial` error, together with those below them. It is safe to repeat after any failure,
+ * and continues where it stopped.
  *
  * In the mode `mirror`, nothing is removed until all records have been read, and nothing below a record that could not
  * be read. Ephemeral nodes and their parents are never removed.
@@ -54,12 +54,12 @@ export async function writeTree(
 /** A node that is being written or will be. */
 interface Begun {
   readonly path: string;
-  /** Null for `/`. */
+  /** The parent's path, or null for `/`. */
   readonly parent: string | null;
   readonly record: AnnotatedRecord;
   readonly branch: Branch;
   readonly step: TransactionStep | undefined;
-  /** Tells the children whether the node exists, so that they can be written. */
+  /** Notifies the children whether the node exists, so that they can be written. */
   readonly settle: (isThere: boolean) => void;
   readonly fail: (error: unknown) => void;
 }
@@ -120,8 +120,8 @@ class TreeWriter {
         await this.#pool.drain();
       } while (this.#branches.hasReady);
     } catch (error) {
-      // Waits for running requests, so that nothing is written after the failure is reported. After an abort it does
-      // not wait.
+      // Wait for the requests in flight, so that nothing is written after the failure is reported. An abort does not
+      // wait.
       if (this.#options.signal?.aborted !== true) await this.#pool.settle();
       throw error;
     }
@@ -151,7 +151,7 @@ class TreeWriter {
     return withWrittenCount(error, { target: this.#target, ...this.#done }, this.#options.dryRun ?? false);
   }
 
-  /** If a record cannot be read, those before it are still written. */
+  /** Starts the write of each record. If a record cannot be read, those before it are still written. */
   async #writeRecords(given: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     const { ephemerals = false, mode, plan, signal } = this.#options;
     const records = lookAhead(given, { raisesCounters: this.#counterScope !== 'none', ephemerals });
@@ -174,7 +174,7 @@ class TreeWriter {
       await this.#pool.add(this.#branches.finish.bind(this.#branches, branch));
   }
 
-  /** The source may itself be unfinished. Its temporary entries are not copied. */
+  /** Returns the record with the ACL to write. The temporary entries of an unfinished source are not copied. */
   #withTargetAcl(record: AnnotatedRecord): AnnotatedRecord {
     if (this.#options.ignoreAcl === true) return { ...record, acl: OPEN_ACL };
     return record.acl && isTemporaryAcl(record.acl) ? { ...record, acl: finalAclOf(record.acl) } : record;
@@ -185,7 +185,7 @@ class TreeWriter {
     const path = absolutePath(this.#target, record.path);
     if (record.kind === 'ephemeral' && this.#options.ephemerals !== true) {
       this.#done.leftOut += 1;
-      // Its number is still evidence of its parent's counter.
+      // The omitted node's sequence number still shows what its parent's counter must be.
       if (this.#parentsReady) this.#branches.settle(this.#branches.enter(path, record), 'omitted');
       return;
     }
@@ -201,7 +201,7 @@ class TreeWriter {
     if (!begun.step) {
       await this.#flush();
       await this.#pool.add(() => this.#writeEach([begun]));
-      // Otherwise the transactions with its children would overtake it, and fail.
+      // Wait for the node, or the transactions with its children would overtake it and fail.
       if (record.work && !this.#writer.wasThere) await this.#open.get(path);
       return;
     }
@@ -239,7 +239,7 @@ class TreeWriter {
     return initialAcl && { kind: 'create', path, data, acl: branch.noteAcl(initialAcl) };
   }
 
-  /** Need not wait for the parents, because the server executes a session's requests in order. */
+  /** Sends the current batch. It need not wait for the parents, because servers run a session's requests in order. */
   async #flush(): Promise<void> {
     const nodes = this.#together;
     if (nodes.length === 0) return;

@@ -4,12 +4,12 @@
  */
 import { hasReason, ZkdError } from '../../errors.js';
 
-/** Maximum number of nodes in a transaction: more gain nothing, and delay other clients. */
+/** The maximum number of nodes in a transaction. Larger transactions are not faster, and delay other clients. */
 export const AT_ONCE = 20;
 /** Maximum number of data bytes in a transaction, below what servers accept in a request. */
 export const BYTES_AT_ONCE = 128 * 1024;
 
-/** Whether writing the nodes individually would fail for the same reason. */
+/** Whether the error ends the session or the run, so that writing the nodes individually would fail as well. */
 export function isSessionOver(error: unknown): boolean {
   return !(error instanceof ZkdError) || hasReason(error, 'session-expired', 'closed', 'auth-failed');
 }

@@ -27,7 +27,7 @@ export function concernsNodeOnly(error: unknown): error is ZkdError {
 
 const BEYOND_THE_NODE = new Set(['connection-lost', 'timeout', 'session-expired', 'closed', 'auth-failed']);
 
-/** `what` completes "Access control denies ... of znode". */
+/** Returns the error for a denied operation. `what` completes "Access control denies ... of znode". */
 export function deniedFailure(what: string, path: string): ZkdError {
   return new ZkdError('denied', `Access control denies ${what} of znode "${path}"`, {
     details: { reason: 'no-auth', path },
@@ -71,7 +71,7 @@ export class Failures {
     });
   }
 
-  /** After a question there is no JSON document, so the message itself has to name what was left alone. */
+  /** Names the failed paths. A command that has prompted prints no JSON, so the message must list skipped znodes. */
   #describePaths(): string {
     const paths = this.#listed.slice(0, NAMED).map(({ path }) => path);
     if (this.#count > 1 && !this.#isPlanStale) return `; the first is ${paths[0] ?? ''}`;

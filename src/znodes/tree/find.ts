@@ -11,14 +11,14 @@ type Bounds = readonly [least: number | undefined, most: number | undefined];
 const fits = (value: number, bounds?: Bounds): boolean =>
   value >= (bounds?.[0] ?? 0) && value <= (bounds?.[1] ?? Infinity);
 
-/** A node must match all given conditions. */
+/** The conditions of a search. A node must match all of them. */
 export interface FindQuery {
-  /** Matches anywhere in the last part of the path. */
+  /** A pattern that may match anywhere in the last part of the path. */
   readonly name?: RegExp;
-  /** Matches anywhere in the data, unpacked and read as UTF-8 text. */
+  /** A pattern that may match anywhere in the data, which is decompressed and read as UTF-8. */
   readonly data?: RegExp;
   readonly kind?: NodeKind;
-  /** The least and the most stored bytes. */
+  /** The minimum and maximum number of stored bytes. */
   readonly size?: Bounds;
   readonly children?: Bounds;
   /** The session that owns an ephemeral node, as `0x...`. */
@@ -33,8 +33,8 @@ export interface FoundNode {
 }
 
 /**
- * Yields the nodes that match the query, including the root, in the order of a walk. Reads data only if the query needs
- * it. Nodes that may not be read or listed are reported at the end (`partial`, 9).
+ * Yields the nodes that match the query, including the root, in tree order. Reads data only if the query needs
+ * it. Nodes that may not be read or listed are reported at the end in a `partial` error.
  */
 export async function* findNodes(
   session: ZooKeeperSession,

@@ -6,9 +6,9 @@ import { relativePath } from './tree-path.js';
 import { walk } from './walk.js';
 
 export interface ListedNode {
-  /** Relative to the listed node. */
+  /** The path relative to the listed node. */
   readonly name: string;
-  /** Null if it may not be read: servers from 3.9 on require read permission for it. */
+  /** The stat, or null if access is denied: servers from 3.9 on require read permission for it. */
   readonly stat: Stat | null;
 }
 
@@ -45,7 +45,7 @@ export interface TreeNode extends ListedNode {
 }
 
 /**
- * Yields everything below a node in the order of a walk. Yields the node itself, with an empty name, only if its
+ * Yields everything below a node in tree order. Yields the node itself, with an empty name, only if its
  * children may not be listed.
  */
 export async function* listTree(

@@ -9,7 +9,7 @@ export interface RemovalPlan {
   /** The number of znodes, including the root. */
   readonly nodes: number;
   readonly ephemerals: number;
-  /** Only if requested, because they take memory for each znode. */
+  /** The revision of each znode. They are collected only on request, because they take memory. */
   readonly revisions?: PlannedRemovals | undefined;
 }
 
@@ -30,7 +30,7 @@ export async function planTreeRemoval(
   return { nodes, ephemerals, revisions };
 }
 
-/** Rejects like the removal of a single znode if it is missing, has another version, or has children. */
+/** Rejects with the error that a removal would get if the znode is missing, has another version, or has children. */
 export async function checkNodeRemoval(
   session: ZooKeeperSession,
   path: string,

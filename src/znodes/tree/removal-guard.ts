@@ -12,18 +12,18 @@ export interface PlannedRemovals {
   get(path: string): PlannedRevision | Promise<PlannedRevision>;
 }
 
-/** Null if the znode could not be read, and undefined if the plan does not have it. */
+/** A znode's revision in a plan. It is null if the znode could not be read, and undefined if it is not in the plan. */
 type PlannedRevision = Revision | null | undefined;
 
-/** `keep`: the znode stays, with its children and its parents. Otherwise it is deleted, if it has this version. */
+/** The guard's decision: `keep` the znode with its children and parents, it is `gone`, or delete it at this version. */
 export type Clearance = 'keep' | 'gone' | { readonly version?: number };
 
 export type RemovalGuard = (path: string) => Promise<Clearance>;
 
 export interface RemovalRules {
-  /** Remove only these znodes, and only if they are unchanged. All others are failures. */
+  /** If set, only these znodes are removed, and only if they are unchanged. All others count as failures. */
   readonly planned?: PlannedRemovals | undefined;
-  /** Keep ephemeral znodes, and report each to this function. */
+  /** If set, ephemeral znodes are kept, and each is reported to this function. */
   readonly onEphemeral?: (path: string) => void;
 }
 
@@ -34,7 +34,7 @@ export function createRemovalGuard(
   { planned, onEphemeral }: RemovalRules,
 ): RemovalGuard {
   return async (path) => {
-    // The plan comes first, so that nothing delays the deletion after the check.
+    // Read the plan first, so that nothing delays the deletion after the check.
     const revision = await planned?.get(path);
     const stat = await readStat(session, path);
     if (stat === null) return 'gone';
@@ -49,7 +49,7 @@ export function createRemovalGuard(
       return 'keep';
     }
     if (!planned) return {};
-    // A znode that could not be read and now can has got another ACL.
+    // If a znode was unreadable when the plan was made and is readable now, its ACL has changed.
     const change = revision === null ? 'changed' : findChange(revision ?? null, stat);
     if (change === undefined) return { version: stat.version };
     failures.add(path, new StalePlanError(path, change));
@@ -57,7 +57,7 @@ export function createRemovalGuard(
   };
 }
 
-/** Returns null if the znode does not exist, and `denied` if it exists and may not be read. */
+/** Returns the znode's stat, null if it does not exist, or `denied` if it exists and may not be read. */
 export async function readStat(session: ZooKeeperSession, path: string): Promise<Stat | 'denied' | null> {
   try {
     return await session.exists(path);

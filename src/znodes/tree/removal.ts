@@ -1,7 +1,7 @@
 /**
  * Removes trees, the deepest nodes first, with 64 concurrent requests. Nodes that probably have no children are deleted
- * without listing them first: many in one transaction, and individually if that fails. Only if ZooKeeper reports
- * children are they listed. Not atomic: other clients can see a partly removed tree.
+ * without listing them first: many in one transaction, and individually if that fails. A node is listed only if
+ * ZooKeeper reports that it has children. The removal is not atomic: other clients can see a partly removed tree.
  */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -60,7 +60,7 @@ interface Single {
   readonly mayBeGone: boolean;
 }
 
-/** A node that may be deleted, if it has this version. */
+/** A node that the guard allows to be deleted, with the version that it must still have. */
 type Cleared = Single & { readonly version?: number };
 
 class Removal {
@@ -71,7 +71,7 @@ class Removal {
   readonly #guard: RemovalGuard | undefined;
   /** Levels with children that have not been started yet; the deepest is the last. */
   readonly #levels: Level[] = [];
-  /** Nodes whose common transaction failed, and which must be removed individually. */
+  /** Nodes whose batch failed, and which must be removed individually. */
   readonly #singles: Single[] = [];
   #underWay = 0;
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
@@ -126,7 +126,7 @@ class Removal {
     if (only) this.#start(() => (singles.length === 1 ? this.#removeOne(only) : this.#removeTogether(level, singles)));
   }
 
-  /** Returns the nodes that the guard lets pass, and closes the others. */
+  /** Returns the nodes that the guard allows to be deleted, and marks the others as finished. */
   async #clear(nodes: readonly Single[]): Promise<readonly Cleared[]> {
     const guard = this.#guard;
     if (!guard) return nodes;
@@ -207,7 +207,7 @@ class Removal {
     else this.#start(() => this.#finish(level));
   }
 
-  /** Reports that a child was removed or could not be. */
+  /** Records that a child was removed or could not be removed, and finishes the level after its last child. */
   #closed(level: Level, isBlocked: boolean): void {
     level.open -= 1;
     level.isBlocked ||= isBlocked;

@@ -9,7 +9,7 @@ export interface RemoveTreeOptions {
   readonly signal?: AbortSignal;
   /** Called for each removed node with the number removed so far. */
   readonly onProgress?: (removed: number) => void;
-  /** Remove only these nodes, and only if they are unchanged. */
+  /** If set, only these nodes are removed, and only if they are unchanged. */
   readonly planned?: PlannedRemovals | undefined;
 }
 
@@ -23,8 +23,8 @@ export function checkRemovable(path: string, chroot: string | null): void {
 /**
  * Removes a node and everything below it; returns the number of removed nodes. Without a plan, that includes nodes that
  * appear meanwhile. Rejects with `not-found` if the root does not exist at the start; other missing nodes are no
- * failure. Nodes that cannot be deleted, or that differ from the plan, are listed at the end (`partial`, 9). Safe to
- * repeat after an abort or a lost session.
+ * failure. Nodes that cannot be deleted, or that differ from the plan, are listed at the end in a `partial` error. It
+ * is safe to repeat after an abort or a lost session.
  */
 export async function removeTree(
   session: ZooKeeperSession,

@@ -5,7 +5,7 @@ import type { Stat } from '../../zookeeper/index.js';
 /** Identifies a znode and its content. A znode that was deleted and created again has another `czxid`. */
 export type Revision = Pick<Stat, 'czxid' | 'version' | 'aversion'>;
 
-/** Copies the revision, so that a large plan does not keep whole stats in memory. */
+/** Copies the revision, so that a large plan does not keep entire stats in memory. */
 export function revisionOf({ czxid, version, aversion }: Revision): Revision {
   return { czxid, version, aversion };
 }
@@ -38,7 +38,7 @@ export function findChange(planned: Revision | null, current: Revision): Concurr
   return undefined;
 }
 
-/** Throws `conflict` as a conditional write would. For dry runs, which cannot leave the check to the server. */
+/** Throws `conflict` as a conditional write would. Dry runs need this, because they send no write to the server. */
 export function checkVersion(path: string, expected: number | undefined, actual: number): void {
   if (expected === undefined || expected === actual) return;
   throw new ZkdError('conflict', `Znode "${path}" has version ${actual}, not ${expected}`, {

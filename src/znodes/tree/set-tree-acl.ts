@@ -17,12 +17,12 @@ export interface PlannedAcl {
 
 export interface TreeAclOptions {
   readonly signal: AbortSignal;
-  /** Leave a znode alone if its ACL has changed since the plan was made. */
+  /** Whether to skip a znode whose ACL has changed since the plan was made. */
   readonly checksVersions: boolean;
   readonly onProgress: (nodes: number) => void;
 }
 
-/** Lists the whole tree first, because the new ACL may forbid that. ZooKeeper's own znodes are left out. */
+/** Lists the tree before any change, because the new ACL may forbid listing. ZooKeeper's own znodes are omitted. */
 export async function planTreeAcl(session: ZooKeeperSession, root: string, signal: AbortSignal): Promise<PlannedAcl[]> {
   const skip = (path: string): boolean => isReserved(path, session.chroot);
   if (skip(root))
@@ -33,7 +33,7 @@ export async function planTreeAcl(session: ZooKeeperSession, root: string, signa
   return plan;
 }
 
-/** Returns the number of changed znodes. Rejects with `partial` after the others if some cannot be changed. */
+/** Sets the ACLs, and returns the number of changed znodes. Rejects with `partial` at the end if some have failed. */
 export async function setTreeAcl(
   session: ZooKeeperSession,
   plan: readonly PlannedAcl[],

@@ -1,16 +1,16 @@
 /**
- * Paths relative to the root of a tree ("/" is the root itself), their order in a walk, and ZooKeeper's own nodes.
+ * Functions for paths in a tree: relative paths ("/" is the root of the tree), tree order, and ZooKeeper's own nodes.
  * Pure.
  */
 import { joinPath } from '../../zookeeper/index.js';
 
-/** `/app/a` relative to `/app` is `/a`. The path must be within the tree. */
+/** Returns a path within the tree relative to its root. For example, `/app/a` relative to `/app` is `/a`. */
 export function relativePath(root: string, path: string): string {
   if (root === '/') return path;
   return path.slice(root.length) || '/';
 }
 
-/** The inverse of {@link relativePath}. */
+/** Returns the absolute path for a result of {@link relativePath}. */
 export function absolutePath(root: string, relative: string): string {
   return joinPath(root, relative);
 }
@@ -28,10 +28,7 @@ export function isReserved(path: string, chroot: string | null): boolean {
   return isWithin('/zookeeper', joinPath(chroot ?? '/', path));
 }
 
-/**
- * Compares two paths by their order in a walk: parents before children, names by code point. Negative if `one` comes
- * first.
- */
+/** Compares two paths in tree order, the order of a walk: parents before children, and names by code point. */
 export function comparePaths(one: string, other: string): number {
   const a = one === '/' ? '' : one;
   const b = other === '/' ? '' : other;
@@ -44,11 +41,11 @@ export function comparePaths(one: string, other: string): number {
   return a.length - b.length;
 }
 
-/** Returns a text whose default order is that of {@link comparePaths}. Many paths are sorted faster by it. */
+/** Returns a key whose default sort order is that of {@link comparePaths}. Sorting many paths by keys is faster. */
 export function sortKeyOf(path: string): string {
   return path.replaceAll('/', '\0');
 }
 
-/** A separator sorts before any other character, so that a node's children come before siblings with longer names. */
+/** Ranks the separator before any other character, so that a node's children come before siblings with longer names. */
 const rank = (unit: number): number => (unit === SEPARATOR ? -1 : unit);
 const SEPARATOR = 0x2f;

@@ -12,7 +12,7 @@ export interface TreeViewOptions {
 
 export interface TreeViewNode {
   readonly path: string;
-  /** Empty for the node `/`. */
+  /** The last part of the path. It is empty for the node `/`. */
   readonly name: string;
   readonly kind: NodeKind;
   readonly ephemeralOwner: string | null;
@@ -85,7 +85,7 @@ export async function viewTree(
   return { root: top, nodes, leftOut, denied };
 }
 
-/** Shown for a node that may not be read. */
+/** The values that are shown for a node that may not be read. */
 const UNKNOWN = { kind: 'persistent' as const, ephemeralOwner: null, ttlMs: null, dataLength: 0, numChildren: 0 };
 
 type Drawn = Omit<TreeViewNode, 'children' | 'leftOut'> & { readonly children: Drawn[]; leftOut: number };

@@ -11,9 +11,9 @@ export interface UsageOptions {
 
 export interface UsageEntry {
   readonly path: string;
-  /** Includes the node itself and everything below it. */
+  /** The number of nodes, including the node itself and everything below it. */
   readonly nodes: number;
-  /** -1, like `bytes`, if the server has counted the nodes. */
+  /** The number of ephemeral nodes. It is -1, like `bytes`, if the server has counted the nodes. */
   readonly ephemerals: number;
   /** Bytes of data, without ZooKeeper's overhead. */
   readonly bytes: number;
@@ -21,7 +21,7 @@ export interface UsageEntry {
 
 export interface Usage {
   readonly root: UsageEntry;
-  /** Without the root. Sorted by bytes, then by nodes, largest first, then in the order of a walk. */
+  /** The subtrees below the root, sorted by bytes, then by nodes, largest first, and then in tree order. */
   readonly entries: readonly UsageEntry[];
   /** Nodes whose children could not be listed. */
   readonly denied: readonly string[];
@@ -61,10 +61,10 @@ export async function measureUsage(
 
 type Counted = { -readonly [Field in keyof UsageEntry]: UsageEntry[Field] };
 
-/** For each count, a server goes through all of its znodes: about a second for a million. */
+/** The maximum number of subtrees that the server counts. It scans all its znodes for each: a second per million. */
 const MOST_COUNTS = 8;
 
-/** The same, sorted by the number of nodes. The server counts them if the subtrees are few, one at a time. */
+/** Returns the usage sorted by the number of nodes. If there are few subtrees, the server counts them one at a time. */
 export async function countUsage(session: ZooKeeperSession, root: string, options: UsageOptions): Promise<Usage> {
   const usage = (await askCounts(session, root, options)) ?? (await measureUsage(session, root, options));
   return { ...usage, entries: usage.entries.toSorted((one, other) => other.nodes - one.nodes) };

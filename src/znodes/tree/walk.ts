@@ -26,17 +26,17 @@ export interface WalkedNode {
   readonly path: string;
   /** 0 for the root of the walk. */
   readonly depth: number;
-  /** Null if it may not be read: servers from 3.9 on require read permission for it. */
+  /** The stat, or null if access is denied: servers from 3.9 on require read permission for it. */
   readonly stat: Stat | null;
-  /** Null if it was not requested or may not be read. */
+  /** The data, or null if it was not requested or may not be read. */
   readonly data: Buffer | null;
-  /** Null if it was not requested or may not be read. */
+  /** The ACL, or null if it was not requested or may not be read. */
   readonly acl: readonly AclEntry[] | null;
   /** Whether reading the data, the ACL or the names of the children was denied. */
   readonly isDenied: boolean;
 }
 
-/** Number of concurrent requests for bulk work. More gain nothing, as measured with 3.8 and 3.9. */
+/** The number of concurrent requests for bulk work. A higher number was not faster with ZooKeeper 3.8 and 3.9. */
 export const CONCURRENCY = 64;
 const NODES_AHEAD = 512;
 const BYTES_AHEAD = 32 * MIB;
@@ -94,10 +94,7 @@ interface End extends Links {
 
 type Item = Entry | Range | End;
 
-/**
- * The known part of the tree from the next node to yield on: a linked list of nodes and ranges of names, in the order
- * of the walk.
- */
+/** Reads ahead of a walk. It keeps a linked list, in tree order, of the nodes and ranges of names not yet yielded. */
 class ReadAhead {
   readonly #session: ZooKeeperSession;
   readonly #root: string;
@@ -108,7 +105,7 @@ class ReadAhead {
   #nodesAhead = 0;
   #bytesAhead = 0;
   #namesAhead = 0;
-  /** A moving average of the nodes' sizes. It begins high, so that a few hundred nodes decide. */
+  /** A moving average of the nodes' sizes. It starts high, so that it takes a few hundred small nodes to lower it. */
   #usualBytes = MIB;
   #failure: { readonly error: unknown } | undefined;
   #isOver = false;
@@ -155,8 +152,8 @@ class ReadAhead {
   }
 
   /**
-   * Starts requests in the order of the walk, within the limits. The first item may always start; otherwise the walk
-   * could get stuck. Waits until half of the previous requests are answered, because many requests together cost less.
+   * Starts requests in tree order, within the limits. The first item may always start; otherwise the walk could get
+   * stuck. It waits until half of the previous requests have completed, because requests cost less in batches.
    */
   #readOn(): void {
     const limit = this.#options.concurrency ?? CONCURRENCY;
@@ -217,7 +214,7 @@ class ReadAhead {
       this.#unlessGone<{ readonly data: Buffer | null; readonly stat: Stat }>(path, () =>
         withData ? this.#session.get(path) : this.#statByRead(path),
       ),
-      // Begins a moment later: the client sends reads that follow each other as one request.
+      // Start the ACL request one microtask later, because the client combines consecutive reads into one request.
       withAcl
         ? this.#unlessGone(path, () => Promise.resolve().then(() => this.#session.getAcl(path)))
         : 'not requested',
@@ -235,7 +232,7 @@ class ReadAhead {
     entry.state = stat?.numChildren === 0 || isDeepest || content === 'denied' ? 'ready' : 'to-list';
   }
 
-  /** Reads share requests, so while nodes are many and small, they are the fastest way to a stat. */
+  /** Returns the stat. While nodes are small it reads their data, which is faster because reads are sent in batches. */
   async #statByRead(path: string): Promise<{ readonly data: null; readonly stat: Stat }> {
     const unlessDenied = (error: unknown) => {
       if (!hasReason(error, 'no-auth')) throw error;
@@ -247,7 +244,7 @@ class ReadAhead {
     return { data: null, stat };
   }
 
-  /** Before 3.9, this needs no read permission. */
+  /** Returns the stat without reading the data. Before 3.9, this needs no read permission. */
   async #statOnly(path: string): Promise<{ readonly data: null; readonly stat: Stat }> {
     const stat = await this.#session.exists(path);
     if (stat) return { data: null, stat };
@@ -257,7 +254,7 @@ class ReadAhead {
   async #list(entry: Entry): Promise<void> {
     entry.state = 'listing';
     const { path, depth } = entry;
-    // The names arrive in one answer, and stay in memory until the last child has been read.
+    // The names arrive in one response, and stay in memory until the last child has been read.
     if ((entry.node?.stat?.numChildren ?? 0) > NAMES_AHEAD) await limitHeapGrowth();
     const listed = await this.#unlessGone(path, () => this.#session.children(path));
     if (listed === 'gone') {
@@ -287,7 +284,7 @@ class ReadAhead {
     entry.state = 'ready';
   }
 
-  /** Returns `gone` or `denied` instead of rejecting, except for the root. */
+  /** Sends the request, and returns `gone` or `denied` instead of rejecting, except for the root. */
   async #unlessGone<T>(path: string, request: () => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
       return await request();

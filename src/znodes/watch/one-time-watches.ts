@@ -1,6 +1,6 @@
 /**
  * Follows nodes with watches that fire once: one for the data and one for the children of each node, set again with
- * each read. For single nodes, and for trees if the server has no tree watches.
+ * each read. They are used for single nodes, and for trees if the server has no recursive watches.
  */
 import { joinPath, type Watch } from '../../zookeeper/index.js';
 import type { ReportedNodes } from './reported-nodes.js';
@@ -15,7 +15,7 @@ export class OneTimeWatches {
   readonly #listed = new Set<string>();
   /** Nodes below the root that are being followed. */
   readonly #followed = new Set<string>();
-  /** First reads that are not finished yet. */
+  /** The number of initial reads that have not finished yet. */
   #pending = 0;
   #onArmed: () => void = () => undefined;
 

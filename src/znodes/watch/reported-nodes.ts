@@ -3,12 +3,12 @@ import { joinPath, parentPath, type NodeData } from '../../zookeeper/index.js';
 import type { WatchContext, WatchRequest, ZnodeEvent } from './watch-request.js';
 
 interface Known {
-  /** Null if the node has not been read: then any node at this path counts as the same one, with new data. */
+  /** The creation zxid, or null if the node has not been read. Any node at this path then counts as the same one. */
   readonly czxid: string | null;
   readonly mzxid: string | null;
-  /** Null until they have been read. */
+  /** The names of the children, or null until they have been read. */
   children: ReadonlySet<string> | null;
-  /** The last pass over all nodes that found it. */
+  /** The number of the last pass over the tree that found the node. */
   readonly pass: number;
 }
 
@@ -40,7 +40,7 @@ export class ReportedNodes {
     return this.#known.has(path);
   }
 
-  /** Nodes and data that are newer than this change are events, even if they are read for the first time. */
+  /** Sets the zxid at which the watch started. Newer nodes and data cause events even when they are first read. */
   beginAt(zxid: bigint): void {
     this.#since = zxid;
   }
@@ -56,15 +56,12 @@ export class ReportedNodes {
     for (const [path] of missing.sort(([a], [b]) => b.length - a.length)) this.gone(path);
   }
 
-  /**
-   * Notes that the node existed at the start but has not been read yet. Its next state is an event, and so is its
-   * deletion.
-   */
+  /** Records that the node existed at the start but has not been read. Its next state or deletion causes an event. */
   assume(path: string): void {
     if (this.#since !== undefined && !this.has(path)) this.#known.set(path, { ...UNREAD, pass: this.#pass });
   }
 
-  /** Reports what has changed. `isNews`: report the node also if it was unknown before. */
+  /** Records the node's state, and reports what has changed. With `isNews`, an unknown node is reported as created. */
   see(path: string, node: NodeData | null, isNews: boolean): void {
     if (!node) return this.gone(path);
     this.#allow(path);
@@ -77,7 +74,7 @@ export class ReportedNodes {
     if (hasChanged) this.#report({ type: isSame ? 'changed' : 'created', path, zxid: mzxid, node });
   }
 
-  /** Returns whether the children had been read before. */
+  /** Records the node's children, and reports what has changed. Returns whether they had been read before. */
   seeChildren(path: string, names: readonly string[], zxid: string, isNews: boolean): boolean {
     const known = this.#known.get(path);
     if (!known) return isNews;
@@ -93,7 +90,7 @@ export class ReportedNodes {
     return before !== null;
   }
 
-  /** Reports children before their parents. */
+  /** Reports the deletion of a known node, after that of its children. */
   gone(path: string): void {
     this.#allow(path);
     const known = this.#known.get(path);
@@ -103,13 +100,13 @@ export class ReportedNodes {
     this.#report({ type: 'deleted', path, zxid: null });
   }
 
-  /** Notes that this session may not read the node. */
+  /** Records that this session may not read the node. */
   deny(path: string): void {
     if (!this.#denied.has(path)) this.#context.onDenied?.(path);
     this.#denied.add(path);
   }
 
-  /** The children of this node that may not be read. */
+  /** Returns the children of this node that may not be read. */
   deniedBelow(parent: string): string[] {
     return [...this.#denied].filter((path) => parentPath(path) === parent);
   }
@@ -122,7 +119,7 @@ export class ReportedNodes {
     return false;
   }
 
-  /** Returns what would be known if the node had been read when the watch began. */
+  /** Returns what would be known if the node had been read when the watch started. */
   #atStart({ stat }: NodeData): Known | undefined {
     const isOlder = (zxid: string): boolean => this.#since !== undefined && BigInt(zxid) <= this.#since;
     return isOlder(stat.czxid)

@@ -47,7 +47,7 @@ export class TreeWatcher {
     });
   }
 
-  /** Must be called for a change before the answer to any request that shows it. */
+  /** Handles a change notification. It must be called before the response to any request that shows the change. */
   changed({ type, path }: NodeChange): void {
     const { shouldWatch = () => true } = this.#request;
     if (this.#own.isOver || this.#reported.isHidden(path)) return;
@@ -99,7 +99,7 @@ export class TreeWatcher {
     return node?.stat;
   }
 
-  /** Looks for nodes without read permission again, whenever their parent gets or loses a child. */
+  /** Checks the unreadable children of a parent again whenever the parent gains or loses a child. */
   async #followNames(parent: string): Promise<void> {
     if (this.#parents.has(parent)) return;
     this.#parents.add(parent);

@@ -16,11 +16,11 @@ export interface ZnodeEvent {
 
 export interface WatchRequest {
   readonly path: string;
-  /** Whether to watch all nodes below it, too. Events of the type `children` occur only if not. */
+  /** Whether to watch all nodes below it, too. Only a watch that is not recursive has events of the type `children`. */
   readonly recursive: boolean;
-  /** Report what exists at the start as created, before `onStart` is called. */
+  /** Whether to report the nodes that exist at the start as created, before `onStart` is called. */
   readonly fromStart?: boolean;
-  /** Which nodes below the root to watch; must be true for their parents, too. For `recursive`. */
+  /** Selects the nodes below the root for a recursive watch. It must also return true for their parents. */
   readonly shouldWatch?: ((path: string) => boolean) | undefined;
 }
 
@@ -30,8 +30,8 @@ export interface WatchContext extends SessionSource {
   /** Called for a node without read permission. Nodes below it are not watched. */
   readonly onDenied?: (path: string) => void;
   /**
-   * Called when such a node is gone or has become readable. A changed ACL triggers no watch, so this is noticed only
-   * when the node's parent gets or loses a child.
+   * Called when an unreadable node is gone or has become readable. A changed ACL triggers no watch, so this is noticed
+   * only when the node's parent gains or loses a child.
    */
   readonly onNoLongerDenied?: (path: string) => void;
 }

@@ -53,7 +53,7 @@ export class WatchSession {
     }
   }
 
-  /** Sends a request in its turn. Rejects if there is no permission to read the root. */
+  /** Sends a request, within the limit for concurrent ones. Rejects if there is no permission to read the root. */
   async ask<T>(path: string, request: (session: ZooKeeperSession) => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
       return await this.#queue.run(() => request(this.session));

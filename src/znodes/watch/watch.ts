@@ -45,7 +45,7 @@ async function follow(
   isStart: boolean,
   onArmed: () => void,
 ): Promise<void> {
-  // A tree watch says nothing about unreadable nodes. With `fromStart`, the caller needs a complete list of them, too.
+  // A recursive watch does not report unreadable nodes. With `fromStart`, the caller needs a complete list of those.
   if (request.recursive && !request.fromStart) {
     const tree = new TreeWatcher(request, own, reported);
     const watch = await own.session.watchTree(request.path, (change) => tree.changed(change));

@@ -20,9 +20,9 @@ import {
 interface AclSetResult {
   readonly path: string;
   readonly acl: readonly AclEntry[];
-  /** In a dry run, and with `--recursive`: the stat before the change. */
+  /** The znode's stat after the change. In a dry run and with `--recursive`, it is the stat before the change. */
   readonly stat: Stat;
-  /** Number of changed znodes. Only with `--recursive`. */
+  /** The number of changed znodes. Present only with `--recursive`. */
   readonly changed?: number;
   readonly dryRun: boolean;
 }
