@@ -1,20 +1,20 @@
 /** Lets the watchdog stop or kill a container. */
 import { openEngine } from './engine/index.js';
-import { loadLedContainers } from './recipes/index.js';
+import { loadContainerWork } from './recipes/index.js';
 import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 import { ignoreError } from './runtime/ignore-error.js';
 
 /** Returns the functions that stop and kill the container. It connects now, because the deadline leaves no time. */
-export async function containerTarget(
+export async function createContainerTarget(
   { id, engine: options }: WatchedTarget & { readonly kind: 'container' },
   tree: ProcessTree,
 ) {
-  const [engine, { endLed }] = await Promise.all([openEngine(options), loadLedContainers()]);
+  const [engine, { killLeaderWork }] = await Promise.all([openEngine(options), loadContainerWork()]);
   return {
     end(graceMs: number): void {
       engine.stopContainer(id, { timeoutMs: graceMs }).catch(ignoreError('The container is killed at the deadline'));
     },
-    kill: () => endLed(engine, id, tree),
+    kill: () => killLeaderWork(engine, id, tree),
   };
 }

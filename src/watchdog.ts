@@ -14,11 +14,11 @@ import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/w
  * Maximum time between checks. Timers do not advance while the machine is suspended, only the wall clock does, so the
  * deadline is checked at least this often.
  */
-const LONGEST_SLEEP_MS = 200;
+const MAX_CHECK_INTERVAL_MS = 200;
 /** How often to list the process tree on systems where the environment mark does not identify all of its members. */
-const POLL_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 /** How long to retry after zkd's exit if the processes cannot be listed. */
-const RETRY_MS = 30_000;
+const KILL_RETRY_TIMEOUT_MS = 30_000;
 
 interface Target {
   /** Asks the target to exit within the grace period. */
@@ -36,17 +36,17 @@ class Watchdog {
   #hasOwnGroup = false;
   /** When to list the process tree next, by the monotonic clock. */
   #pollAtMs = 0;
-  #guarded: { readonly rules: DeadlineRules; readonly proof: Timestamp } | undefined;
+  #deadline: { readonly rules: DeadlineRules; readonly proof: Timestamp } | undefined;
   /** When to kill the target after it was asked to exit, by the monotonic clock. */
   #killAtMs: number | undefined;
-  #isAlone = false;
+  #hasParentExited = false;
   #timer: NodeJS.Timeout | undefined;
-  #soon: NodeJS.Immediate | undefined;
+  #immediate: NodeJS.Immediate | undefined;
 
   async receive(message: WatchdogMessage): Promise<void> {
     switch (message.kind) {
       case 'guard':
-        this.#guarded = { rules: message.rules, proof: message.proof };
+        this.#deadline = { rules: message.rules, proof: message.proof };
         this.#tree = new ProcessTree(message.target.mark);
         if (message.findings) this.#tree.remember(message.findings);
         this.#target = await this.#load(message.target);
@@ -56,32 +56,32 @@ class Watchdog {
         this.#tree.sharedGroup = message.sharedGroup;
         break;
       case 'proof':
-        if (this.#guarded) this.#guarded = { rules: message.rules, proof: message.proof };
+        if (this.#deadline) this.#deadline = { rules: message.rules, proof: message.proof };
         break;
       case 'end':
-        this.#end(message.graceMs);
+        this.#requestStop(message.graceMs);
         break;
       case 'over':
         this.#target = undefined;
-        this.#guarded = undefined;
+        this.#deadline = undefined;
         this.#killAtMs = undefined;
         break;
     }
-    this.#lookSoon();
+    this.#scheduleCheck();
   }
 
   /** Stops the target, if there is one, after zkd has exited. */
-  async beAlone(): Promise<void> {
-    this.#isAlone = true;
+  async handleParentExit(): Promise<void> {
+    this.#hasParentExited = true;
     if (!this.#target) process.exit();
-    this.#end(this.#guarded?.rules.graceMs ?? 0);
-    await this.#look();
+    this.#requestStop(this.#deadline?.rules.graceMs ?? 0);
+    await this.#checkDeadline();
   }
 
   async #load(target: WatchedTarget): Promise<Target> {
     if (target.kind === 'container') {
-      const { containerTarget } = await import('./watchdog-container.js');
-      return containerTarget(target, this.#tree);
+      const { createContainerTarget } = await import('./watchdog-container.js');
+      return createContainerTarget(target, this.#tree);
     }
     this.#hasOwnGroup = target.hasOwnGroup;
     return {
@@ -103,8 +103,8 @@ class Watchdog {
 
   /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end first. */
   #timeToKillMs(): number {
-    if (!this.#guarded) return 0;
-    const { rules, proof } = this.#guarded;
+    if (!this.#deadline) return 0;
+    const { rules, proof } = this.#deadline;
     const toDeadlineMs = rules.validMs - elapsedMs(proof, currentTimestamp());
     return Math.min(toDeadlineMs, (this.#killAtMs ?? Infinity) - performance.now());
   }
@@ -114,14 +114,14 @@ class Watchdog {
     if (!this.#tree.needsPolling || performance.now() < this.#pollAtMs) return;
     this.#tree.list({ timeoutMs: this.#timeToKillMs() / 2 });
     this.#reportFindings();
-    this.#pollAtMs = performance.now() + POLL_MS;
+    this.#pollAtMs = performance.now() + POLL_INTERVAL_MS;
   }
 
   #reportFindings(): void {
     report({ kind: 'findings', findings: this.#tree.findings });
   }
 
-  #end(graceMs: number): void {
+  #requestStop(graceMs: number): void {
     const killAtMs = performance.now() + graceMs;
     if (this.#killAtMs !== undefined) {
       this.#killAtMs = Math.min(this.#killAtMs, killAtMs);
@@ -136,24 +136,24 @@ class Watchdog {
    * Checks the deadline after all pending input has been read. After a delay, an outdated proof may be queued before
    * the newest one.
    */
-  #lookSoon(): void {
+  #scheduleCheck(): void {
     clearTimeout(this.#timer);
-    clearImmediate(this.#soon);
-    this.#soon = setImmediate(() => void this.#look());
+    clearImmediate(this.#immediate);
+    this.#immediate = setImmediate(() => void this.#checkDeadline());
   }
 
   /** Stops or kills the target if that is due, and schedules the next check. */
-  async #look(): Promise<void> {
+  async #checkDeadline(): Promise<void> {
     clearTimeout(this.#timer);
-    if (!this.#target || !this.#guarded) return;
-    const { rules, proof } = this.#guarded;
+    if (!this.#target || !this.#deadline) return;
+    const { rules, proof } = this.#deadline;
     const action = evaluateDeadline(rules, proof, currentTimestamp());
-    if (action !== 'run') this.#end(action === 'kill' ? 0 : rules.graceMs);
+    if (action !== 'run') this.#requestStop(action === 'kill' ? 0 : rules.graceMs);
     if (this.#killAtMs !== undefined && performance.now() >= this.#killAtMs) {
-      const retryUntilMs = this.#killAtMs + RETRY_MS;
+      const retryUntilMs = this.#killAtMs + KILL_RETRY_TIMEOUT_MS;
       await this.#target.kill();
       const isDone = this.#tree.listError === null || performance.now() >= retryUntilMs;
-      if (this.#isAlone && isDone) process.exit();
+      if (this.#hasParentExited && isDone) process.exit();
     } else {
       this.#poll();
     }
@@ -161,9 +161,9 @@ class Watchdog {
       this.#killAtMs === undefined
         ? msUntilNextAction(rules, proof, currentTimestamp())
         : this.#killAtMs - performance.now();
-    const leftMs = Math.min(LONGEST_SLEEP_MS, untilNextActionMs);
+    const delayMs = Math.min(MAX_CHECK_INTERVAL_MS, untilNextActionMs);
     // Check again after a kill, because a process may have been starting at that time.
-    this.#timer = setTimeout(() => this.#lookSoon(), leftMs <= 0 ? LONGEST_SLEEP_MS : Math.ceil(leftMs));
+    this.#timer = setTimeout(() => this.#scheduleCheck(), delayMs <= 0 ? MAX_CHECK_INTERVAL_MS : Math.ceil(delayMs));
   }
 }
 
@@ -171,11 +171,11 @@ class Watchdog {
 for (const signal of TERMINATING_SIGNALS) process.on(signal, () => undefined);
 process.stdout.on('error', () => undefined);
 const watchdog = new Watchdog();
-let work = Promise.resolve();
+let queue = Promise.resolve();
 /** Handles messages one at a time, in the order they arrive. */
-const then = (next: () => Promise<void>): void => {
-  work = work.then(next);
+const enqueue = (next: () => Promise<void>): void => {
+  queue = queue.then(next);
 };
 createInterface({ input: process.stdin })
-  .on('line', (line) => then(() => watchdog.receive(JSON.parse(line) as WatchdogMessage)))
-  .on('close', () => then(() => watchdog.beAlone()));
+  .on('line', (line) => enqueue(() => watchdog.receive(JSON.parse(line) as WatchdogMessage)))
+  .on('close', () => enqueue(() => watchdog.handleParentExit()));

@@ -15,5 +15,5 @@ export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';
 export type { GraphResult } from './inspect/reports.js';
 /** Loads the code that runs a leader's container, and with it the engine client. */
-export const loadLedContainers = () => import('./hold/container-work.js');
+export const loadContainerWork = () => import('./hold/container-work.js');
 export { runWithLock } from './hold/run-with-lock.js';

@@ -4,9 +4,9 @@ import { hasSystemCode, ZkdError } from '../errors.js';
 import { MIB } from '../runtime/bytes.js';
 
 /** The limit for decompressed data. A znode of 1 MB can expand to a thousand times that size. */
-const LARGEST_MB = 32;
+const MAX_DECOMPRESSED_MB = 32;
 /** The compression levels for the two level bits of a zlib header. Solr recognizes its data by that header. */
-const LEVELS = [1, 5, 6, 9];
+const ZLIB_LEVELS = [1, 5, 6, 9];
 
 export interface DecompressedData {
   readonly data: Buffer;
@@ -22,26 +22,26 @@ interface InflateInfo {
 
 /** Decompresses gzip or zlib data, and returns other or damaged data unchanged. Throws `refused` above the limit. */
 export function decompress(path: string, stored: Buffer): DecompressedData {
-  const plain: DecompressedData = { data: stored, compress: (data) => data };
+  const uncompressed: DecompressedData = { data: stored, compress: (data) => data };
   const header = stored.length > 2 ? stored.readUInt16BE() : 0;
   const isGzip = header === 0x1f8b;
   const isZlib = header >> 8 === 0x78 && header % 31 === 0;
-  if (!isGzip && !isZlib) return plain;
+  if (!isGzip && !isZlib) return uncompressed;
   try {
-    const options = { maxOutputLength: LARGEST_MB * MIB, info: true };
+    const options = { maxOutputLength: MAX_DECOMPRESSED_MB * MIB, info: true };
     const inflate = isGzip ? gunzipSync : inflateSync;
     const { buffer, engine } = inflate(stored, options) as unknown as InflateInfo;
     // An edit would lose any bytes after the compressed part.
-    if (engine.bytesWritten < stored.length) return plain;
+    if (engine.bytesWritten < stored.length) return uncompressed;
     return {
       data: buffer,
-      compress: (data) => (isGzip ? gzipSync(data) : deflateSync(data, { level: LEVELS[(header >> 6) & 3] })),
+      compress: (data) => (isGzip ? gzipSync(data) : deflateSync(data, { level: ZLIB_LEVELS[(header >> 6) & 3] })),
     };
   } catch (cause) {
-    if (!hasSystemCode(cause, 'ERR_BUFFER_TOO_LARGE')) return plain;
+    if (!hasSystemCode(cause, 'ERR_BUFFER_TOO_LARGE')) return uncompressed;
     throw new ZkdError(
       'refused',
-      `The data of "${path}" was not decompressed: it would be larger than ${LARGEST_MB} MB`,
+      `The data of "${path}" was not decompressed: it would be larger than ${MAX_DECOMPRESSED_MB} MB`,
       {
         cause,
         details: { path },

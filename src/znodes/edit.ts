@@ -36,9 +36,9 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
   const stored = await inSession(context, (session) => session.get(path));
   const before = { ...stored, ...decompress(path, stored.data) };
   if (!isUtf8(before.data)) throw notTextError(path, before.stat.version);
-  const file = await newFile(path, before.data);
+  const file = await createTemporaryFile(path, before.data);
   const editor = await context.runEditor(file);
-  const after = withoutAddedEnd(before.data, await readFile(file));
+  const after = stripAddedNewline(before.data, await readFile(file));
   const isChanged = !after.equals(before.data);
   if (!isChanged) await discard(file);
   if (editor.exitCode !== 0) throw editorError(path, editor, isChanged ? file : undefined, context);
@@ -57,12 +57,12 @@ interface Edit {
 
 /** Writes the edited text to the node. In a dry run or after a failure, the text stays in its file. */
 function saveEdit({ path, file, before, after }: Edit, context: EditContext): Promise<EditResult> {
-  const packed = before.compress(after);
+  const encoded = before.compress(after);
   const { czxid, version } = before.stat;
-  const dataFile = packed === after ? file : `${file}.compressed`;
+  const dataFile = encoded === after ? file : `${file}.compressed`;
   const saveText = async (): Promise<void> => {
     await writeFile(file, after);
-    if (dataFile !== file) await writeFile(dataFile, packed, { mode: 0o600 });
+    if (dataFile !== file) await writeFile(dataFile, encoded, { mode: 0o600 });
   };
   const onSameNode = <T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> =>
     inSession(context, async (session) => {
@@ -70,16 +70,16 @@ function saveEdit({ path, file, before, after }: Edit, context: EditContext): Pr
       return work(session);
     }).catch(async (error: unknown) => {
       await saveText().catch(ignoreError('The file still has the edited text, perhaps with an added line break'));
-      throw kept(error, path, file, dataFile);
+      throw unsavedEditError(error, path, file, dataFile);
     });
   const preview = async (): Promise<EditResult> => {
-    await onSameNode((session) => previewWrite(session, { path, data: packed, version, create: false }));
+    await onSameNode((session) => previewWrite(session, { path, data: encoded, version, create: false }));
     await saveText();
     const unsaved = { before: before.data.toString(), after: after.toString(), file: dataFile };
     return { path, changed: true, stat: before.stat, unsaved };
   };
   const apply = async (): Promise<EditResult> => {
-    const stat = await onSameNode((session) => session.set(path, packed, { version }));
+    const stat = await onSameNode((session) => session.set(path, encoded, { version }));
     await discard(file);
     return { path, changed: true, stat };
   };
@@ -97,15 +97,15 @@ async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSess
 
 /** Rejects with `conflict` if the node was removed or recreated. Its version cannot show that, but its `czxid` does. */
 export async function checkSameNode(session: ZooKeeperSession, path: string, czxid: string): Promise<void> {
-  const now = await session.exists(path);
-  if (now?.czxid !== czxid) {
-    throw new ZkdError('conflict', `"${path}" was removed in the meantime${now ? ' and created again' : ''}`, {
-      details: { reason: now ? 'bad-version' : 'no-node', path },
+  const stat = await session.exists(path);
+  if (stat?.czxid !== czxid) {
+    throw new ZkdError('conflict', `"${path}" was removed in the meantime${stat ? ' and created again' : ''}`, {
+      details: { reason: stat ? 'bad-version' : 'no-node', path },
     });
   }
 }
 
-async function newFile(path: string, data: Buffer): Promise<string> {
+async function createTemporaryFile(path: string, data: Buffer): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-edit-'));
   const file = join(folder, path.slice(path.lastIndexOf('/') + 1).replace(/[^\w.-]/g, '_') || 'root');
   await writeFile(file, data, { mode: 0o600 });
@@ -114,7 +114,7 @@ async function newFile(path: string, data: Buffer): Promise<string> {
 
 const discard = (file: string): Promise<void> => rm(dirname(file), { recursive: true, force: true });
 
-function withoutAddedEnd(before: Buffer, after: Buffer): Buffer {
+function stripAddedNewline(before: Buffer, after: Buffer): Buffer {
   const isAdded = after.at(-1) === 0x0a && before.at(-1) !== 0x0a;
   return isAdded ? after.subarray(0, -1) : after;
 }
@@ -144,20 +144,20 @@ function editorError(
   });
 }
 
-function kept(error: unknown, path: string, file: string, toWrite: string): ZkdError {
+function unsavedEditError(error: unknown, path: string, file: string, dataFile: string): ZkdError {
   const { code, details } = error instanceof ZkdError ? error : new ZkdError('failure', '');
-  const isRaced = code === 'conflict' || code === 'not-found';
-  const why = isRaced ? `another client changed "${path}" in the meantime` : messageOf(error);
-  const again = hasReason(error, 'no-node')
-    ? [cmd`zkd znode create ${path} --file ${toWrite}`]
+  const isConflict = code === 'conflict' || code === 'not-found';
+  const reason = isConflict ? `another client changed "${path}" in the meantime` : messageOf(error);
+  const suggestions = hasReason(error, 'no-node')
+    ? [cmd`zkd znode create ${path} --file ${dataFile}`]
     : [
-        advice`${cmd`zkd znode get ${path} ${toWrite === file ? [] : ['--pretty']}`} | ${cmd`diff - ${file}`}`,
-        cmd`zkd znode set ${path} --file ${toWrite} --version VERSION`,
+        advice`${cmd`zkd znode get ${path} ${dataFile === file ? [] : ['--pretty']}`} | ${cmd`diff - ${file}`}`,
+        cmd`zkd znode set ${path} --file ${dataFile} --version VERSION`,
       ];
-  const what = details['outcome'] === 'unknown' ? 'The text may not have been written' : 'Nothing was written';
-  return new ZkdError(isRaced ? 'conflict' : code, `${what}: ${why}. Your text is in ${file}`, {
+  const outcome = details['outcome'] === 'unknown' ? 'The text may not have been written' : 'Nothing was written';
+  return new ZkdError(isConflict ? 'conflict' : code, `${outcome}: ${reason}. Your text is in ${file}`, {
     cause: error,
-    suggestions: again,
+    suggestions,
     details: { ...details, path, file },
   });
 }

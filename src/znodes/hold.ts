@@ -10,10 +10,10 @@ import { nodeName, parentPath, type Watch, type ZooKeeperSession } from '../zook
 export async function holdNode(
   session: ZooKeeperSession,
   path: string,
-  onConnection: (isThere: boolean) => void,
+  onConnection: (isConnected: boolean) => void,
 ): Promise<never> {
   for (;;) {
-    const { state, watch } = await held(watchOwn(session, path), path);
+    const { state, watch } = await explainExpiry(watchOwnNode(session, path), path);
     if (state === 'gone')
       throw new ZkdError('not-found', `Another client removed "${path}"`, { details: { reason: 'no-node', path } });
     if (state === 'recreated') {
@@ -21,13 +21,17 @@ export async function holdNode(
         details: { reason: 'no-node', path },
       });
     }
-    for (let signal = await held(watch.next(), path); signal !== 'fired'; signal = await held(watch.next(), path))
+    for (
+      let signal = await explainExpiry(watch.next(), path);
+      signal !== 'fired';
+      signal = await explainExpiry(watch.next(), path)
+    )
       onConnection(signal === 'connected');
   }
 }
 
 /** Sets a watch on the session's own node. If it may not be read, the parent's children show whether it exists. */
-async function watchOwn(
+async function watchOwnNode(
   session: ZooKeeperSession,
   path: string,
 ): Promise<{ readonly state: 'held' | 'gone' | 'recreated'; readonly watch: Watch }> {
@@ -44,9 +48,9 @@ async function watchOwn(
 }
 
 /** Replaces the error of an expired session by one about the node, because the caller does not know about the watch. */
-async function held<T>(wait: Promise<T>, path: string): Promise<T> {
+async function explainExpiry<T>(request: Promise<T>, path: string): Promise<T> {
   try {
-    return await wait;
+    return await request;
   } catch (error) {
     if (!hasReason(error, 'session-expired')) throw error;
     throw new ZkdError('zookeeper-unavailable', `The session has expired, and "${path}" was removed with it`, {

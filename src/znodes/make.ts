@@ -23,14 +23,14 @@ export async function createNode(
     return await session.create(path, data, options);
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
-    if (!parents) throw noParent(path, '--parents', error);
+    if (!parents) throw parentMissingError(path, '--parents', error);
   }
-  await makeParents(session, path);
+  await createParents(session, path);
   return session.create(path, data, options);
 }
 
 /** Returns the error for a node that cannot be created because its parent is missing. */
-export function noParent(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
+export function parentMissingError(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return new ZkdError('not-found', `Cannot create "${path}": "${parent}" does not exist`, {
     cause,
@@ -43,19 +43,19 @@ export function noParent(path: string, suggestion: Suggestion, cause?: unknown):
  * Creates missing parents only, because creating an existing one may be denied. Another client may create them at the
  * same time.
  */
-async function makeParents(session: ZooKeeperSession, path: string): Promise<void> {
+async function createParents(session: ZooKeeperSession, path: string): Promise<void> {
   const parent = parentPath(path);
   if (parent === null || parent === '/') return;
-  if (await isMade(session, parent)) return;
-  await makeParents(session, parent);
-  if (await isMade(session, parent)) return;
+  if (await ensureNode(session, parent)) return;
+  await createParents(session, parent);
+  if (await ensureNode(session, parent)) return;
   throw new ZkdError('conflict', `Cannot create "${path}": another client keeps creating and removing its parent`, {
     details: { reason: 'no-node', path: parent },
   });
 }
 
 /** Creates an empty node unless it exists. Returns false if the node's own parent is missing. */
-async function isMade(session: ZooKeeperSession, path: string): Promise<boolean> {
+async function ensureNode(session: ZooKeeperSession, path: string): Promise<boolean> {
   try {
     await session.create(path, new Uint8Array());
     return true;

@@ -1,7 +1,7 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
-import { noParent } from './make.js';
+import { parentMissingError } from './make.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';
@@ -23,7 +23,7 @@ export interface WriteResult {
 }
 
 /** Maximum number of attempts if another client keeps creating and removing the node. */
-const ROUNDS = 5;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Writes the data. Rejects with `not-found` if the node does not exist and `create` is not set, and with `conflict` if
@@ -33,17 +33,17 @@ export async function writeNode(
   session: ZooKeeperSession,
   { path, data, version, create }: WriteRequest,
 ): Promise<WriteResult> {
-  for (let round = 1; ; round += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       return { path, created: false, stat: await session.set(path, data, version === undefined ? {} : { version }) };
     } catch (error) {
-      if (!hasReason(error, 'no-node') || (create && round === ROUNDS)) throw error;
-      if (!create) throw notThere(path, version, error);
+      if (!hasReason(error, 'no-node') || (create && attempt === MAX_ATTEMPTS)) throw error;
+      if (!create) throw nodeMissingError(path, version, error);
     }
     try {
       return { path, created: true, stat: await session.createWithStat(path, data) };
     } catch (error) {
-      if (hasReason(error, 'no-node')) throw missingParent(path, error);
+      if (hasReason(error, 'no-node')) throw createParentFirstError(path, error);
       if (!hasReason(error, 'node-exists')) throw error;
     }
   }
@@ -64,9 +64,9 @@ export async function previewWrite(
     checkVersion(path, version, stat.version);
     return { path, created: false, stat };
   }
-  if (!create) throw notThere(path, version);
+  if (!create) throw nodeMissingError(path, version);
   const parent = await readStat(session, parentPath(path) ?? '/');
-  if (parent === null) throw missingParent(path);
+  if (parent === null) throw createParentFirstError(path);
   if (parent !== 'denied' && parent.kind === 'ephemeral') {
     throw new ZkdError('conflict', `Znode "${path}" cannot be created: its parent is ephemeral`, {
       details: { reason: 'no-children-for-ephemerals', path },
@@ -84,11 +84,11 @@ function placeholderStat(dataLength: number): Stat {
   return { ...zxids, ctime: now, mtime: now, ...versions, ...kind, dataLength, numChildren: 0 };
 }
 
-function missingParent(path: string, cause?: unknown): ZkdError {
-  return noParent(path, cmd`zkd znode create ${parentPath(path) ?? '/'} --parents`, cause);
+function createParentFirstError(path: string, cause?: unknown): ZkdError {
+  return parentMissingError(path, cmd`zkd znode create ${parentPath(path) ?? '/'} --parents`, cause);
 }
 
-function notThere(path: string, version: number | undefined, cause?: unknown): ZkdError {
+function nodeMissingError(path: string, version: number | undefined, cause?: unknown): ZkdError {
   return new ZkdError('not-found', `Cannot write to znode "${path}": it does not exist`, {
     cause,
     suggestions: [version === undefined ? '--create' : 'To create it, use --create instead of --version'],

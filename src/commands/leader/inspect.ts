@@ -5,17 +5,17 @@ import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type ElectionState } from '../../recipes/index.js';
 
-interface OneElection {
+interface SingleElectionResult {
   readonly election: ElectionState;
   /** Other recipes in the same path; absent if there are none. */
   readonly others?: readonly ElectionState[];
 }
 
-interface AllElections {
+interface AllElectionsResult {
   readonly elections: readonly ElectionState[];
 }
 
-type InspectResult = OneElection | AllElections;
+type InspectResult = SingleElectionResult | AllElectionsResult;
 
 export default class LeaderInspect extends SessionCommand<InspectResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];

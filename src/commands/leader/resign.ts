@@ -58,30 +58,30 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
     const { path } = args;
     const result = await this.withLookup(flags, async (lookup) => {
       const { session, signal } = lookup;
-      const { askToResign, declarationOf, inspectElection, withOwner } = await loadInspection();
+      const { requestResignation, declarationOf, inspectElection, withOwner } = await loadInspection();
       const { leader, recipe } = (await inspectElection(session, path)).state;
       if (!leader)
         throw new ZkdError('not-found', `"${path}" has no leader`, {
           suggestions: [cmd`zkd leader inspect ${path}`],
         });
       const owners = await readOwners(lookup, [declarationOf(leader)]);
-      const own = withOwner(owners.of);
+      const addOwner = withOwner(owners.of);
       // If the leader was asked before, the request has replaced its declaration. A zkd that holds a lock also has a
       // declaration, but ignores such requests.
       if (recipe !== 'curator-latch' || (!declarationOf(leader) && leader.data !== REVOKE_REQUEST)) {
         throw new ZkdError(
           'refused',
-          `The leader of "${path}" cannot be asked to resign: ${describeContender(own(leader))} was not started with "zkd leader run"`,
+          `The leader of "${path}" cannot be asked to resign: ${describeContender(addOwner(leader))} was not started with "zkd leader run"`,
           {
             suggestions: [cmd`zkd leader inspect ${path}`],
             details: { path, node: leader.node, session: leader.session },
           },
         );
       }
-      const next = await this.execute({
+      const nextLeader = await this.execute({
         preview: () => leader,
         async apply() {
-          await askToResign(session, leader, { waitMs: flags.wait, signal });
+          await requestResignation(session, leader, { waitMs: flags.wait, signal });
           try {
             return (await inspectElection(session, path)).state.leader;
           } catch (error) {
@@ -91,7 +91,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
           }
         },
       });
-      return { path, resigned: own(leader), leader: next && own(next), dryRun: this.isDryRun };
+      return { path, resigned: addOwner(leader), leader: nextLeader && addOwner(nextLeader), dryRun: this.isDryRun };
     });
     this.summarize(summaryOf(result));
     this.suggestNext(cmd`zkd leader inspect ${path}`);

@@ -75,7 +75,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
     const command = file === undefined ? undefined : ([file, ...rest] as const);
     const { grant, end } = await runAsLeader(this.holder(flags), {
       path: args.path,
-      led: command ?? {
+      target: command ?? {
         name: flags.container ?? '',
         engine: await this.engine(flags),
         engineOptions: engineChoice(flags, this.argv),

@@ -56,8 +56,8 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const signal = this.interruption();
     const { pid } = flags;
     if (pid !== undefined && !isAlive(pid)) throw new ZkdError('usage', `Process ${pid} does not exist`);
-    const over = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
-    const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...over]);
+    const processExits = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
+    const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...processExits]);
     signal.throwIfAborted();
     // The process given with `--pid` has exited, so the lock is no longer needed.
     if (grant === null) return {};
@@ -71,7 +71,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
       const { path, node, acquiredMs } = acquired;
       const document = { path, node, session: session.id, token: fencingToken(holding.czxid), acquiredMs };
       await this.writePart(document, () => node);
-      const loss = await unlessAborted(Promise.race([holding.lost, ...over]), signal);
+      const loss = await unlessAborted(Promise.race([holding.lost, ...processExits]), signal);
       if (loss !== null) throw lockLostError('lock', acquired, loss);
     }).finally(() => holding.stop());
     return {};

@@ -6,17 +6,17 @@ import { NO_LOCKS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type LockState } from '../../recipes/index.js';
 
-interface OneLock {
+interface SingleLockResult {
   readonly lock: LockState;
   /** Other recipes in the same path; absent if there are none. */
   readonly others?: readonly LockState[];
 }
 
-interface AllLocks {
+interface AllLocksResult {
   readonly locks: readonly LockState[];
 }
 
-type InspectResult = OneLock | AllLocks;
+type InspectResult = SingleLockResult | AllLocksResult;
 
 export default class LockInspect extends SessionCommand<InspectResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -51,13 +51,13 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
       const { reportLock, reportLocks } = await loadInspection();
       return args.path === undefined ? { locks: await reportLocks(lookup, '/') } : reportLock(lookup, args.path);
     });
-    const asked = 'locks' in result ? result.locks : [result.lock];
+    const selectedLocks = 'locks' in result ? result.locks : [result.lock];
     const others = 'locks' in result ? [] : (result.others ?? []);
-    if (flags.check && asked.some(({ held }) => held)) this.setExitCode('negative');
+    if (flags.check && selectedLocks.some(({ held }) => held)) this.setExitCode('negative');
     if (this.jsonEnabled()) return result;
     const { renderLock } = await import('../../cli/render/contender.js');
-    for (const state of [...asked, ...others]) this.printReport(renderLock(state, this.style.stdout));
-    this.explainIfEmpty(asked, NO_LOCKS);
+    for (const state of [...selectedLocks, ...others]) this.printReport(renderLock(state, this.style.stdout));
+    this.explainIfEmpty(selectedLocks, NO_LOCKS);
     return result;
   }
 }

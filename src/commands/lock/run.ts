@@ -75,11 +75,11 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     const grant = await this.acquireLock(flags, args.path, contenderOf(flags));
     const command = [file, ...rest] as const;
     const work = createCommandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });
-    const what = JSON.stringify(file);
+    const workName = JSON.stringify(file);
     const end = await runWithLock(this.holder(flags), grant, {
       work,
       command,
-      what,
+      workName,
       atLeastMs: flags['at-least'],
       suspendSignal: flags['on-suspend'],
     });

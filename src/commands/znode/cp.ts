@@ -39,17 +39,17 @@ The copy is not atomic. After an interruption, run the same command again: it co
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeCp);
     const { from, to } = args;
-    const wanted = writeTreeOptions(flags);
+    const writeOptions = writeTreeOptions(flags);
     const onOpenParent = (path: string): void =>
       this.printWarning(
         `The parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
           'zkd cannot read its ACL. To protect it, use "znode acl set"',
       );
     return this.inSession(flags, async (session) => {
-      const other = await this.connectOtherSide(flags);
-      const target = { session: other?.session ?? session, path: to };
+      const otherSide = await this.connectOtherSide(flags);
+      const target = { session: otherSide?.session ?? session, path: to };
       return this.writeTree(`Copy ${from}`, (options) =>
-        copyTree({ session, path: from }, target, { ...wanted, ...options, onOpenParent }),
+        copyTree({ session, path: from }, target, { ...writeOptions, ...options, onOpenParent }),
       );
     });
   }

@@ -15,16 +15,16 @@ interface CreateResult {
   readonly path: string;
 }
 
-interface Kind {
+interface KindFlags {
   readonly sequential: boolean;
   readonly ephemeral: boolean;
   readonly container: boolean;
   readonly ttl: number | undefined;
 }
 
-function modeOf({ sequential, ephemeral, container, ttl }: Kind): CreateMode {
-  const kinds = [ephemeral, container, ttl !== undefined].filter(Boolean).length;
-  if (kinds > 1)
+function modeOf({ sequential, ephemeral, container, ttl }: KindFlags): CreateMode {
+  const kindCount = [ephemeral, container, ttl !== undefined].filter(Boolean).length;
+  if (kindCount > 1)
     throw new ZkdError(
       'usage',
       'Use only one of --ephemeral, --container and --ttl: they select different kinds of znode',
@@ -41,7 +41,7 @@ function modeOf({ sequential, ephemeral, container, ttl }: Kind): CreateMode {
 }
 
 /** Explains the error of servers that are not configured for TTL nodes. Returns other errors unchanged. */
-function withoutTtl(error: unknown): unknown {
+function explainTtlError(error: unknown): unknown {
   if (!(error instanceof ZkdError) || !hasReason(error, 'unsupported')) return error;
   return new ZkdError(
     'failure',
@@ -122,7 +122,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
     };
     return this.inSession(flags, async (session) => {
       const path = await createNode(session, request).catch((error: unknown) => {
-        throw flags.ttl === undefined ? error : withoutTtl(error);
+        throw flags.ttl === undefined ? error : explainTtlError(error);
       });
       this.print(path);
       if (!this.jsonEnabled()) this.printInfo(this.withTarget(`${path}: created`));
@@ -131,8 +131,8 @@ The servers remove a node with --ttl when it has had no changes and no children 
       this.isStream = true;
       this.runsUntilInterrupted = true;
       if (this.jsonEnabled()) this.logJson({ path });
-      return holdNode(session, path, (isThere) => {
-        if (isThere) this.printInfo('Connected again');
+      return holdNode(session, path, (isConnected) => {
+        if (isConnected) this.printInfo('Connected again');
         else this.printWarning('The connection was lost: the znode will be removed unless zkd reconnects in time');
       });
     });

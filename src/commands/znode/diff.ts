@@ -23,9 +23,9 @@ type Side = { readonly path: string } | { readonly file: string };
  * Parses an argument as a znode path if it starts with a slash, and otherwise as a file. The prefix `file:` marks a
  * file whose path starts with a slash.
  */
-function sideOf(word: string): Side {
-  if (word.startsWith('file:')) return { file: word.slice('file:'.length) };
-  return word.startsWith('/') ? { path: parseNodePath(word) } : { file: word };
+function parseSide(argument: string): Side {
+  if (argument.startsWith('file:')) return { file: argument.slice('file:'.length) };
+  return argument.startsWith('/') ? { path: parseNodePath(argument) } : { file: argument };
 }
 
 export default class ZnodeDiff extends SessionCommand<DiffResult> {
@@ -56,15 +56,15 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ZnodeDiff);
-    const a = sideOf(args.a);
-    const b = sideOf(args.b);
+    const a = parseSide(args.a);
+    const b = parseSide(args.b);
     const { ephemerals } = flags;
     const different: Difference[] = [];
     await this.inSession(flags, async (session, signal) => {
-      const other = (await this.connectOtherSide(flags))?.session ?? session;
-      const read = (side: Side, on: ZooKeeperSession) => this.#read(side, on, { ephemerals, signal });
+      const otherSession = (await this.connectOtherSide(flags))?.session ?? session;
+      const read = (side: Side, sideSession: ZooKeeperSession) => this.#read(side, sideSession, { ephemerals, signal });
       const first = await read(a, session);
-      const second = await read(b, other);
+      const second = await read(b, otherSession);
       for await (const difference of diffTrees(first, second)) {
         this.setExitCode('negative');
         // A JSON document must be complete, but lines can be printed one by one.
@@ -76,7 +76,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
         if (!isOutputOpen) return;
       }
     }).catch(async (error: unknown) => {
-      throw await orFile(error, [args.a, args.b], ephemerals);
+      throw await suggestFilePrefix(error, [args.a, args.b], ephemerals);
     });
     return { different };
   }
@@ -93,16 +93,16 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
 }
 
 /** Adds a suggestion to use the prefix `file:` if the missing znode has the path of an existing file. */
-async function orFile(error: unknown, words: readonly string[], ephemerals: boolean): Promise<unknown> {
+async function suggestFilePrefix(error: unknown, args: readonly string[], ephemerals: boolean): Promise<unknown> {
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
   const { code, message, cause, details } = error;
   const { path } = details;
   if (typeof path !== 'string' || !(await isFile(path))) return error;
-  const meant = words.map((word) => (word === path ? `file:${word}` : word));
+  const correctedArgs = args.map((argument) => (argument === path ? `file:${argument}` : argument));
   return new ZkdError(code, message, {
     cause,
     details,
-    suggestions: [cmd`zkd znode diff ${meant} ${ephemerals ? ['--ephemerals'] : []}`],
+    suggestions: [cmd`zkd znode diff ${correctedArgs} ${ephemerals ? ['--ephemerals'] : []}`],
   });
 }
 

@@ -9,13 +9,13 @@ import { runChild } from '../../runtime/process/run-child.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { editNode, type EditResult } from '../../znodes/index.js';
 
-interface Edited extends Omit<EditResult, 'unsaved'> {
+interface EditCommandResult extends Omit<EditResult, 'unsaved'> {
   readonly dryRun: boolean;
   /** The file with the new data. Present only in a dry run in which the data was changed. */
   readonly file?: string;
 }
 
-export default class ZnodeEdit extends SessionCommand<Edited> {
+export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -39,7 +39,7 @@ With --dry-run, the command shows the difference after the editor ends, and keep
   static override args = pathArgument;
   static override flags = { ...dryRunFlag, ...ignoredYesFlag, ...superUserFlag };
 
-  async run(): Promise<Edited> {
+  async run(): Promise<EditCommandResult> {
     const { args, flags } = await this.parse(ZnodeEdit);
     const { env, platform } = this.context;
     rejectOnWindows(platform, '"zkd znode edit"', 'shell');

@@ -9,14 +9,14 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import { exportTree, type ExportResult } from '../../znodes/index.js';
 
-interface Written extends ExportResult {
+interface ExportCommandResult extends ExportResult {
   readonly file: string | null;
   readonly dryRun: boolean;
 }
 
 type ExportTo = (write: (text: string) => Promise<void>) => Promise<ExportResult>;
 
-export default class ZnodeExport extends SessionCommand<Written> {
+export default class ZnodeExport extends SessionCommand<ExportCommandResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override changes = ['file'];
   static override summary = 'Export a tree to a file.';
@@ -48,7 +48,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     return this.#hasFile;
   }
 
-  async run(): Promise<Written> {
+  async run(): Promise<ExportCommandResult> {
     const { args, flags } = await this.parse(ZnodeExport);
     const { path } = args;
     const file = args.file === '-' ? undefined : args.file;
@@ -60,11 +60,11 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       );
     }
     const { ephemerals } = flags;
-    const gone = new AbortController();
+    const outputClosed = new AbortController();
     const exportTo: ExportTo = (write) =>
       this.inSession(flags, async (session, interrupted, connection) => {
         const { onProgress, done } = trackNodes(await this.progress(), `Export ${path}`);
-        const signal = AbortSignal.any([interrupted, gone.signal]);
+        const signal = AbortSignal.any([interrupted, outputClosed.signal]);
         const exported = await exportTree(session, path, write, {
           ephemerals,
           signal,
@@ -74,7 +74,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
         done();
         return exported;
       });
-    if (file === undefined) return this.#exportToStdout(exportTo, gone);
+    if (file === undefined) return this.#exportToStdout(exportTo, outputClosed);
     const result = await this.#exportToFile(file, exportTo);
     const verb = this.isDryRun ? 'would be written to' : 'in';
     this.summarize(`${path}: ${formatNodeCount(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
@@ -82,7 +82,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   }
 
   /** Writes the export to stdout. Aborts `outputClosed`, which stops the export, if stdout is closed early. */
-  async #exportToStdout(exportTo: ExportTo, outputClosed: AbortController): Promise<Written> {
+  async #exportToStdout(exportTo: ExportTo, outputClosed: AbortController): Promise<ExportCommandResult> {
     const write = async (text: string): Promise<void> => {
       const isOutputOpen = await this.writeFile(text);
       if (!isOutputOpen) outputClosed.abort();
@@ -91,7 +91,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       const result = await exportTo(write);
       return { ...result, file: null, dryRun: false };
     } catch (error) {
-      if (outputClosed.signal.aborted) return {} as Written;
+      if (outputClosed.signal.aborted) return {} as ExportCommandResult;
       throw error;
     }
   }
@@ -99,7 +99,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   #exportToFile(file: string, exportTo: ExportTo): Promise<ExportResult> {
     const replacement: ReplaceOptions = {
       temporaryPathOf: (target) => `${target}.part`,
-      toWriteError: (...failed) => unwritable(file, ...failed),
+      toWriteError: (...failure) => writeError(file, ...failure),
     };
     return this.execute({
       preview: async () => {
@@ -121,7 +121,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   }
 }
 
-function unwritable(file: string, error: unknown, step: 'open' | 'write'): ZkdError {
+function writeError(file: string, error: unknown, step: 'open' | 'write'): ZkdError {
   if (step === 'write') return new ZkdError('failure', `Cannot write ${file}: ${messageOf(error)}`, { cause: error });
   const reason = isFolderError(error) ? `"${file}" is a folder` : messageOf(error);
   return new ZkdError('usage', `The file cannot be written: ${reason}`);

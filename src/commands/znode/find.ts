@@ -99,18 +99,18 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       ...(depth !== undefined && { depth }),
     };
     await this.inSession(flags, async (session, signal) => {
-      for await (const found of findNodes(session, args.path, query, { signal })) {
-        const isOutputOpen = await this.writePart(found, () => this.#line(found, long));
+      for await (const node of findNodes(session, args.path, query, { signal })) {
+        const isOutputOpen = await this.writePart(node, () => this.#formatLine(node, long));
         if (!isOutputOpen) return;
       }
     });
     return {};
   }
 
-  #line({ path, stat }: FoundNode, isLong: boolean): string {
+  #formatLine({ path, stat }: FoundNode, isLong: boolean): string {
     if (!isLong) return path;
-    const words = [`${stat.dataLength} bytes`, formatKind(stat)];
-    if (stat.ephemeralOwner !== null) words.push(stat.ephemeralOwner);
-    return `${path}  ${this.style.stdout.faint(words.join(', '))}`;
+    const details = [`${stat.dataLength} bytes`, formatKind(stat)];
+    if (stat.ephemeralOwner !== null) details.push(stat.ephemeralOwner);
+    return `${path}  ${this.style.stdout.faint(details.join(', '))}`;
   }
 }

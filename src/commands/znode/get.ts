@@ -36,13 +36,13 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     const { args, flags } = await this.parse(ZnodeGet);
     const { data, stat } = await this.inSession(flags, (session) => session.get(args.path));
     if (!this.jsonEnabled()) {
-      const content = flags.pretty ? await this.#unpacked(args.path, data) : data;
-      await this.#show(content, flags.pretty);
+      const content = flags.pretty ? await this.#decompress(args.path, data) : data;
+      await this.#printData(content, flags.pretty);
     }
     return { path: args.path, ...dataDocument(data), stat };
   }
 
-  async #unpacked(path: string, data: Buffer): Promise<Buffer> {
+  async #decompress(path: string, data: Buffer): Promise<Buffer> {
     const { decompress } = await import('../../znodes/index.js');
     try {
       return decompress(path, data).data;
@@ -52,7 +52,7 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     }
   }
 
-  async #show(data: Buffer, pretty: boolean): Promise<void> {
+  async #printData(data: Buffer, pretty: boolean): Promise<void> {
     const { stdout } = this.context;
     if (pretty || (stdout.isTTY === true && !isPrintable(data))) {
       this.print(pretty ? renderPretty(data) : renderHex(data));

@@ -22,7 +22,7 @@ import type { Streamed } from '../../cli/base/output-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
-const PROGRESS_MS = 3000;
+const PROGRESS_INTERVAL_MS = 3000;
 
 export default class ZnodeHistory extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'refused'];
@@ -55,7 +55,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeHistory);
-    const from = dataOriginOf(flags) ?? ensembleOrigin(await this.findOwnCluster(flags));
+    const origin = dataOriginOf(flags) ?? ensembleOrigin(await this.findOwnCluster(flags));
     const history = new History({ ...flags, path: args.path });
     const signal = this.interruption();
     const context = {
@@ -65,22 +65,24 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       openEngine: () => this.engine(flags),
     };
     await withCleanUp(async (defer) => {
-      const ownerLookup = 'cluster' in from ? this.withLookup(flags, (lookup) => readOwners(lookup, [])) : undefined;
+      const ownerLookup = 'cluster' in origin ? this.withLookup(flags, (lookup) => readOwners(lookup, [])) : undefined;
       const [{ source }, owners] = await Promise.all([
-        openData(from, ['datalog'], { ...context, defer }),
+        openData(origin, ['datalog'], { ...context, defer }),
         ownerLookup?.catch(ignoreError('The history can be listed without the owners of the sessions')),
       ]);
       (await this.progress()).close();
-      const isComplete = await this.#list(history, withProgress(source, signal, this.#onProgress()), (entry) =>
-        historyDocument(entry, flags.data, owners),
+      const isComplete = await this.#printHistory(
+        history,
+        withProgress(source, signal, this.#createProgressPrinter()),
+        (entry) => historyDocument(entry, flags.data, owners),
       );
-      if (isComplete && 'cluster' in from) this.#suggestUndo(history, args.path);
+      if (isComplete && 'cluster' in origin) this.#suggestUndo(history, args.path);
     });
     return {};
   }
 
   /** Prints the changes and a summary. Returns false if stdout was closed before the end. */
-  async #list(
+  async #printHistory(
     history: History,
     source: DataSource,
     describe: (entry: HistoryEntry) => HistoryDocument,
@@ -99,8 +101,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     const { first, last } = history;
     if (first && history.startsBeforeLogs)
       this.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
-    const reach = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
-    this.printInfo(`${formatCount(count, 'change')}. The logs ${reach}`);
+    const range = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
+    this.printInfo(`${formatCount(count, 'change')}. The logs ${range}`);
     return true;
   }
 
@@ -113,11 +115,11 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
   }
 
   /** Returns a callback that prints progress as plain lines, because a redrawn display would mix with the result. */
-  #onProgress(): (note: string) => void {
-    let shownAt = performance.now();
+  #createProgressPrinter(): (note: string) => void {
+    let printedAt = performance.now();
     return (note) => {
-      if (performance.now() - shownAt < PROGRESS_MS) return;
-      shownAt = performance.now();
+      if (performance.now() - printedAt < PROGRESS_INTERVAL_MS) return;
+      printedAt = performance.now();
       this.printInfo(note);
     };
   }

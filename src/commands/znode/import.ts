@@ -44,11 +44,11 @@ After an interruption, run the same command again: it continues where it stopped
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeImport);
-    const wanted = writeTreeOptions(flags);
+    const writeOptions = writeTreeOptions(flags);
     const chunks = await openInput(args.file, this.context.stdin);
     return this.inSession(flags, (session) =>
       this.writeTree(`Import ${args.file}`, (options) =>
-        importTree(session, chunks, args.path, { ...wanted, ...options }),
+        importTree(session, chunks, args.path, { ...writeOptions, ...options }),
       ),
     );
   }

@@ -49,9 +49,10 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const { args, flags } = await this.parse(ZnodeLs);
     const { path } = args;
     const isLong = flags.long || flags.output === 'wide';
-    const isNames = flags.output === 'name' || (!isLong && flags.output === 'table');
+    const showsNamesOnly = flags.output === 'name' || (!isLong && flags.output === 'table');
     const { nodes, denied } = await this.inSession(flags, async (session, signal): Promise<Listing> => {
-      if (flags.recursive) return this.#tree(listTree(session, path, { signal }), !this.jsonEnabled() && isNames);
+      if (flags.recursive)
+        return this.#collectTree(listTree(session, path, { signal }), !this.jsonEnabled() && showsNamesOnly);
       if (isLong) return listChildren(session, path);
       return { nodes: (await session.children(path)).children.map((name) => ({ name })), denied: [] };
     });
@@ -61,10 +62,10 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       ...(isLong && { nodes: nodes as readonly ListedNode[] }),
       ...((isLong || flags.recursive) && { denied }),
     };
-    for (const below of denied)
-      this.printWarning(`"${below}" is listed incompletely: access control denies reading it`);
+    for (const deniedPath of denied)
+      this.printWarning(`"${deniedPath}" is listed incompletely: access control denies reading it`);
     if (denied.length > 0) await this.reportPartialAccess();
-    if (!this.jsonEnabled()) await this.#show(result, isNames ? 'name' : flags.output);
+    if (!this.jsonEnabled()) await this.#printResult(result, showsNamesOnly ? 'name' : flags.output);
     return result;
   }
 
@@ -72,7 +73,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
    * Collects the nodes of a tree for a table or a JSON document. With `isStreamed`, it prints their names as they
    * arrive instead, so that memory use does not grow with the tree.
    */
-  async #tree(tree: AsyncIterable<TreeNode>, isStreamed: boolean): Promise<Listing> {
+  async #collectTree(tree: AsyncIterable<TreeNode>, isStreamed: boolean): Promise<Listing> {
     const nodes: ListedNode[] = [];
     const denied: string[] = [];
     for await (const { name, stat, path, isDenied } of tree) {
@@ -88,7 +89,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     return { nodes, denied };
   }
 
-  async #show(result: LsResult, format: OutputFormat): Promise<void> {
+  async #printResult(result: LsResult, format: OutputFormat): Promise<void> {
     if (format === 'name') {
       this.print(result.children);
       return;

@@ -15,13 +15,13 @@ import { inBatches } from '../../runtime/async/in-batches.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Difference, RevertPlan } from '../../znodes/index.js';
 
-interface Restored extends WriteTreeCommandResult {
+interface RestoreResult extends WriteTreeCommandResult {
   /** The zxid of the last transaction in the restored state. */
   readonly zxid: string;
   readonly different: AsyncIterable<Difference>;
 }
 
-const LINES_AT_ONCE = 500;
+const LINES_PER_WRITE = 500;
 
 export default class ZnodeRestore extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -63,7 +63,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     ...filesFlags,
   };
 
-  async run(): Promise<Restored> {
+  async run(): Promise<RestoreResult> {
     const { args, flags } = await this.parse(ZnodeRestore);
     const { path } = args;
     const { before, prune } = flags;
@@ -104,15 +104,16 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   ): Promise<WriteTreeCommandResult> {
     const { differentCount, changeCount, parents, write } = plan;
     const counters = counterOptions(flags);
-    const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
-    if (lowCounters > 0)
-      this.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounters)}`);
+    const lowCounterCount = flags['keep-counters'] ? plan.lowCounterCount : 0;
+    if (lowCounterCount > 0)
+      this.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
     // A dry run lists the counters after the plan instead.
     if (plan.hasCounterGaps && !this.isDryRun)
       this.printInfo('To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
-    const count = changeCount + parents.length + lowCounters;
-    const newer = prune ? 0 : differentCount - changeCount;
-    if (newer > 0) this.printInfo(`Created later, and kept unless you use --prune: ${formatNodeCount(newer)}`);
+    const count = changeCount + parents.length + lowCounterCount;
+    const newerCount = prune ? 0 : differentCount - changeCount;
+    if (newerCount > 0)
+      this.printInfo(`Created later, and kept unless you use --prune: ${formatNodeCount(newerCount)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);
@@ -129,7 +130,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const apply = (): Promise<WriteTreeCommandResult> =>
       this.applyWrite(`Restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));
     return this.execute({
-      showSteps: () => this.#show(plan),
+      showSteps: () => this.#printPlan(plan),
       questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?` }],
       preview,
       apply: count === 0 ? preview : apply,
@@ -137,14 +138,14 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   }
 
   /** Prints one line for each change of the plan. */
-  async #show({ changes, parents }: RevertPlan): Promise<void> {
+  async #printPlan({ changes, parents }: RevertPlan): Promise<void> {
     if (this.jsonEnabled()) return;
     const style = this.style.stdout;
-    const undone = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
+    const inverseKinds = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
     this.closeProgress();
     this.print(parents.map((parent) => style.good(`+ ${describeParent(parent)}`)));
-    for await (const batch of inBatches(changes, LINES_AT_ONCE)) {
-      const lines = batch.map((one) => renderDifference({ ...one, kind: undone[one.kind] }, style));
+    for await (const batch of inBatches(changes, LINES_PER_WRITE)) {
+      const lines = batch.map((change) => renderDifference({ ...change, kind: inverseKinds[change.kind] }, style));
       if (!(await this.writeLines(...lines))) return;
     }
   }

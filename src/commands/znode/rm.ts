@@ -19,7 +19,7 @@ interface RmResult {
   readonly dryRun: boolean;
 }
 
-type Removed = Pick<RmResult, 'removed' | 'ephemerals'>;
+type RemovalCounts = Pick<RmResult, 'removed' | 'ephemerals'>;
 
 export default class ZnodeRm extends SessionCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -75,8 +75,8 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     return { path, ...result, dryRun: isDryRun };
   }
 
-  #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<Removed> {
-    return this.execute<Removed>({
+  #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<RemovalCounts> {
+    return this.execute<RemovalCounts>({
       preview: async () => {
         await checkNodeRemoval(session, path, version);
         this.summarize(`${path}: would be removed`);
@@ -90,7 +90,12 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     });
   }
 
-  async #removeTree(session: ZooKeeperSession, path: string, yes: boolean, signal: AbortSignal): Promise<Removed> {
+  async #removeTree(
+    session: ZooKeeperSession,
+    path: string,
+    yes: boolean,
+    signal: AbortSignal,
+  ): Promise<RemovalCounts> {
     // With --yes, the whole tree is confirmed, whatever it contains by the time of its removal.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;

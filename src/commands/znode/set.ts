@@ -45,22 +45,22 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
     if (flags.create && flags.version !== undefined) {
       throw new ZkdError('usage', '--create cannot be used with --version: a new node has no version to compare');
     }
-    const given = await readData(
+    const input = await readData(
       { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
-    if (given === undefined) {
+    if (input === undefined) {
       throw new ZkdError('usage', 'No data was specified: pass DATA, "-" for stdin, or --file', {
         suggestions: ['--file FILE'],
       });
     }
-    const request = { path, data: given, version: flags.version, create: flags.create };
+    const request = { path, data: input, version: flags.version, create: flags.create };
     return this.inSession(flags, (session) =>
       this.execute<SetResult>({
         preview: async () => {
           const { created, stat } = await previewWrite(session, request);
           const action = created ? 'created' : `overwritten (version ${stat.version}, ${stat.dataLength} bytes)`;
-          this.summarize(`${path}: would be ${action} with ${given.length} bytes`);
+          this.summarize(`${path}: would be ${action} with ${input.length} bytes`);
           return { path, created, stat, dryRun: true };
         },
         apply: async () => {

@@ -48,28 +48,29 @@ The first command that fails ends the watch with its exit code. If the exit code
     const context: WatchContext = {
       open: () => this.session(flags),
       signal,
-      onStart: (isThere) =>
-        this.printInfo(isThere ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
-      onConnection: (isThere) =>
-        this.printInfo(isThere ? 'Connected again' : 'The connection was lost; trying to reconnect'),
+      onStart: (isPresent) =>
+        this.printInfo(isPresent ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
+      onConnection: (isConnected) =>
+        this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
       onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
     };
     await this.stream(async () => {
       for await (const event of watchTree({ path, recursive: flags.recursive }, context)) {
-        const goesOn = file === undefined ? await this.#tell(event) : await this.#act(event, [file, ...rest], signal);
-        if (!goesOn) break;
+        const shouldContinue =
+          file === undefined ? await this.#printEvent(event) : await this.#runCommand(event, [file, ...rest], signal);
+        if (!shouldContinue) break;
       }
     });
     return {};
   }
 
   /** Prints the event. Returns false if stdout was closed. */
-  #tell(event: ZnodeEvent): Promise<boolean> {
+  #printEvent(event: ZnodeEvent): Promise<boolean> {
     return this.writePart(eventDocument(event), () => renderEvent(event, this.style.stdout));
   }
 
   /** Runs the user's command for the event. Returns false if the command failed. */
-  async #act(event: ZnodeEvent, command: readonly [string, ...string[]], signal: AbortSignal): Promise<boolean> {
+  async #runCommand(event: ZnodeEvent, command: readonly [string, ...string[]], signal: AbortSignal): Promise<boolean> {
     const env = { ...this.context.env, ZKD_EVENT: event.type, ZKD_PATH: event.path };
     const { exitCode, startError } = await runChild({ command, input: stateBytes(event), env, signal });
     signal.throwIfAborted();

@@ -16,15 +16,22 @@ import {
   parentPath,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { checkNumber } from './check-number.js';
-import { blockersOf, firstOf, prefixFor, sequenceOf, type ContenderKind, type QueueKind } from './contender-kind.js';
-import { refuseOthers } from './other-recipes.js';
-import { removed } from './holding.js';
-import { Queueing, type Wait } from './queueing.js';
+import { checkSequenceNumber } from './check-number.js';
+import {
+  blockersOf,
+  oldestContenderOf,
+  createNamePrefix,
+  sequenceOf,
+  type ContenderKind,
+  type QueueKind,
+} from './contender-kind.js';
+import { rejectOtherRecipes } from './other-recipes.js';
+import { nodeRemovedError } from './holding.js';
+import { QueueClient, type QueueWait } from './queueing.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
 /** Above this sequence number, the counter may overflow while a contender waits. */
-const HIGH_SEQUENCE = LAST_SEQUENCE / 2;
+const HIGH_SEQUENCE_NUMBER = LAST_SEQUENCE / 2;
 
 export interface AcquireRequest {
   readonly path: string;
@@ -35,11 +42,11 @@ export interface AcquireRequest {
   readonly waitMs: number | null;
   readonly signal: AbortSignal;
   /** Called when the contender has to wait, and again whenever its position changes. */
-  readonly onWait: (wait: Wait) => void;
+  readonly onWait: (wait: QueueWait) => void;
 }
 
 /** A granted lock or leadership. */
-export interface Acquired {
+export interface AcquiredLock {
   readonly path: string;
   /** The contender's node. While it exists, no other contender gets the lock. */
   readonly node: string;
@@ -56,28 +63,28 @@ export interface Acquired {
  * - `lost` if another client deletes the node of a waiting contender; a latch rejoins the queue at the end instead,
  * - the signal's reason if it aborts, and the session's error if the session ends.
  */
-export async function acquire(session: ZooKeeperSession, request: AcquireRequest): Promise<Acquired> {
+export async function acquire(session: ZooKeeperSession, request: AcquireRequest): Promise<AcquiredLock> {
   const { path, contender, waitMs } = request;
   checkPath(path);
   const startedAt = performance.now();
-  const queueing = new Queueing(session, request.signal, waitMs === null ? null : startedAt + waitMs);
+  const queue = new QueueClient(session, request.signal, waitMs === null ? null : startedAt + waitMs);
   try {
-    await refuseOthers(queueing, path, contender);
-    const node = await joinQueue(queueing, request);
+    await rejectOtherRecipes(queue, path, contender);
+    const node = await joinQueue(queue, request);
     const acquiredMs = Math.round(performance.now() - startedAt);
-    return { path, node, acquiredMs, release: () => queueing.leave(node) };
+    return { path, node, acquiredMs, release: () => queue.leave(node) };
   } catch (error) {
-    await queueing.leaveAll();
+    await queue.leaveAll();
     throw error;
   }
 }
 
-async function joinQueue(queueing: Queueing, request: AcquireRequest): Promise<string> {
+async function joinQueue(queue: QueueClient, request: AcquireRequest): Promise<string> {
   const { contender } = request;
-  if (contender.kind === 'semaphore') return joinLeaseQueue(queueing, request, contender.permits);
+  if (contender.kind === 'semaphore') return joinLeaseQueue(queue, request, contender.permits);
   for (;;) {
     try {
-      return await joinMutexQueue(queueing, request, contender.kind);
+      return await joinMutexQueue(queue, request, contender.kind);
     } catch (error) {
       if (contender.kind !== 'latch' || !hasReason(error, 'removed')) throw error;
     }
@@ -85,47 +92,47 @@ async function joinQueue(queueing: Queueing, request: AcquireRequest): Promise<s
 }
 
 async function joinMutexQueue(
-  queueing: Queueing,
+  queue: QueueClient,
   { path, contender, data, onWait }: AcquireRequest,
   kind: QueueKind,
 ): Promise<string> {
-  const entering = queueing.enter(path, prefixFor(kind), data);
+  const nodeCreation = queue.enter(path, createNamePrefix(kind), data);
   // The listing is sent together with the create. If both succeed at the first try, it already contains the new node.
-  const listing = markHandled(refuseOthers(queueing, path, contender));
-  const node = await entering;
+  const listing = markHandled(rejectOtherRecipes(queue, path, contender));
+  const node = await nodeCreation;
   const listed = await listing;
-  const names = listed.includes(nodeName(node)) ? listed : await refuseOthers(queueing, path, contender);
-  await checkNumber(queueing, node, { kind, names });
-  await awaitGrant(queueing, node, { kind, names, onWait });
+  const names = listed.includes(nodeName(node)) ? listed : await rejectOtherRecipes(queue, path, contender);
+  await checkSequenceNumber(queue, node, { kind, names });
+  await awaitGrant(queue, node, { kind, names, onWait });
   return node;
 }
 
-interface AwaitGrant {
+interface GrantWaitOptions {
   readonly kind: QueueKind;
   /** Children of the path, listed after the contender's node was created. */
   readonly names: readonly string[];
   readonly onWait: AcquireRequest['onWait'];
 }
 
-async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWait }: AwaitGrant): Promise<void> {
+async function awaitGrant(queue: QueueClient, node: string, { kind, names, onWait }: GrantWaitOptions): Promise<void> {
   const path = parentPath(node) ?? '/';
   // When the last blocker has left, the lock is normally granted without another listing, because newer contenders
   // queue behind this one. There are three exceptions. A writer that also reads keeps its position as a reader. A latch
   // has to check that its own node still exists, because it can rejoin the queue. After an overflow, other clients put
   // a contender with a negative number first.
   const mustListAgain =
-    kind === 'write' || kind === 'latch' || Number(sequenceOf(kind, nodeName(node))) > HIGH_SEQUENCE;
+    kind === 'write' || kind === 'latch' || Number(sequenceOf(kind, nodeName(node))) > HIGH_SEQUENCE_NUMBER;
   let children = names;
   for (;;) {
-    if (!children.includes(nodeName(node))) throw removed(node);
+    if (!children.includes(nodeName(node))) throw nodeRemovedError(node);
     const before = blockersOf(kind, nodeName(node), children).map((name) => joinPath(path, name));
     const nearest = before.at(-1);
     if (nearest === undefined) return;
-    const wait = { holder: joinPath(path, firstOf(kind, children) ?? nodeName(nearest)), before };
+    const wait = { holder: joinPath(path, oldestContenderOf(kind, children) ?? nodeName(nearest)), before };
     onWait(wait);
-    const hasGone = await queueing.awaitChange(nearest, wait);
-    if (hasGone && before.length === 1 && !mustListAgain) return;
-    const listing = await queueing.insist(() => queueing.session.children(path));
+    const wasDeleted = await queue.awaitChange(nearest, wait);
+    if (wasDeleted && before.length === 1 && !mustListAgain) return;
+    const listing = await queue.retry(() => queue.session.children(path));
     children = listing.children;
   }
 }
@@ -136,40 +143,40 @@ async function awaitGrant(queueing: Queueing, node: string, { kind, names, onWai
  * a lease is granted only if fewer than `permits` older ones exist. So a contender that times out in the queue still
  * takes a lease if one is free.
  */
-async function joinLeaseQueue(queueing: Queueing, request: AcquireRequest, permits: number): Promise<string> {
+async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permits: number): Promise<string> {
   const { path, contender, data, onWait } = request;
   const leases = joinPath(path, 'leases');
-  const queued = await awaitTurn(queueing, request, leases);
-  const node = await queueing.enter(leases, prefixFor('lease'), data);
+  const queueNode = await awaitTurn(queue, request, leases);
+  const node = await queue.enter(leases, createNamePrefix('lease'), data);
   // The second check has to follow the lease, because other contenders recognize this one only by its lease.
-  await refuseOthers(queueing, path, contender);
+  await rejectOtherRecipes(queue, path, contender);
   for (;;) {
-    const { children, watch } = await queueing.insist(() => queueing.session.watchChildren(leases));
-    if (!children.includes(nodeName(node))) throw removed(node);
-    await checkNumber(queueing, node, { kind: 'lease', names: children });
+    const { children, watch } = await queue.retry(() => queue.session.watchChildren(leases));
+    if (!children.includes(nodeName(node))) throw nodeRemovedError(node);
+    await checkSequenceNumber(queue, node, { kind: 'lease', names: children });
     const before = blockersOf('lease', nodeName(node), children).map((name) => joinPath(leases, name));
     if (before.length < permits) break;
     const wait = { holder: before[0] ?? leases, before };
     onWait(wait);
-    await queueing.awaitSignal(watch, wait);
+    await queue.awaitWatch(watch, wait);
   }
-  await queueing.insist(() => queueing.leave(queued));
+  await queue.retry(() => queue.leave(queueNode));
   return node;
 }
 
 /** Waits in the queue `locks` of a semaphore until the contender is first or times out. Returns its node there. */
 async function awaitTurn(
-  queueing: Queueing,
+  queue: QueueClient,
   { path, data, waitMs, onWait }: AcquireRequest,
   leases: string,
 ): Promise<string> {
   const locks = joinPath(path, 'locks');
-  const node = await queueing.enter(locks, prefixFor('mutex'), data);
-  const { children: names } = await queueing.insist(() => queueing.session.children(locks));
-  await checkNumber(queueing, node, { kind: 'mutex', names, nextParent: leases });
+  const node = await queue.enter(locks, createNamePrefix('mutex'), data);
+  const { children: names } = await queue.retry(() => queue.session.children(locks));
+  await checkSequenceNumber(queue, node, { kind: 'mutex', names, nextParent: leases });
   if (waitMs === 0) return node;
   try {
-    await awaitGrant(queueing, node, { kind: 'mutex', names, onWait });
+    await awaitGrant(queue, node, { kind: 'mutex', names, onWait });
   } catch (error) {
     if (!hasReason(error, 'held')) throw error;
   }

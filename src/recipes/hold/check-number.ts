@@ -9,12 +9,12 @@ import {
   sequenceExhaustedError,
   parentPath,
 } from '../../zookeeper/index.js';
-import { readName } from '../inspect/layouts.js';
+import { parseContenderName } from '../inspect/layouts.js';
 import { MINIMUM_HOLD_NODE } from '../inspect/minimum-hold-node.js';
 import { findTie, sequenceOf, type QueueKind } from './contender-kind.js';
-import type { Queueing } from './queueing.js';
+import type { QueueClient } from './queueing.js';
 
-export interface NumberCheck {
+export interface SequenceCheck {
   readonly kind: QueueKind;
   /** Children of the node's parent, listed after the node was created. */
   readonly names: readonly string[];
@@ -23,32 +23,32 @@ export interface NumberCheck {
 }
 
 /** Rejects with `conflict` if the node has the last number, a negative one, or the same as another contender. */
-export async function checkNumber(queueing: Queueing, node: string, check: NumberCheck): Promise<void> {
+export async function checkSequenceNumber(queue: QueueClient, node: string, check: SequenceCheck): Promise<void> {
   const path = parentPath(node) ?? '/';
   if (isExhaustedSequence(sequenceOf(check.kind, nodeName(node))))
-    throw sequenceExhaustedError(path, await planReset(queueing, path, check));
+    throw sequenceExhaustedError(path, await planReset(queue, path, check));
   const tie = findTie(check.kind, nodeName(node), check.names);
-  if (tie !== undefined) throw sameNumber(path, tie);
+  if (tie !== undefined) throw duplicateNumberError(path, tie);
 }
 
 /** Returns the znodes whose removal resets the sequence counter, or none if that would delete unrelated znodes. */
-async function planReset(queueing: Queueing, path: string, { names, nextParent }: NumberCheck): Promise<string[]> {
-  const hasOtherChildren = names.some((name) => name !== MINIMUM_HOLD_NODE && readName(name) === undefined);
+async function planReset(queue: QueueClient, path: string, { names, nextParent }: SequenceCheck): Promise<string[]> {
+  const hasOtherChildren = names.some((name) => name !== MINIMUM_HOLD_NODE && parseContenderName(name) === undefined);
   if (path === '/' || hasOtherChildren) return [];
   const removals = names.includes(MINIMUM_HOLD_NODE) ? [joinPath(path, MINIMUM_HOLD_NODE), path] : [path];
   if (nextParent === undefined) return removals;
-  const stat = await queueing.insist(() => queueing.session.exists(nextParent));
+  const stat = await queue.retry(() => queue.session.exists(nextParent));
   return stat !== null && hasExhaustedCounter(stat) ? [...removals, nextParent] : removals;
 }
 
 /** Returns the error for a duplicate sequence number, which a client has chosen itself, as in a copy of a lock. */
-function sameNumber(path: string, other: string): ZkdError {
+function duplicateNumberError(path: string, otherName: string): ZkdError {
   return new ZkdError(
     'conflict',
-    `"${other}" in "${path}" has the same sequence number as this contender, so both could hold the lock at once. Run the command again to get a new number`,
+    `"${otherName}" in "${path}" has the same sequence number as this contender, so both could hold the lock at once. Run the command again to get a new number`,
     {
-      details: { reason: 'same-number', path, holder: joinPath(path, other) },
-      suggestions: [cmd`zkd znode stat ${joinPath(path, other)}`],
+      details: { reason: 'same-number', path, holder: joinPath(path, otherName) },
+      suggestions: [cmd`zkd znode stat ${joinPath(path, otherName)}`],
     },
   );
 }

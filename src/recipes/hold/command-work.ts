@@ -11,7 +11,7 @@ import { startChild } from '../../runtime/process/run-child.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 
 /** After a command that ran shorter than this, only newer processes are listed, because a full listing is slow. */
-const SHORT_MS = 2000;
+const SHORT_RUN_MS = 2000;
 
 export interface CommandRequest {
   readonly command: readonly [string, ...string[]];
@@ -45,7 +45,7 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
   if (pid !== undefined) tree.setCommand({ pid, hasOwnGroup });
   const listMembers = (): readonly ProcessInfo[] => {
     if (pid === undefined) return [];
-    const isShortRun = performance.now() - startedAt < SHORT_MS;
+    const isShortRun = performance.now() - startedAt < SHORT_RUN_MS;
     return tree.list({ since: isShortRun ? pid : undefined });
   };
   /** The processes of other users that were seen so far, so that they are still reported if a later listing fails. */
@@ -53,10 +53,10 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
   return {
     pid,
     end,
-    signal(name, { isPassedOn } = { isPassedOn: false }) {
+    signal(name, { isForwarded } = { isForwarded: false }) {
       // A terminal sends these signals to the whole foreground process group, so the command already has them.
       const isTerminalSignal = name === 'SIGINT' || name === 'SIGQUIT' || name === 'SIGHUP';
-      const isSentAlready = isPassedOn && !hasOwnGroup && isTerminalSignal;
+      const isSentAlready = isForwarded && !hasOwnGroup && isTerminalSignal;
       return pid === undefined || isSentAlready || signalCommand({ pid, hasOwnGroup }, name);
     },
     async kill() {
@@ -65,7 +65,7 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
       const isRunning = child.exitCode === null && child.signalCode === null;
       if (pid !== undefined && isRunning && !signalCommand({ pid, hasOwnGroup: false }, 0)) child.unref();
     },
-    foreign() {
+    otherUserProcesses() {
       for (const member of selectOtherUserProcesses(listMembers())) seen.set(member.pid, member);
       return [...seen.values()].filter(runsAsOtherUser);
     },

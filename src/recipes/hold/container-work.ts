@@ -4,7 +4,7 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
 import { isShutdownSignal } from '../../runtime/process/forward-signals.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
-import { findAbandoned, recordTerm, type Election } from './term-record.js';
+import { findAbandoned, recordTerm, type ElectionContext } from './term-record.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
@@ -16,12 +16,12 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** How long to wait for the engine to kill a container or to remove the record of a term. */
-const PATIENCE_MS = 500;
-const BETWEEN_LOOKS_MS = 500;
+const ENGINE_WAIT_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** The time that is enough to send a request to the engine. */
-const REQUEST_MS = 50;
+const SEND_REQUEST_MS = 50;
 /** An engine that takes longer than this to respond is considered down. */
-const ENGINE_MS = 10_000;
+const ENGINE_DOWN_TIMEOUT_MS = 10_000;
 /** The exit code to report if the real one is unknown. Docker uses it for containers that exited while it was down. */
 const UNKNOWN_EXIT_CODE = 255;
 
@@ -44,7 +44,7 @@ export interface ContainerRequest {
  * Returns the container that the leader is to run. Rejects with `not-found` if it does not exist, and with `refused` if
  * the engine would restart it on its own.
  */
-export async function checkLedContainer(engine: Engine, name: string): Promise<ContainerDetails> {
+export async function checkLeaderContainer(engine: Engine, name: string): Promise<ContainerDetails> {
   const container = await engine.findContainer(name);
   if (!container) {
     throw new ZkdError('not-found', `Container "${name}" does not exist`, {
@@ -69,16 +69,16 @@ export async function checkLedContainer(engine: Engine, name: string): Promise<C
  * a killed zkd may expire. Rejects with `conflict` after `timeoutMs`.
  */
 export async function awaitNotRunning(
-  election: Election,
+  election: ElectionContext,
   name: string,
   { timeoutMs, signal, warn }: StopWaitOptions,
 ): Promise<void> {
   const hasStopped = async (): Promise<boolean> => {
-    await endAbandoned(election, warn);
+    await killAbandoned(election, warn);
     const container = await election.engine.findContainer(election.container);
     return !container || !isUp(container);
   };
-  if (await waitUntil(hasStopped, { timeoutMs, intervalMs: BETWEEN_LOOKS_MS, signal })) return;
+  if (await waitUntil(hasStopped, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError('conflict', `Container "${name}" is running, but this candidate is not the leader`, {
     suggestions: [cmd`docker stop ${name}`],
     details: { reason: 'running', container: name },
@@ -86,7 +86,7 @@ export async function awaitNotRunning(
 }
 
 /** Kills the containers that earlier leaders have left running. Rejects if one of them cannot be killed. */
-async function endAbandoned(election: Election, warn: ContainerRequest['warn']): Promise<void> {
+async function killAbandoned(election: ElectionContext, warn: ContainerRequest['warn']): Promise<void> {
   const { engine, path } = election;
   // An engine may deny access to volumes. zkd warns about that later, when it cannot record this term.
   const abandoned = await findAbandoned(election).catch(
@@ -95,23 +95,23 @@ async function endAbandoned(election: Election, warn: ContainerRequest['warn']):
   for (const { id, name } of abandoned) {
     warn(`Killing container "${name}": an earlier leader of "${path}" left it running`);
     await engine.killContainer(id, 'KILL').catch(async (error: unknown) => {
-      const still = await engine.findContainer(id);
-      if (still && isUp(still)) throw error;
+      const current = await engine.findContainer(id);
+      if (current && isUp(current)) throw error;
     });
   }
 }
 
-export function containerWork(request: ContainerRequest): GuardedWork {
+export function createContainerWork(request: ContainerRequest): GuardedWork {
   const { engine, container, engineOptions, tree, warn } = request;
-  let record: string | undefined;
+  let recordVolume: string | undefined;
   return {
     target: { kind: 'container', id: container.id, engine: engineOptions, mark: tree.mark },
     tree,
     async prepare(session, acquired) {
       const election = { engine, session: async () => session, path: acquired.path, container: container.id };
-      await endAbandoned(election, warn);
+      await killAbandoned(election, warn);
       try {
-        record = await recordTerm(election, acquired);
+        recordVolume = await recordTerm(election, acquired);
       } catch (error) {
         warn(
           `Cannot record this term, so the next leader cannot stop "${container.name}" if zkd and its watchdog are both killed: ${messageOf(error)}`,
@@ -120,60 +120,60 @@ export function containerWork(request: ContainerRequest): GuardedWork {
     },
     async cleanUp() {
       const remove = async (): Promise<void> => {
-        const led = await engine.findContainer(container.id);
-        if (record && !(led && isUp(led))) await engine.removeVolume(record);
+        const current = await engine.findContainer(container.id);
+        if (recordVolume && !(current && isUp(current))) await engine.removeVolume(recordVolume);
       };
-      await waitAtMost(PATIENCE_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
+      await waitAtMost(ENGINE_WAIT_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
     },
     async start() {
-      const over = new AbortController();
+      const finished = new AbortController();
       // Subscribe before the start, because a container with --rm is removed before its exit code can be queried.
-      const events = engine.events({ labels: {}, signal: over.signal });
+      const events = engine.events({ labels: {}, signal: finished.signal });
       try {
         await engine.startContainer(container.id);
       } catch (error) {
-        over.abort();
+        finished.abort();
         // The container may have started even though the response was lost.
-        await endContainer(engine, container.id);
+        await killContainer(engine, container.id);
         if (!hasCode(error, 'engine-unavailable')) throw error;
-        return neverStarted(messageOf(error));
+        return failedToStart(messageOf(error));
       }
-      return startedContainer(request, waitForExitCode(events, container.id), over);
+      return trackContainer(request, waitForExitCode(events, container.id), finished);
     },
   };
 }
 
 /** Returns work that has already failed, which ends this term. The next term waits until the engine is available. */
-const neverStarted = (startError: string): StartedWork => ({
+const failedToStart = (startError: string): StartedWork => ({
   pid: undefined,
   end: Promise.resolve({ exitCode: 126, startError }),
   signal: () => true,
   kill: () => Promise.resolve(),
-  foreign: () => [],
+  otherUserProcesses: () => [],
   leavesProcesses: () => false,
 });
 
 /**
- * Returns the handle of a running container. `reported` resolves with the exit code from the engine's events, or with
- * undefined if the event stream ends first.
+ * Returns the handle of a running container. `reportedExitCode` resolves with the exit code from the engine's events,
+ * or with undefined if the event stream ends first.
  */
-function startedContainer(
+function trackContainer(
   { engine, container, tree }: ContainerRequest,
-  reported: Promise<number | undefined>,
-  over: AbortController,
+  reportedExitCode: Promise<number | undefined>,
+  finished: AbortController,
 ): StartedWork {
   const { id } = container;
-  const isHere = listContainerProcesses(id).length > 0;
-  const ended = async (): Promise<ChildExit> => {
-    const sources = [readExitCode(engine, id, reported, over.signal)];
-    if (isHere) sources.push(processesEnd(engine, id, over.signal));
+  const isLocal = listContainerProcesses(id).length > 0;
+  const waitForExit = async (): Promise<ChildExit> => {
+    const sources = [readExitCode(engine, id, reportedExitCode, finished.signal)];
+    if (isLocal) sources.push(waitForProcessesToExit(engine, id, finished.signal));
     const exitCode = await Promise.race(sources);
-    over.abort();
+    finished.abort();
     return { exitCode: exitCode ?? UNKNOWN_EXIT_CODE, startError: null };
   };
   return {
     pid: undefined,
-    end: ended(),
+    end: waitForExit(),
     // The engine stops the container with the container's own stop signal and timeout; the lock stays held meanwhile.
     // If the lock is lost, the watchdog kills the container sooner.
     signal(name) {
@@ -181,8 +181,8 @@ function startedContainer(
       request.catch(ignoreError('The container may have stopped already'));
       return true;
     },
-    kill: () => endLed(engine, id, tree),
-    foreign: () => [],
+    kill: () => killLeaderWork(engine, id, tree),
+    otherUserProcesses: () => [],
     leavesProcesses: () => false,
   };
 }
@@ -191,10 +191,10 @@ function startedContainer(
 async function readExitCode(
   engine: Engine,
   id: string,
-  reported: Promise<number | undefined>,
+  reportedExitCode: Promise<number | undefined>,
   signal: AbortSignal,
 ): Promise<number | null | undefined> {
-  const exitCode = await reported.catch(ignoreError('The exit code can also be read from the container'));
+  const exitCode = await reportedExitCode.catch(ignoreError('The exit code can also be read from the container'));
   if (exitCode !== undefined) return exitCode;
   await waitForContainerExit(engine, id, signal);
   if (signal.aborted) return undefined;
@@ -206,31 +206,33 @@ async function readExitCode(
  * Waits until the container's processes on this machine have exited. Returns the exit code as soon as the engine has
  * recorded it, or undefined if the engine is down.
  */
-async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Promise<number | undefined> {
+async function waitForProcessesToExit(engine: Engine, id: string, signal: AbortSignal): Promise<number | undefined> {
   while (!signal.aborted) {
     if (listContainerProcesses(id).length === 0) {
       const request = engine.findContainer(id).then((found) => ({ exitCode: found?.exitCode }));
-      const answer = await waitAtMost(ENGINE_MS, request).catch(ignoreError('The exit code is reported as unknown'));
-      if (!answer) return undefined;
-      if (answer.exitCode != null) return answer.exitCode;
+      const response = await waitAtMost(ENGINE_DOWN_TIMEOUT_MS, request).catch(
+        ignoreError('The exit code is reported as unknown'),
+      );
+      if (!response) return undefined;
+      if (response.exitCode != null) return response.exitCode;
     }
-    await pause(BETWEEN_LOOKS_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
   return undefined;
 }
 
 /** Kills the leader's container and the processes that were started under the same lock. */
-export async function endLed(engine: Engine, id: string, tree: ProcessTree): Promise<void> {
-  const ending = endContainer(engine, id);
+export async function killLeaderWork(engine: Engine, id: string, tree: ProcessTree): Promise<void> {
+  const containerKill = killContainer(engine, id);
   // Listing processes blocks this thread, so the request to the engine has to be sent first.
-  await waitAtMost(REQUEST_MS, ending);
+  await waitAtMost(SEND_REQUEST_MS, containerKill);
   tree.kill();
-  await ending;
+  await containerKill;
 }
 
 /** Kills a container through its engine. If the engine does not respond in time, kills its processes directly. */
-async function endContainer(engine: Engine, id: string): Promise<void> {
+async function killContainer(engine: Engine, id: string): Promise<void> {
   const kill = engine.killContainer(id, 'KILL').catch(ignoreError('zkd also kills the processes of a local container'));
-  await waitAtMost(PATIENCE_MS, kill);
+  await waitAtMost(ENGINE_WAIT_MS, kill);
   if (listContainerProcesses(id).length > 0) killContainerProcesses(id);
 }

@@ -31,29 +31,29 @@ interface QueueRule {
   readonly blockers: readonly string[];
 }
 
-const READ = '__READ__';
-const WRITE = '__WRIT__';
-const LEASE = 'lease-';
-const RULES: Readonly<Record<QueueKind, QueueRule>> = {
+const READ_MARKER = '__READ__';
+const WRITE_MARKER = '__WRIT__';
+const LEASE_MARKER = 'lease-';
+const QUEUE_RULES: Readonly<Record<QueueKind, QueueRule>> = {
   mutex: { marker: 'lock-', blockers: ['lock-'] },
-  read: { marker: READ, blockers: [WRITE] },
-  write: { marker: WRITE, blockers: [READ, WRITE] },
+  read: { marker: READ_MARKER, blockers: [WRITE_MARKER] },
+  write: { marker: WRITE_MARKER, blockers: [READ_MARKER, WRITE_MARKER] },
   latch: { marker: 'latch-', blockers: ['latch-'] },
-  lease: { marker: LEASE, blockers: [LEASE] },
+  lease: { marker: LEASE_MARKER, blockers: [LEASE_MARKER] },
 };
 
-const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
+const NUMBER_PATTERN = new RegExp(`^${SEQUENCE_NUMBER}$`);
 
 /** Returns a unique prefix for the name of a new contender. */
-export const prefixFor = (kind: QueueKind): string => `_c_${randomUUID()}-${RULES[kind].marker}`;
+export const createNamePrefix = (kind: QueueKind): string => `_c_${randomUUID()}-${QUEUE_RULES[kind].marker}`;
 
-/** Returns the contenders that block `own`, or none if it holds the lock. The last one is the one to watch. */
-export function blockersOf(kind: QueueKind, own: string, names: readonly string[]): string[] {
-  const ownNumber = sequenceOf(kind, own);
+/** Returns the contenders that block `ownName`, or none if it holds the lock. The last one is the one to watch. */
+export function blockersOf(kind: QueueKind, ownName: string, names: readonly string[]): string[] {
+  const ownNumber = sequenceOf(kind, ownName);
   const blockers: { name: string; number: string }[] = [];
   for (const name of names) {
-    if (name === own) continue;
-    for (const marker of RULES[kind].blockers) {
+    if (name === ownName) continue;
+    for (const marker of QUEUE_RULES[kind].blockers) {
       const number = numberOf(name, marker);
       if (number !== undefined && number < ownNumber) blockers.push({ name, number });
     }
@@ -62,19 +62,21 @@ export function blockersOf(kind: QueueKind, own: string, names: readonly string[
 }
 
 /** Returns the sequence number in the name of a contender of this kind. */
-export const sequenceOf = (kind: QueueKind, name: string): string => numberOf(name, RULES[kind].marker) ?? '';
+export const sequenceOf = (kind: QueueKind, name: string): string => numberOf(name, QUEUE_RULES[kind].marker) ?? '';
 
 /** Finds a contender that excludes this one and has the same number, so that neither is ahead of the other. */
-export function findTie(kind: QueueKind, own: string, names: readonly string[]): string | undefined {
-  const number = sequenceOf(kind, own);
-  return names.find((name) => name !== own && RULES[kind].blockers.some((marker) => numberOf(name, marker) === number));
+export function findTie(kind: QueueKind, ownName: string, names: readonly string[]): string | undefined {
+  const number = sequenceOf(kind, ownName);
+  return names.find(
+    (name) => name !== ownName && QUEUE_RULES[kind].blockers.some((marker) => numberOf(name, marker) === number),
+  );
 }
 
 /** Returns the oldest contender, which holds the lock, or undefined if there is none. */
-export function firstOf(kind: QueueKind, names: readonly string[]): string | undefined {
-  const markers = kind === 'read' ? RULES.write.blockers : RULES[kind].blockers;
+export function oldestContenderOf(kind: QueueKind, names: readonly string[]): string | undefined {
+  const markers = kind === 'read' ? QUEUE_RULES.write.blockers : QUEUE_RULES[kind].blockers;
   const numbered = names.flatMap((name) => {
-    const number = markers.map((marker) => numberOf(name, marker)).find((one) => one !== undefined);
+    const number = markers.map((marker) => numberOf(name, marker)).find((candidate) => candidate !== undefined);
     return number === undefined ? [] : [{ name, number }];
   });
   return numbered.sort((a, b) => compare(a.number, b.number))[0]?.name;
@@ -82,11 +84,11 @@ export function firstOf(kind: QueueKind, names: readonly string[]): string | und
 
 /** Returns the sequence number after the last marker in the name. It is a string, because Curator sorts it as text. */
 function numberOf(name: string, marker: string): string | undefined {
-  const at = name.lastIndexOf(marker);
-  const number = name.slice(at + marker.length);
-  return at !== -1 && NUMBER.test(number) ? number : undefined;
+  const markerIndex = name.lastIndexOf(marker);
+  const number = name.slice(markerIndex + marker.length);
+  return markerIndex !== -1 && NUMBER_PATTERN.test(number) ? number : undefined;
 }
 
 /** Returns the names that belong to leases of a semaphore. */
 export const leasesOf = (names: readonly string[]): string[] =>
-  names.filter((name) => numberOf(name, LEASE) !== undefined);
+  names.filter((name) => numberOf(name, LEASE_MARKER) !== undefined);

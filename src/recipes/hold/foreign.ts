@@ -1,11 +1,11 @@
 /** Finds the contenders in a path that a given recipe would ignore, because they use another recipe. Pure. */
 import type { Recipe } from '../inspect/contender.js';
-import { groupNames, type ContenderName, type Family } from '../inspect/layouts.js';
+import { groupByFamily, type ContenderName, type RecipeFamily } from '../inspect/layouts.js';
 
 /** The recipes that zkd itself uses to take locks. */
 export type OwnRecipe = 'curator-mutex' | 'curator-read-write' | 'curator-semaphore' | 'curator-latch';
 
-const FAMILY_OF: Readonly<Record<OwnRecipe, Family>> = {
+const FAMILY_BY_RECIPE: Readonly<Record<OwnRecipe, RecipeFamily>> = {
   'curator-mutex': 'curator-lock',
   'curator-read-write': 'curator-read-write',
   'curator-semaphore': 'curator-lease',
@@ -13,7 +13,7 @@ const FAMILY_OF: Readonly<Record<OwnRecipe, Family>> = {
 };
 
 /** The recipe to report for each family if only the names of the nodes are known. */
-const NAME_OF: Readonly<Record<Family, Recipe>> = {
+const RECIPE_BY_FAMILY: Readonly<Record<RecipeFamily, Recipe>> = {
   'curator-lock': 'curator-mutex',
   'curator-read-write': 'curator-read-write',
   'curator-latch': 'curator-latch',
@@ -31,17 +31,17 @@ const NAME_OF: Readonly<Record<Family, Recipe>> = {
 };
 
 /** Returns the children of a path that belong to another family than zkd's own recipe, grouped by recipe. */
-export function foreignContenders(
-  wanted: OwnRecipe,
+export function findOtherContenders(
+  ownRecipe: OwnRecipe,
   names: readonly string[],
 ): { readonly recipe: Recipe; readonly names: readonly string[] }[] {
-  const { groups } = groupNames(names);
+  const { groups } = groupByFamily(names);
   return [...groups]
-    .filter(([family]) => family !== FAMILY_OF[wanted])
+    .filter(([family]) => family !== FAMILY_BY_RECIPE[ownRecipe])
     .map(([family, group]) => ({ recipe: recipeOf(family, group), names: group.map(({ name }) => name) }));
 }
 
-function recipeOf(family: Family, contenders: readonly ContenderName[]): Recipe {
+function recipeOf(family: RecipeFamily, contenders: readonly ContenderName[]): Recipe {
   const isKazooReadWrite = family === 'kazoo-lock' && contenders.some(({ mode }) => mode === 'read');
-  return isKazooReadWrite ? 'kazoo-read-write' : NAME_OF[family];
+  return isKazooReadWrite ? 'kazoo-read-write' : RECIPE_BY_FAMILY[family];
 }

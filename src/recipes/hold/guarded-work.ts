@@ -4,7 +4,7 @@ import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 
 export interface GuardedWork {
   /** The process or container that the watchdog stops if zkd cannot. */
@@ -12,7 +12,7 @@ export interface GuardedWork {
   /** The processes on this machine that are stopped if the lock is lost. */
   readonly tree: ProcessTree;
   /** Prepares the start of the work. It is called after the lock has been confirmed. */
-  prepare?(session: ZooKeeperSession, acquired: Acquired): Promise<void>;
+  prepare?(session: ZooKeeperSession, acquired: AcquiredLock): Promise<void>;
   /** Undoes `prepare`, even if the work was not started. It never rejects. */
   cleanUp?(): Promise<void>;
   /**
@@ -28,14 +28,14 @@ export interface StartedWork {
   /** Resolves when the work has ended. */
   readonly end: Promise<ChildExit>;
   /**
-   * Sends a signal to the work, and returns false if this process has no permission to do so. `isPassedOn` means that
+   * Sends a signal to the work, and returns false if this process has no permission to do so. `isForwarded` means that
    * this process received the signal, so the work may have received it, too.
    */
-  signal(name: NodeJS.Signals, options?: { readonly isPassedOn: boolean }): boolean;
-  /** Kills the work and all processes it started, except those that {@link foreign} returns. */
+  signal(name: NodeJS.Signals, options?: { readonly isForwarded: boolean }): boolean;
+  /** Kills the work and all processes it started, except those that {@link otherUserProcesses} returns. */
   kill(): Promise<void>;
   /** Returns the processes of the work that run as another user, which this process cannot stop. */
-  foreign(): readonly OtherUserProcess[];
+  otherUserProcesses(): readonly OtherUserProcess[];
   /** Whether processes started by the work are still running after its end. */
   leavesProcesses(): boolean;
 }

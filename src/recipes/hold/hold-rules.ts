@@ -18,16 +18,16 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { ServerTicks } from '../../zookeeper/index.js';
 
 /** The values from which the servers compute the session's expiry. */
-export interface SessionTerms extends ServerTicks {
+export interface SessionTiming extends ServerTicks {
   /** The session timeout that the servers granted. */
   readonly sessionMs: number;
   /** When the client requested the connection to which these values apply. */
   readonly connectedAt: Timestamp;
 }
 
-export interface HoldRules extends DeadlineRules, SessionTerms {
+export interface HoldRules extends DeadlineRules, SessionTiming {
   /** Interval between two proofs of the session. */
-  readonly proveEveryMs: number;
+  readonly proofIntervalMs: number;
   /**
    * The longest delay until the leader learns of a heartbeat that another server received: the interval of that
    * server's reports plus the interval between two heartbeats.
@@ -37,58 +37,64 @@ export interface HoldRules extends DeadlineRules, SessionTerms {
   readonly suspendAfterMs: number;
 }
 
-const RESERVE_MS = 500;
-const LONGEST_PAUSE_MS = 1000;
+const SAFETY_MARGIN_MS = 500;
+const MAX_HEARTBEAT_INTERVAL_MS = 1000;
 const DEFAULT_GRACE_MS = 5000;
 /** The time that is allowed for a response to arrive. */
-const SLACK_MS = 200;
+const RESPONSE_ALLOWANCE_MS = 200;
 
 /**
  * Suggests a session timeout of three times the grace period, if the servers grant that: by default they grant at most
  * twenty ticks.
  */
-function longerSession(graceMs: number, tickMs: number | null): string[] {
+function suggestLongerSession(graceMs: number, tickMs: number | null): string[] {
   const seconds = Math.ceil((3 * graceMs) / 1000);
   const isAboveServerLimit = tickMs !== null && seconds * 1000 > 20 * tickMs;
   return isAboveServerLimit ? [] : [`--session-timeout ${seconds}s`];
 }
 
 /** Returns the interval between the heartbeats of a session that holds a lock or is about to get one. */
-export const pauseMs = (sessionMs: number): number => Math.min(sessionMs / 6, LONGEST_PAUSE_MS);
+export const heartbeatIntervalMs = (sessionMs: number): number => Math.min(sessionMs / 6, MAX_HEARTBEAT_INTERVAL_MS);
 
 /**
  * Computes the intervals and limits of a session. `maxGraceMs` is the longest grace period that leaves time for the
  * proofs. It is negative if the session is too short for any grace period.
  */
-function timesOf({ sessionMs, tickMs, hasObservers }: SessionTerms) {
-  const proveEveryMs = pauseMs(sessionMs);
+function computeLimits({ sessionMs, tickMs, hasObservers }: SessionTiming) {
+  const proofIntervalMs = heartbeatIntervalMs(sessionMs);
   // If the tick is unknown, assume half the session timeout: a session lasts at least two ticks.
   const reportMs = (tickMs ?? sessionMs / 2) / 2;
-  const renewMs = (hasObservers ? 2 : 1) * reportMs + proveEveryMs;
-  const validMs = sessionMs - (renewMs + RESERVE_MS);
-  const maxGraceMs = Math.min(sessionMs / 3, validMs - 2 * proveEveryMs);
-  return { proveEveryMs, renewMs, validMs, maxGraceMs };
+  const renewMs = (hasObservers ? 2 : 1) * reportMs + proofIntervalMs;
+  const validMs = sessionMs - (renewMs + SAFETY_MARGIN_MS);
+  const maxGraceMs = Math.min(sessionMs / 3, validMs - 2 * proofIntervalMs);
+  return { proofIntervalMs, renewMs, validMs, maxGraceMs };
 }
 
-function rulesOf(terms: SessionTerms, wantedGraceMs: number): HoldRules {
-  const { maxGraceMs, ...times } = timesOf(terms);
-  const { proveEveryMs, validMs } = times;
-  const graceMs = Math.max(0, Math.min(wantedGraceMs, maxGraceMs));
+function buildRules(timing: SessionTiming, requestedGraceMs: number): HoldRules {
+  const { maxGraceMs, ...limits } = computeLimits(timing);
+  const { proofIntervalMs, validMs } = limits;
+  const graceMs = Math.max(0, Math.min(requestedGraceMs, maxGraceMs));
   // Warn when two proofs are missing, or, in a short session, after half of the time that is left after one proof.
-  const suspendAfterMs = Math.min(2 * proveEveryMs + SLACK_MS, (proveEveryMs + validMs - graceMs) / 2);
-  return { ...terms, ...times, suspendAfterMs, graceMs };
+  const suspendAfterMs = Math.min(
+    2 * proofIntervalMs + RESPONSE_ALLOWANCE_MS,
+    (proofIntervalMs + validMs - graceMs) / 2,
+  );
+  return { ...timing, ...limits, suspendAfterMs, graceMs };
 }
 
 /**
  * Returns the timing rules for a lock holder. Throws `usage` if the grace period is longer than a third of the session
  * timeout, or leaves no time for the proofs.
  */
-export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly graceMs: number | undefined }): HoldRules {
-  const { sessionMs, tickMs } = terms;
-  const { maxGraceMs } = timesOf(terms);
-  const granted = `The session timeout is ${formatDurationMs(sessionMs)}`;
+export function computeHoldRules({
+  graceMs,
+  ...timing
+}: SessionTiming & { readonly graceMs: number | undefined }): HoldRules {
+  const { sessionMs, tickMs } = timing;
+  const { maxGraceMs } = computeLimits(timing);
+  const timeoutText = `The session timeout is ${formatDurationMs(sessionMs)}`;
   if (maxGraceMs < 0) {
-    throw new ZkdError('usage', `${granted}: this is too short to stop a command before the session expires`, {
+    throw new ZkdError('usage', `${timeoutText}: this is too short to stop a command before the session expires`, {
       suggestions: ['--session-timeout 30s'],
       details: { sessionMs, tickMs },
     });
@@ -96,18 +102,18 @@ export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly grace
   if (graceMs !== undefined && graceMs > maxGraceMs) {
     throw new ZkdError(
       'usage',
-      `${granted}: --grace can be at most ${formatDurationMs(maxGraceMs)}, not ${formatDurationMs(graceMs)}`,
+      `${timeoutText}: --grace can be at most ${formatDurationMs(maxGraceMs)}, not ${formatDurationMs(graceMs)}`,
       {
-        suggestions: [`--grace ${Math.floor(maxGraceMs)}ms`, ...longerSession(graceMs, tickMs)],
+        suggestions: [`--grace ${Math.floor(maxGraceMs)}ms`, ...suggestLongerSession(graceMs, tickMs)],
         details: { sessionMs, tickMs, graceMs, mostMs: Math.floor(maxGraceMs) },
       },
     );
   }
-  return rulesOf(terms, graceMs ?? DEFAULT_GRACE_MS);
+  return buildRules(timing, graceMs ?? DEFAULT_GRACE_MS);
 }
 
 /** The time of the last successful proof of the session, and the rules for how long it is valid. */
-export interface Belief {
+export interface SessionValidity {
   readonly rules: HoldRules;
   readonly proof: Timestamp;
 }
@@ -116,11 +122,11 @@ export interface Belief {
  * Applies the session timeout and tick of a new connection. The servers restart the timeout when the connection is
  * requested, but that request is not a proof. So the deadline is not extended unless a proof has succeeded since then.
  */
-export function renegotiated({ rules, proof }: Belief, terms: Partial<SessionTerms>): Belief {
-  const renewed = rulesOf({ ...rules, ...terms }, rules.graceMs);
-  const { connectedAt } = renewed;
-  const isProvenSince = proof.monotonicMs >= connectedAt.monotonicMs;
-  if (isProvenSince) return { rules: renewed, proof };
-  const adjustedProof = addMs(proof, rules.validMs - renewed.validMs);
-  return { rules: renewed, proof: earlierOf(adjustedProof, connectedAt) };
+export function applyNewTiming({ rules, proof }: SessionValidity, timing: Partial<SessionTiming>): SessionValidity {
+  const newRules = buildRules({ ...rules, ...timing }, rules.graceMs);
+  const { connectedAt } = newRules;
+  const hasNewerProof = proof.monotonicMs >= connectedAt.monotonicMs;
+  if (hasNewerProof) return { rules: newRules, proof };
+  const adjustedProof = addMs(proof, rules.validMs - newRules.validMs);
+  return { rules: newRules, proof: earlierOf(adjustedProof, connectedAt) };
 }

@@ -3,7 +3,7 @@ import type { OpenSessions } from '../../connection/index.js';
 import { type ConnectedSession } from '../../connection/index.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { ServerTicks, ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import type { HoldRules } from './hold-rules.js';
 
 export interface HolderContext {
@@ -28,10 +28,10 @@ export interface HolderContext {
 /** A granted lock, its session, and the rules for how long the lock counts as held. */
 export interface LockGrant {
   readonly session: ZooKeeperSession;
-  readonly acquired: Acquired;
+  readonly acquired: AcquiredLock;
   readonly rules: HoldRules;
   /** Reads the values from which the servers currently compute the session's expiry. */
   readonly readTicks: () => Promise<ServerTicks>;
 }
 
-export const lockReportFields = ({ path, node, acquiredMs }: Acquired) => ({ path, node, acquiredMs });
+export const lockReportFields = ({ path, node, acquiredMs }: AcquiredLock) => ({ path, node, acquiredMs });

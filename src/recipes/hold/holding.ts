@@ -11,10 +11,10 @@ import { evaluateDeadline } from '../../runtime/watchdog/deadline.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { joinPath, type NodeData, type ServerTicks, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { REVOKE_REQUEST } from '../inspect/contender.js';
-import { renegotiated, type Belief, type HoldRules, type SessionTerms } from './hold-rules.js';
+import { applyNewTiming, type SessionValidity, type HoldRules, type SessionTiming } from './hold-rules.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-export interface HoldingEvents {
+export interface HeldLockEvents {
   /** Called once each time the proofs of the session fall behind schedule. */
   readonly onSuspend?: () => void;
   /**
@@ -26,19 +26,19 @@ export interface HoldingEvents {
   readonly readTicks?: () => Promise<ServerTicks>;
 }
 
-export interface Holding extends Belief {
+export interface HeldLock extends SessionValidity {
   /** The creation zxid of the contender's node. It increases from holder to holder during an ensemble's lifetime. */
   readonly czxid: string;
   readonly lost: Promise<LossReason>;
   /** Resolves when another client asks the holder to release the lock. */
   readonly revoked: Promise<void>;
   /** Whether the lock is still held. Once this is false, the lock stays lost, even if a proof succeeds later. */
-  isProven(): boolean;
+  isHeld(): boolean;
   /** Stops sending proofs. */
   stop(): void;
 }
 
-const MOST_FIRST_PROOFS = 10;
+const MAX_FIRST_PROOF_ATTEMPTS = 10;
 
 /**
  * Starts to keep a granted lock. Resolves when the first proof has succeeded and the contender's node has been read.
@@ -48,31 +48,33 @@ export async function keepLock(
   session: ZooKeeperSession,
   node: string,
   rules: HoldRules,
-  events: HoldingEvents = {},
-): Promise<Holding> {
+  events: HeldLockEvents = {},
+): Promise<HeldLock> {
   for (let attempt = 1; ; attempt += 1) {
     // Both requests use one connection in this order, so the node was read after the proof.
-    const [proof, seen] = await Promise.all([prove(session, node), session.watchNode(node)]).catch((error: unknown) => {
-      throw hasReason(error, 'no-node') ? removed(node) : error;
-    });
-    if (seen.node === null) throw removed(node);
-    const holder = new Holder(session, node, events, { proof, rules, czxid: seen.node.stat.czxid });
-    holder.begin(seen);
+    const [proof, watched] = await Promise.all([sendProof(session, node), session.watchNode(node)]).catch(
+      (error: unknown) => {
+        throw hasReason(error, 'no-node') ? nodeRemovedError(node) : error;
+      },
+    );
+    if (watched.node === null) throw nodeRemovedError(node);
+    const keeper = new LockKeeper(session, node, events, { proof, rules, czxid: watched.node.stat.czxid });
+    keeper.start(watched);
     // If the connection was lost meanwhile, the proof may be too old. No work has started yet, so it is safe to send
     // another one. If the responses always take that long, the lock is reported as lost.
-    if (attempt === MOST_FIRST_PROOFS) return holder;
-    if (holder.isProven() || elapsedMs(proof, currentTimestamp()) < rules.proveEveryMs) return holder;
+    if (attempt === MAX_FIRST_PROOF_ATTEMPTS) return keeper;
+    if (keeper.isHeld() || elapsedMs(proof, currentTimestamp()) < rules.proofIntervalMs) return keeper;
   }
 }
 
 /** Returns the error for a contender whose node was deleted while its session is alive. */
-export function removed(node: string): ZkdError {
+export function nodeRemovedError(node: string): ZkdError {
   return new ZkdError('lost', `Another client removed "${node}" from the queue`, {
     details: { reason: 'removed', node },
   });
 }
 
-interface Seen {
+interface WatchedNode {
   readonly node: NodeData | null;
   readonly watch: Watch;
 }
@@ -83,7 +85,7 @@ interface Seen {
  * and only while the node exists. Other errors prove nothing: with `enableEagerACLCheck` each server checks access on
  * its own, even if it is partitioned. Rejects with `no-node` if the node no longer exists.
  */
-async function prove(session: ZooKeeperSession, node: string): Promise<Timestamp> {
+async function sendProof(session: ZooKeeperSession, node: string): Promise<Timestamp> {
   const sentAt = currentTimestamp();
   try {
     await session.create(joinPath(node, 'proof'), new Uint8Array());
@@ -93,119 +95,120 @@ async function prove(session: ZooKeeperSession, node: string): Promise<Timestamp
   return sentAt;
 }
 
-class Holder implements Holding {
+class LockKeeper implements HeldLock {
   proof: Timestamp;
   rules: HoldRules;
   readonly czxid: string;
   readonly lost: Promise<LossReason>;
   readonly revoked: Promise<void>;
-  #lose: (reason: LossReason) => void = () => undefined;
-  #revoke: () => void = () => undefined;
-  #isOver = false;
+  #resolveLost: (reason: LossReason) => void = () => undefined;
+  #resolveRevoked: () => void = () => undefined;
+  #isStopped = false;
   #isSuspended = false;
   /** When the last proof was requested. */
-  #askedAt: Timestamp;
+  #proofSentAt: Timestamp;
   /** When this process last resumed after it had been stopped. */
-  #wokeAt: Timestamp | undefined;
+  #resumedAt: Timestamp | undefined;
   #timers: NodeJS.Timeout[] = [];
-  #pause: NodeJS.Timeout | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
 
   constructor(
     readonly session: ZooKeeperSession,
     readonly node: string,
-    readonly events: HoldingEvents,
-    { proof, rules, czxid }: Pick<Holding, 'proof' | 'rules' | 'czxid'>,
+    readonly events: HeldLockEvents,
+    { proof, rules, czxid }: Pick<HeldLock, 'proof' | 'rules' | 'czxid'>,
   ) {
     this.proof = proof;
-    this.#askedAt = proof;
+    this.#proofSentAt = proof;
     this.rules = rules;
     this.czxid = czxid;
     this.lost = new Promise((resolve) => {
-      this.#lose = resolve;
+      this.#resolveLost = resolve;
     });
     this.revoked = new Promise((resolve) => {
-      this.#revoke = resolve;
+      this.#resolveRevoked = resolve;
     });
   }
 
-  begin(seen: Seen): void {
-    this.#renegotiate();
+  start(watched: WatchedNode): void {
+    this.#checkReconnect();
     this.#setTimers();
-    void this.#watch(seen);
+    void this.#watch(watched);
   }
 
-  isProven(): boolean {
-    this.#renegotiate();
-    if (!this.#isOver && evaluateDeadline(this.rules, this.proof, currentTimestamp()) !== 'run') this.#end('unproven');
-    return !this.#isOver;
+  isHeld(): boolean {
+    this.#checkReconnect();
+    if (!this.#isStopped && evaluateDeadline(this.rules, this.proof, currentTimestamp()) !== 'run')
+      this.#reportLoss('unproven');
+    return !this.#isStopped;
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     for (const timer of this.#timers) clearInterval(timer);
-    clearTimeout(this.#pause);
+    clearTimeout(this.#retryTimer);
   }
 
   #setTimers(): void {
-    const { proveEveryMs } = this.rules;
+    const { proofIntervalMs } = this.rules;
     for (const timer of this.#timers) clearInterval(timer);
     this.#timers = [
-      setInterval(() => void this.#proveAgain(), proveEveryMs),
-      setInterval(() => this.#look(), Math.min(100, proveEveryMs)),
+      setInterval(() => void this.#renewProof(), proofIntervalMs),
+      setInterval(() => this.#checkProofAge(), Math.min(100, proofIntervalMs)),
     ];
   }
 
   /** Updates the rules after a reconnect, because the servers may have granted a shorter session timeout. */
-  #renegotiate(): void {
-    if (this.#isOver) return;
+  #checkReconnect(): void {
+    if (this.#isStopped) return;
     const { timeoutMs, connectedAt } = this.session;
     if (connectedAt === this.rules.connectedAt) return;
-    this.#goBy({ sessionMs: timeoutMs, connectedAt });
+    this.#applyTiming({ sessionMs: timeoutMs, connectedAt });
     void this.#readTicks();
   }
 
   async #readTicks(): Promise<void> {
     const ticks = await this.events.readTicks?.();
-    if (ticks === undefined || ticks.tickMs === null || this.#isOver) return;
+    if (ticks === undefined || ticks.tickMs === null || this.#isStopped) return;
     const { tickMs, hasObservers } = this.rules;
-    if (ticks.tickMs !== tickMs || ticks.hasObservers !== hasObservers) this.#goBy(ticks);
+    if (ticks.tickMs !== tickMs || ticks.hasObservers !== hasObservers) this.#applyTiming(ticks);
   }
 
-  #goBy(terms: Partial<SessionTerms>): void {
-    const { rules, proof } = renegotiated(this, terms);
+  #applyTiming(timing: Partial<SessionTiming>): void {
+    const { rules, proof } = applyNewTiming(this, timing);
     this.rules = rules;
     this.proof = proof;
     this.events.onProof?.(this.proof, this.rules);
     // The leader learned of the session when the connection was made.
     const { connectedAt } = this.rules;
-    if (connectedAt.monotonicMs > this.#askedAt.monotonicMs) this.#askedAt = connectedAt;
+    if (connectedAt.monotonicMs > this.#proofSentAt.monotonicMs) this.#proofSentAt = connectedAt;
     this.#setTimers();
-    void this.#proveAgain();
+    void this.#renewProof();
   }
 
-  async #proveAgain(): Promise<void> {
+  async #renewProof(): Promise<void> {
     const now = currentTimestamp();
-    if (elapsedMs(this.#askedAt, now) > this.rules.renewMs) this.#wokeAt = now;
-    this.#askedAt = now;
+    if (elapsedMs(this.#proofSentAt, now) > this.rules.renewMs) this.#resumedAt = now;
+    this.#proofSentAt = now;
     try {
-      const proof = await prove(this.session, this.node);
-      this.#renegotiate();
-      if (this.#isOver || proof.monotonicMs <= this.proof.monotonicMs) return;
+      const proof = await sendProof(this.session, this.node);
+      this.#checkReconnect();
+      if (this.#isStopped || proof.monotonicMs <= this.proof.monotonicMs) return;
       // While this process was stopped, the leader received no heartbeats. If the connected follower is partitioned
       // now, the leader may never receive this heartbeat, so the proof does not count yet.
-      if (this.#wokeAt && elapsedMs(this.#wokeAt, proof) < this.rules.renewMs) return;
+      if (this.#resumedAt && elapsedMs(this.#resumedAt, proof) < this.rules.renewMs) return;
       this.proof = proof;
       this.#isSuspended = false;
       this.events.onProof?.(this.proof, this.rules);
     } catch (error) {
-      if (this.session.state === 'expired') this.#end('expired');
-      else if (hasReason(error, 'no-node')) this.#end('removed');
+      if (this.session.state === 'expired') this.#reportLoss('expired');
+      else if (hasReason(error, 'no-node')) this.#reportLoss('removed');
       else logIgnoredError('The lock stays valid until its deadline, and the next proof may succeed', error);
     }
   }
 
-  #look(): void {
-    if (!this.isProven() || this.#isSuspended) return;
+  #checkProofAge(): void {
+    if (!this.isHeld() || this.#isSuspended) return;
     const proofAgeMs = elapsedMs(this.proof, currentTimestamp());
     if (proofAgeMs < this.rules.suspendAfterMs) return;
     this.#isSuspended = true;
@@ -213,33 +216,33 @@ class Holder implements Holding {
   }
 
   /** Watches the contender's own node, because other clients may delete it or write a revoke request to it. */
-  async #watch(first: Seen): Promise<void> {
-    let seen: Seen | undefined = first;
-    while (!this.#isOver) {
+  async #watch(first: WatchedNode): Promise<void> {
+    let watched: WatchedNode | undefined = first;
+    while (!this.#isStopped) {
       try {
-        const { node: found, watch } = seen ?? (await this.session.watchNode(this.node));
-        seen = undefined;
+        const { node: found, watch } = watched ?? (await this.session.watchNode(this.node));
+        watched = undefined;
         if (found === null) {
-          this.#end('removed');
+          this.#reportLoss('removed');
           return;
         }
-        if (found.data.toString() === REVOKE_REQUEST) this.#revoke();
-        while ((await watch.next()) !== 'fired') this.#renegotiate();
+        if (found.data.toString() === REVOKE_REQUEST) this.#resolveRevoked();
+        while ((await watch.next()) !== 'fired') this.#checkReconnect();
       } catch (error) {
         const { state } = this.session;
-        if (state === 'expired') this.#end('expired');
+        if (state === 'expired') this.#reportLoss('expired');
         if (state === 'expired' || state === 'closed') return;
         logIgnoredError("The watch on the lock's znode is set again after a pause", error);
         await new Promise((resolve) => {
-          this.#pause = setTimeout(resolve, this.rules.proveEveryMs);
+          this.#retryTimer = setTimeout(resolve, this.rules.proofIntervalMs);
         });
       }
     }
   }
 
-  #end(reason: LossReason): void {
-    if (this.#isOver) return;
+  #reportLoss(reason: LossReason): void {
+    if (this.#isStopped) return;
     this.stop();
-    this.#lose(reason);
+    this.#resolveLost(reason);
   }
 }

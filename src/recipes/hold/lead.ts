@@ -21,19 +21,19 @@ import { takeLock, type LockRequest } from './take-lock.js';
  * After a term that was shorter than this, zkd pauses for at least this long. The pause gives other candidates a chance
  * and reduces the load on the servers.
  */
-const SHORTEST_TERM_MS = 1000;
-const LONGEST_PAUSE_MS = 10_000;
+const MIN_TERM_MS = 1000;
+const MAX_PAUSE_MS = 10_000;
 
 type Command = readonly [string, ...string[]];
 
-interface LedContainer {
+interface LeaderContainer {
   readonly name: string;
   readonly engine: Engine;
   readonly engineOptions: EndpointOptions;
 }
 
 export interface LeadRequest extends Omit<LockRequest, 'contender'> {
-  readonly led: Command | LedContainer;
+  readonly target: Command | LeaderContainer;
   readonly sessionMs: number;
   /** Whether to return after the first term. */
   readonly once: boolean;
@@ -55,89 +55,91 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
   let pauseMs = 0;
   for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
-    const { grant, end } = await term(holder, request, isFirst);
+    const { grant, end } = await runTerm(holder, request, isFirst);
     // Work that may still be running must not be started again. A supervisor of zkd may have permission to stop it.
-    const mayStillRun = end.left.length > 0 || end.uncertainty !== null;
-    const isCommand = !('engine' in request.led);
-    if (request.once || mayStillRun || isAskedToEnd(end, isCommand)) return { grant, end };
-    const isShort = performance.now() - startedAt < SHORTEST_TERM_MS;
-    pauseMs = isShort ? Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_TERM_MS, 2 * pauseMs)) : 0;
+    const mayStillRun = end.survivors.length > 0 || end.uncertainty !== null;
+    const isCommand = !('engine' in request.target);
+    if (request.once || mayStillRun || wasSignalledToExit(end, isCommand)) return { grant, end };
+    const isShort = performance.now() - startedAt < MIN_TERM_MS;
+    pauseMs = isShort ? Math.min(MAX_PAUSE_MS, Math.max(MIN_TERM_MS, 2 * pauseMs)) : 0;
     await systemClock.sleep(pauseMs, holder.interruption());
   }
 }
 
 /** Waits until this candidate is elected, and leads until the work ends. */
-async function term(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
+async function runTerm(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
   // Processes started by --on-elected belong to this tree, so that they are killed if the leadership is lost.
   const tree = new ProcessTree();
-  const { path, led, hasOwnGroup, suspendSignal, onElected, onLost } = request;
+  const { path, target, hasOwnGroup, suspendSignal, onElected, onLost } = request;
   const workOf = (command: Command): GuardedWork => createCommandWork({ command, env: holder.env, hasOwnGroup, tree });
-  const granted =
-    'engine' in led
-      ? { work: await ledContainer(holder, request, led, { tree, isFirst }) }
-      : { work: workOf(led), command: led };
+  const termWork =
+    'engine' in target
+      ? { work: await prepareContainerWork(holder, request, target, { tree, isFirst }) }
+      : { work: workOf(target), command: target };
   const grant = await takeLock(holder, { ...request, contender: { kind: 'latch' } });
-  const what = JSON.stringify('engine' in led ? led.name : led[0]);
-  holder.info(`Elected as leader of "${path}": starting ${what}`);
+  const workName = JSON.stringify('engine' in target ? target.name : target[0]);
+  holder.info(`Elected as leader of "${path}": starting ${workName}`);
   const run = async (): Promise<RunOutcome> =>
-    (await announce(holder, grant, onElected, workOf)) ??
-    runWithLock(holder, grant, { ...granted, what, suspendSignal, isRevocable: true });
+    (await runOnElected(holder, grant, onElected, workOf)) ??
+    runWithLock(holder, grant, { ...termWork, workName, suspendSignal, isRevocable: true });
   const end = await run().catch(async (error: unknown) => {
-    await letGo(holder, path, messageOf(error), onLost);
+    await endTerm(holder, path, messageOf(error), onLost);
     throw error;
   });
   // --on-elected may have started processes even if the leadership was lost before the work started.
   if (end.loss !== null) tree.kill();
-  const ended = end.wasRevoked ? 'this candidate was asked to resign' : `${what} exited with code ${end.exitCode}`;
-  const why = end.loss === null ? ended : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
-  await letGo(holder, path, why, onLost);
+  const endReason = end.wasRevoked
+    ? 'this candidate was asked to resign'
+    : `${workName} exited with code ${end.exitCode}`;
+  const reason = end.loss === null ? endReason : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
+  await endTerm(holder, path, reason, onLost);
   return { grant, end };
 }
 
-async function letGo(holder: HolderContext, path: string, why: string, line: string | undefined): Promise<void> {
+async function endTerm(holder: HolderContext, path: string, reason: string, script: string | undefined): Promise<void> {
   // Release the leadership first, so that the next leader need not wait for --on-lost.
   await holder.sessions.close();
   holder.closeWatchdogs();
-  holder.info(`No longer the leader of "${path}": ${why}`);
-  if (line === undefined) return;
-  const exit = await runChild({ command: ['/bin/sh', '-c', line], env: { ...holder.env, ZKD_LOCK_PATH: path } });
-  hook(holder, line, exit);
+  holder.info(`No longer the leader of "${path}": ${reason}`);
+  if (script === undefined) return;
+  const exit = await runChild({ command: ['/bin/sh', '-c', script], env: { ...holder.env, ZKD_LOCK_PATH: path } });
+  warnIfHookFailed(holder, script, exit);
 }
 
 /** Runs --on-elected. Returns the outcome of the term if it ended meanwhile, and otherwise undefined. */
-async function announce(
+async function runOnElected(
   holder: HolderContext,
   grant: LockGrant,
-  line: string | undefined,
+  script: string | undefined,
   workOf: (command: Command) => GuardedWork,
 ): Promise<RunOutcome | undefined> {
-  if (line === undefined) return undefined;
+  if (script === undefined) return undefined;
   const end = await runWithLock(holder, grant, {
-    work: workOf(['/bin/sh', '-c', line]),
-    what: '--on-elected',
-    goesOn: true,
-    onLeft:
+    work: workOf(['/bin/sh', '-c', script]),
+    workName: '--on-elected',
+    keepsLock: true,
+    leftoverWarning:
       'Processes that --on-elected started are still running: zkd stops them if the leadership is lost, but not if the term ends normally',
   });
   // The work was never started, so the exit code comes from the signal and not from --on-elected.
-  if (end.passedSignal !== null) return { ...end, exitCode: 128 + constants.signals[end.passedSignal] };
+  if (end.forwardedSignal !== null) return { ...end, exitCode: 128 + constants.signals[end.forwardedSignal] };
   if (end.loss !== null) return end;
-  hook(holder, line, end);
+  warnIfHookFailed(holder, script, end);
   return undefined;
 }
 
-function hook(holder: HolderContext, line: string, { exitCode }: { readonly exitCode: number }): void {
-  if (exitCode !== 0) holder.warn(`${JSON.stringify(line)} exited with code ${exitCode}`);
+function warnIfHookFailed(holder: HolderContext, script: string, { exitCode }: { readonly exitCode: number }): void {
+  if (exitCode !== 0) holder.warn(`${JSON.stringify(script)} exited with code ${exitCode}`);
 }
 
 /** Prepares the container as the work of a term, after ensuring that it does not run without the leadership. */
-async function ledContainer(
+async function prepareContainerWork(
   holder: HolderContext,
   { path, sessionMs }: LeadRequest,
-  { name, engine, engineOptions }: LedContainer,
+  { name, engine, engineOptions }: LeaderContainer,
   { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
 ): Promise<GuardedWork> {
-  const { checkLedContainer, awaitNotRunning, containerWork } = await import('./container-work.js');
+  const { checkLeaderContainer, awaitNotRunning, createContainerWork } = await import('./container-work.js');
   // Wait for an unavailable engine only if it responded in an earlier term.
   const policy: OutagePolicy = {
     signal: holder.interruption(),
@@ -147,7 +149,7 @@ async function ledContainer(
         holder.warn('The container engine is not responding: this candidate leaves the election until it does');
     },
   };
-  const container = await retryDuringOutage(policy, () => checkLedContainer(engine, name));
+  const container = await retryDuringOutage(policy, () => checkLeaderContainer(engine, name));
   const warn = (text: string): void => holder.warn(text);
   if (isFirst && (await runsInContainer(engine)))
     warn(
@@ -163,11 +165,11 @@ async function ledContainer(
       container: container.id,
     };
     // A session expires up to a tick late, which is at most half its timeout.
-    const wait = { timeoutMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
-    await retryDuringOutage(policy, () => awaitNotRunning(election, name, wait));
+    const waitOptions = { timeoutMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
+    await retryDuringOutage(policy, () => awaitNotRunning(election, name, waitOptions));
     await holder.sessions.close();
   }
-  return containerWork({ engine, container, engineOptions, tree, warn });
+  return createContainerWork({ engine, container, engineOptions, tree, warn });
 }
 
 /** Whether this zkd process runs in a container. Only a local engine can know that container. */
@@ -180,7 +182,7 @@ async function runsInContainer(engine: Engine): Promise<boolean> {
  * Whether a signal has asked the work to exit. After SIGHUP the exit code decides, because a command may survive that
  * signal and exit days later for another reason. For a container, and for work that never started, any signal counts.
  */
-function isAskedToEnd({ passedSignal, exitCode, token }: RunOutcome, isCommand: boolean): boolean {
-  if (passedSignal !== 'SIGHUP' || !isCommand || token === null) return passedSignal !== null;
+function wasSignalledToExit({ forwardedSignal, exitCode, token }: RunOutcome, isCommand: boolean): boolean {
+  if (forwardedSignal !== 'SIGHUP' || !isCommand || token === null) return forwardedSignal !== null;
   return exitCode === 128 + constants.signals.SIGHUP;
 }

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import type { RunOutcome } from './run-holding.js';
 
 /** The texts that explain why a lock or leadership was lost. */
@@ -13,9 +13,9 @@ export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, strin
   unguarded: 'the watchdog process that guards the command exited',
 };
 
-function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncertainty'>): string {
-  if (left.length > 0)
-    return `zkd has no permission to stop ${describeOtherUserProcesses(left)}, which is still running`;
+function describeOutcome({ survivors, uncertainty }: Pick<RunOutcome, 'survivors' | 'uncertainty'>): string {
+  if (survivors.length > 0)
+    return `zkd has no permission to stop ${describeOtherUserProcesses(survivors)}, which is still running`;
   if (uncertainty === null) return 'the command was stopped';
   return `the command was stopped, but processes that it started may still be running (${uncertainty})`;
 }
@@ -26,12 +26,12 @@ function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncer
  */
 export function lockLostError(
   topic: 'lock' | 'leader',
-  { path, node }: Acquired,
+  { path, node }: AcquiredLock,
   loss: NonNullable<RunOutcome['loss']>,
-  command?: Pick<RunOutcome, 'exitCode' | 'left' | 'uncertainty'>,
+  command?: Pick<RunOutcome, 'exitCode' | 'survivors' | 'uncertainty'>,
 ): ZkdError {
-  const { left = [] } = command ?? {};
-  const commandExitCode = left.length === 0 ? command?.exitCode : undefined;
+  const { survivors = [] } = command ?? {};
+  const commandExitCode = survivors.length === 0 ? command?.exitCode : undefined;
   const outcome = command ? ` while the command was running, and ${describeOutcome(command)}` : '';
   return new ZkdError('lost', `"${path}" was lost${outcome}: ${LOSS_CAUSES[loss]}`, {
     details: {
@@ -39,7 +39,7 @@ export function lockLostError(
       path,
       node,
       ...(commandExitCode !== undefined && { commandExitCode }),
-      ...(left.length > 0 && { processes: left.map(({ pid }) => pid) }),
+      ...(survivors.length > 0 && { processes: survivors.map(({ pid }) => pid) }),
     },
     suggestions: [cmd`zkd ${topic} inspect ${path}`],
   });

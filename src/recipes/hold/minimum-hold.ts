@@ -10,17 +10,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import type { MinimumHold } from '../inspect/contender.js';
-import { pauseMs } from './hold-rules.js';
-import { removed } from './holding.js';
-import { Queueing } from './queueing.js';
+import { heartbeatIntervalMs } from './hold-rules.js';
+import { nodeRemovedError } from './holding.js';
+import { QueueClient } from './queueing.js';
 import { MINIMUM_HOLD_NODE, readMinimumHold, unlessMissing } from '../inspect/minimum-hold-node.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface MinimumHoldWait {
-  readonly acquired: Acquired;
+  readonly acquired: AcquiredLock;
   /** A `performance.now()` time at which the contender's node already existed. */
   readonly queuedAt: number;
   /** The `performance.now()` time at which the wait times out, or null for no limit. */
@@ -36,7 +36,7 @@ export interface MinimumHoldWait {
  */
 export async function awaitMinimumHold(session: ZooKeeperSession, wait: MinimumHoldWait): Promise<void> {
   try {
-    await outwait(session, wait);
+    await waitForExpiry(session, wait);
   } catch (error) {
     // Release the lock, or this process would wait for itself when it queues again.
     await wait.acquired.release().catch(ignoreError('The end of the session also releases the lock'));
@@ -44,40 +44,40 @@ export async function awaitMinimumHold(session: ZooKeeperSession, wait: MinimumH
   }
 }
 
-async function outwait(
+async function waitForExpiry(
   session: ZooKeeperSession,
   { acquired, queuedAt, waitUntil, signal, onWait }: MinimumHoldWait,
 ): Promise<void> {
-  const queueing = new Queueing(session, signal, waitUntil);
+  const queue = new QueueClient(session, signal, waitUntil);
   const node = joinPath(acquired.path, MINIMUM_HOLD_NODE);
   for (let isFirst = true; ; isFirst = false) {
-    const found = await queueing.insist(() => unlessMissing(session.get(node)));
+    const found = await queue.retry(() => unlessMissing(session.get(node)));
     const hold = found && readMinimumHold(node, found);
     if (!found || !hold) return;
-    const own = await queueing.insist(() => session.exists(acquired.node));
-    if (!own) throw removed(acquired.node);
+    const ownStat = await queue.retry(() => session.exists(acquired.node));
+    if (!ownStat) throw nodeRemovedError(acquired.node);
     const now = performance.now();
     // This estimate of the servers' current time is slightly low, so the hold never ends too early.
-    const serverNowMs = Date.parse(own.ctime) + now - queuedAt;
-    const leftMs = Date.parse(hold.until) - serverNowMs;
-    if (leftMs <= 0) {
+    const serverNowMs = Date.parse(ownStat.ctime) + now - queuedAt;
+    const remainingMs = Date.parse(hold.until) - serverNowMs;
+    if (remainingMs <= 0) {
       // No other contender holds the lock. So if the node is missing, an earlier delete succeeded and its response was
       // lost.
-      await queueing.insist(() => unlessMissing(session.delete(node, { version: found.stat.version })));
+      await queue.retry(() => unlessMissing(session.delete(node, { version: found.stat.version })));
       return;
     }
-    if (waitUntil !== null && now >= waitUntil) throw stillHeld(acquired.path, hold);
+    if (waitUntil !== null && now >= waitUntil) throw stillHeldError(acquired.path, hold);
     if (isFirst) onWait(hold);
     // Poll as often as a lock holder sends heartbeats, because this contender is about to become one, and because the
     // minimum hold may be removed early.
     const untilTimeoutMs = waitUntil === null ? Infinity : waitUntil - now;
-    await sleep(Math.min(leftMs, pauseMs(session.timeoutMs), untilTimeoutMs), undefined, { signal });
+    await sleep(Math.min(remainingMs, heartbeatIntervalMs(session.timeoutMs), untilTimeoutMs), undefined, { signal });
   }
 }
 
-function stillHeld(path: string, { node, until, declared }: MinimumHold): ZkdError {
-  const where = declared?.host == null ? '' : `, on ${declared.host}`;
-  return new ZkdError('timeout', `"${path}" is held until ${until} because of --at-least in the last run${where}`, {
+function stillHeldError(path: string, { node, until, declared }: MinimumHold): ZkdError {
+  const hostNote = declared?.host == null ? '' : `, on ${declared.host}`;
+  return new ZkdError('timeout', `"${path}" is held until ${until} because of --at-least in the last run${hostNote}`, {
     details: { reason: 'held', path, holder: node, until },
     suggestions: [cmd`zkd lock inspect ${path}`],
   });
@@ -93,7 +93,7 @@ export async function startMinimumHold(
   signal: AbortSignal,
 ): Promise<void> {
   const node = joinPath(path, MINIMUM_HOLD_NODE);
-  await new Queueing(session, signal, null).insist(async () => {
+  await new QueueClient(session, signal, null).retry(async () => {
     const stat = await unlessMissing(session.set(node, data));
     if (!stat) await session.create(node, data);
   });

@@ -13,44 +13,44 @@ import {
   type ServerStatus,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-const ANSWER_MS = 10_000;
-const LOOK_MS = 2000;
+const PROBE_TIMEOUT_MS = 10_000;
+const SESSION_OPEN_TIMEOUT_MS = 2000;
 /** How long to wait for the first status, and then for the others if the first ones suggest several ensembles. */
-const STRAGGLER_MS = 250;
+const STATUS_WAIT_MS = 250;
 /** The zxids of the members of one ensemble seldom differ by more than this. */
-const TRANSACTIONS_APART = 10_000n;
+const MAX_ZXID_GAP = 10_000n;
 
 /**
  * Starts to query the status of all servers, and returns a function to call when the lock has been granted. That
  * function rejects with `refused` if the servers certainly belong to several ensembles.
  */
-export function checkOneEnsemble(connection: Connection, signal: AbortSignal) {
-  const answers = new Map<Address, ServerStatus>();
+export function startEnsembleCheck(connection: Connection, signal: AbortSignal) {
+  const statuses = new Map<Address, ServerStatus>();
   const query = async (server: Address): Promise<void> => {
-    const status = parseServerStatus(await connection.probe(server, 'srvr', { timeoutMs: ANSWER_MS, signal }));
-    if (status.mode) answers.set(server, status);
+    const status = parseServerStatus(await connection.probe(server, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal }));
+    if (status.mode) statuses.set(server, status);
   };
   const started = connection.resolveAddresses().then((servers) => {
     const queries = servers.length > 1 ? servers.map(query) : [];
     return { queries, allSettled: Promise.allSettled(queries) };
   });
-  return async (session: ZooKeeperSession, { node, path }: Acquired): Promise<void> => {
+  return async (session: ZooKeeperSession, { node, path }: AcquiredLock): Promise<void> => {
     const { queries, allSettled } = await started;
     if (queries.length === 0) return;
     const firstResponse = Promise.race(queries).catch(ignoreError('Servers that do not respond are not compared'));
-    await waitAtMost(STRAGGLER_MS, firstResponse);
-    if (!isInDoubt([...answers.values()])) return;
-    await waitAtMost(STRAGGLER_MS, allSettled);
-    const servers = await findServersWithout(node, [...answers.keys()], connection, signal);
+    await waitAtMost(STATUS_WAIT_MS, firstResponse);
+    if (!suggestsSeveralEnsembles([...statuses.values()])) return;
+    await waitAtMost(STATUS_WAIT_MS, allSettled);
+    const servers = await findServersWithout(node, [...statuses.keys()], connection, signal);
     if (servers.length === 0) return;
     // The znode is also missing on the other servers if a client has removed it.
     const wasRemoved = await isMissing(session, node).catch(
       ignoreError('Without a response, the znode may have been removed everywhere', { fallback: true }),
     );
-    if (!wasRemoved) throw notOneEnsemble(path, servers.map(formatServer));
+    if (!wasRemoved) throw severalEnsemblesError(path, servers.map(formatServer));
   };
 }
 
@@ -62,7 +62,7 @@ async function findServersWithout(
   signal: AbortSignal,
 ): Promise<Address[]> {
   const isMissingOn = async (server: Address): Promise<boolean> => {
-    const session = await connection.open({ ...connection.pinTo(server), timeoutMs: LOOK_MS, signal });
+    const session = await connection.open({ ...connection.pinTo(server), timeoutMs: SESSION_OPEN_TIMEOUT_MS, signal });
     try {
       return await isMissing(session, node);
     } finally {
@@ -79,17 +79,17 @@ async function isMissing(session: ZooKeeperSession, node: string): Promise<boole
   return (await session.exists(node)) === null;
 }
 
-function isInDoubt(answers: readonly ServerStatus[]): boolean {
+function suggestsSeveralEnsembles(statuses: readonly ServerStatus[]): boolean {
   // Until the first write of an epoch, only the leader reports a zxid of that epoch.
   const hasWrites = (zxid: bigint): boolean => zxid % 2n ** 32n !== 0n;
-  const zxids = answers.flatMap(({ zxid }) => (zxid && hasWrites(zxid) ? [zxid] : []));
-  const hasStandalone = answers.some(({ mode }) => mode === 'standalone');
-  const hasSeveralLeaders = answers.filter(({ mode }) => mode === 'leader').length > 1;
-  const hasDistantZxids = zxids.some((a) => zxids.some((b) => a - b > TRANSACTIONS_APART));
+  const zxids = statuses.flatMap(({ zxid }) => (zxid && hasWrites(zxid) ? [zxid] : []));
+  const hasStandalone = statuses.some(({ mode }) => mode === 'standalone');
+  const hasSeveralLeaders = statuses.filter(({ mode }) => mode === 'leader').length > 1;
+  const hasDistantZxids = zxids.some((a) => zxids.some((b) => a - b > MAX_ZXID_GAP));
   return hasStandalone || hasSeveralLeaders || hasDistantZxids;
 }
 
-const notOneEnsemble = (path: string, servers: readonly string[]): ZkdError =>
+const severalEnsemblesError = (path: string, servers: readonly string[]): ZkdError =>
   new ZkdError(
     'refused',
     `The servers of the connection string are not one ensemble, so "${path}" could have two holders: a znode that was just created is missing on ${servers.join(', ')}`,

@@ -7,7 +7,7 @@ import { joinPath, nodeName, parentPath, type ZooKeeperSession } from '../../zoo
 import { leasesOf } from './contender-kind.js';
 
 /** The maximum number of leases to read. One holder with a different number of permits is enough for a warning. */
-const MOST_ASKED = 20;
+const MAX_LEASES_READ = 20;
 
 /** Returns the number of permits that another holder declares, if it differs from `permits`. */
 export async function findOtherPermits(
@@ -18,10 +18,10 @@ export async function findOtherPermits(
   const leases = parentPath(lease) ?? '/';
   const { children } = await session.children(leases);
   const others = leasesOf(children).filter((name) => name !== nodeName(lease));
-  const answers = await Promise.allSettled(
-    others.slice(0, MOST_ASKED).map((name) => session.get(joinPath(leases, name))),
+  const results = await Promise.allSettled(
+    others.slice(0, MAX_LEASES_READ).map((name) => session.get(joinPath(leases, name))),
   );
-  const readLeases = answers.filter((answer) => answer.status === 'fulfilled');
+  const readLeases = results.filter((result) => result.status === 'fulfilled');
   const declaredPermits = readLeases.flatMap(({ value }) => readPermits(value.data) ?? []);
   return declaredPermits.find((count) => count !== permits);
 }

@@ -2,12 +2,12 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
-import { foreignContenders, type OwnRecipe } from './foreign.js';
-import type { Queueing } from './queueing.js';
+import { findOtherContenders, type OwnRecipe } from './foreign.js';
+import type { QueueClient } from './queueing.js';
 import type { Recipe } from '../inspect/contender.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
-const RECIPE_OF: Readonly<Record<ContenderKind['kind'], OwnRecipe>> = {
+const RECIPE_BY_KIND: Readonly<Record<ContenderKind['kind'], OwnRecipe>> = {
   mutex: 'curator-mutex',
   read: 'curator-read-write',
   write: 'curator-read-write',
@@ -15,10 +15,10 @@ const RECIPE_OF: Readonly<Record<ContenderKind['kind'], OwnRecipe>> = {
   latch: 'curator-latch',
 };
 
-const LEASE = new RegExp(`-lease-${SEQUENCE_NUMBER}$`);
+const LEASE_PATTERN = new RegExp(`-lease-${SEQUENCE_NUMBER}$`);
 
 /** Maps a lock recipe to the election recipe that uses the same node names. */
-const ELECTION_OF: Partial<Readonly<Record<Recipe, Recipe>>> = {
+const ELECTION_BY_LOCK_RECIPE: Partial<Readonly<Record<Recipe, Recipe>>> = {
   'kazoo-lock': 'kazoo-election',
   'curator-mutex': 'curator-selector',
 };
@@ -27,37 +27,37 @@ const ELECTION_OF: Partial<Readonly<Record<Recipe, Recipe>>> = {
  * Returns the names of the children. Rejects with `conflict`, naming the recipe and the holder, if contenders of
  * another recipe queue in the path.
  */
-export async function refuseOthers(
-  queueing: Queueing,
+export async function rejectOtherRecipes(
+  queue: QueueClient,
   path: string,
   { kind }: ContenderKind,
 ): Promise<readonly string[]> {
-  const names = await queueing.insist(() => namesIn(queueing, path));
-  const wanted = RECIPE_OF[kind];
-  const below = kind === 'semaphore' ? [] : await leasesBelow(queueing, path, names);
-  const [other] = [...below, ...foreignContenders(wanted, names)];
-  if (!other) return names;
-  const [first = ''] = other.names;
+  const names = await queue.retry(() => listChildNames(queue, path));
+  const ownRecipe = RECIPE_BY_KIND[kind];
+  const semaphoreLeases = kind === 'semaphore' ? [] : await findSemaphoreLeases(queue, path, names);
+  const [conflicting] = [...semaphoreLeases, ...findOtherContenders(ownRecipe, names)];
+  if (!conflicting) return names;
+  const [first = ''] = conflicting.names;
   const isElection = kind === 'latch';
-  const recipe = isElection ? (ELECTION_OF[other.recipe] ?? other.recipe) : other.recipe;
+  const recipe = isElection ? (ELECTION_BY_LOCK_RECIPE[conflicting.recipe] ?? conflicting.recipe) : conflicting.recipe;
   throw new ZkdError(
     'conflict',
-    `"${path}" is already used by the recipe ${recipe}: it contains "${first}", and ${wanted} ignores such contenders`,
+    `"${path}" is already used by the recipe ${recipe}: it contains "${first}", and ${ownRecipe} ignores such contenders`,
     {
       suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
       details: {
         reason: 'other-recipe',
         path,
         recipe,
-        wanted,
+        wanted: ownRecipe,
         holder: joinPath(path, first),
-        contenders: other.names.length,
+        contenders: conflicting.names.length,
       },
     },
   );
 }
 
-async function namesIn({ session }: Queueing, path: string): Promise<readonly string[]> {
+async function listChildNames({ session }: QueueClient, path: string): Promise<readonly string[]> {
   try {
     return (await session.children(path)).children;
   } catch (error) {
@@ -67,13 +67,13 @@ async function namesIn({ session }: Queueing, path: string): Promise<readonly st
 }
 
 /** Returns the leases of a Curator semaphore in the path. They are one level deeper than other contenders. */
-async function leasesBelow(
-  queueing: Queueing,
+async function findSemaphoreLeases(
+  queue: QueueClient,
   path: string,
   names: readonly string[],
 ): Promise<{ readonly recipe: Recipe; readonly names: readonly string[] }[]> {
   if (!names.includes('leases')) return [];
-  const found = await queueing.insist(() => namesIn(queueing, joinPath(path, 'leases')));
-  const leases = found.filter((name) => LEASE.test(name));
+  const found = await queue.retry(() => listChildNames(queue, joinPath(path, 'leases')));
+  const leases = found.filter((name) => LEASE_PATTERN.test(name));
   return leases.length === 0 ? [] : [{ recipe: 'curator-semaphore', names: leases.map((name) => `leases/${name}`) }];
 }

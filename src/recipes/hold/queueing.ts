@@ -7,23 +7,23 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { joinPath, nodeName, parentPath, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { pauseMs } from './hold-rules.js';
+import { heartbeatIntervalMs } from './hold-rules.js';
 import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
 
-const BETWEEN_TRIES_MS = 100;
-const MOST_CREATES = 20;
+const RETRY_INTERVAL_MS = 100;
+const MAX_CREATE_ATTEMPTS = 20;
 /** A contender with at most this many others ahead sends heartbeats, because it may get the lock very soon. */
-const NEAR = 16;
+const MAX_AHEAD_FOR_HEARTBEATS = 16;
 
 /** Why a contender does not hold the lock yet. */
-export interface Wait {
+export interface QueueWait {
   /** Full path of a current lock holder. */
   readonly holder: string;
   /** Full paths of the contenders that have to leave first. */
   readonly before: readonly string[];
 }
 
-export class Queueing {
+export class QueueClient {
   readonly session: ZooKeeperSession;
   readonly #signal: AbortSignal;
   readonly #waitUntil: number | null;
@@ -39,29 +39,30 @@ export class Queueing {
   }
 
   /** Retries a request while the connection is lost but the session is alive, until the wait times out. */
-  async insist<T>(ask: () => Promise<T>): Promise<T> {
+  async retry<T>(request: () => Promise<T>): Promise<T> {
     for (;;) {
       this.#signal.throwIfAborted();
       try {
-        return await unlessAborted(ask(), this.#signal);
+        return await unlessAborted(request(), this.#signal);
       } catch (error) {
-        const isAway = hasReason(error, 'connection-lost', 'timeout');
-        const isLate = this.#waitUntil !== null && performance.now() >= this.#waitUntil;
-        if (!isAway || isLate || this.session.state === 'expired' || this.session.state === 'closed') throw error;
-        await sleep(BETWEEN_TRIES_MS);
+        const isTransient = hasReason(error, 'connection-lost', 'timeout');
+        const hasTimedOut = this.#waitUntil !== null && performance.now() >= this.#waitUntil;
+        if (!isTransient || hasTimedOut || this.session.state === 'expired' || this.session.state === 'closed')
+          throw error;
+        await sleep(RETRY_INTERVAL_MS);
       }
     }
   }
 
   /** Creates the contender's node below `path`, and `path` itself if it is missing. Returns the node's path. */
   enter(path: string, prefix: string, data: Uint8Array): Promise<string> {
-    let isRepeated = false;
+    let isRetry = false;
     const findOrCreate = async (): Promise<string> => {
-      const made = isRepeated ? await this.#find(path, prefix) : undefined;
-      isRepeated = true;
-      return made ?? (await this.#create(path, prefix, data));
+      const existing = isRetry ? await this.#find(path, prefix) : undefined;
+      isRetry = true;
+      return existing ?? (await this.#create(path, prefix, data));
     };
-    return this.insist(() => this.#keep(findOrCreate()));
+    return this.retry(() => this.#track(findOrCreate()));
   }
 
   /** Finds a node whose create succeeded although the response was lost. */
@@ -78,8 +79,8 @@ export class Queueing {
   }
 
   /** Remembers the new node for `leaveAll`, or deletes it if the contender has given up meanwhile. */
-  async #keep(entering: Promise<string>): Promise<string> {
-    const node = await entering;
+  async #track(creation: Promise<string>): Promise<string> {
+    const node = await creation;
     if (this.#isLeaving) await this.leave(node);
     else this.#nodes.add(node);
     return node;
@@ -94,10 +95,10 @@ export class Queueing {
       try {
         return await this.session.create(joinPath(path, prefix), data, { mode: 'ephemeral-sequential' });
       } catch (error) {
-        if (!hasReason(error, 'no-node') || attempt === MOST_CREATES) throw error;
+        if (!hasReason(error, 'no-node') || attempt === MAX_CREATE_ATTEMPTS) throw error;
       }
       this.#signal.throwIfAborted();
-      await this.#makeParent(path);
+      await this.#createParent(path);
     }
   }
 
@@ -105,19 +106,19 @@ export class Queueing {
    * Creates `path` and its missing parents as container nodes. ZooKeeper 3.4 and ClickHouse Keeper do not support
    * those, so the nodes are persistent there, as with Curator.
    */
-  async #makeParent(path: string): Promise<void> {
+  async #createParent(path: string): Promise<void> {
     try {
       await this.session.create(path, new Uint8Array(), { mode: this.#parentMode });
     } catch (error) {
       if (hasReason(error, 'node-exists')) return;
       if (hasReason(error, 'unsupported') && this.#parentMode === 'container') {
         this.#parentMode = 'persistent';
-        return this.#makeParent(path);
+        return this.#createParent(path);
       }
       const parent = parentPath(path);
       if (!hasReason(error, 'no-node') || parent === null || parent === '/') throw error;
-      await this.#makeParent(parent);
-      await this.#makeParent(path);
+      await this.#createParent(parent);
+      await this.#createParent(path);
     }
   }
 
@@ -125,30 +126,30 @@ export class Queueing {
    * Waits until a node changes or is deleted. Returns whether it was certainly deleted. Rejects with `timeout`, naming
    * the lock holder.
    */
-  async awaitChange(node: string, wait: Wait): Promise<boolean> {
-    const { node: found, watch } = await this.insist(() => this.session.watchNode(node));
+  async awaitChange(node: string, wait: QueueWait): Promise<boolean> {
+    const { node: found, watch } = await this.retry(() => this.session.watchNode(node));
     if (found === null) return true;
-    await this.awaitSignal(watch, wait);
+    await this.awaitWatch(watch, wait);
     return watch.sawDeletion;
   }
 
-  async awaitSignal(watch: Watch, wait: Wait): Promise<void> {
-    const over = new AbortController();
+  async awaitWatch(watch: Watch, wait: QueueWait): Promise<void> {
+    const finished = new AbortController();
     const hasFired = async (): Promise<boolean> => {
       while ((await watch.next()) !== 'fired');
       return true;
     };
     const waits: Promise<boolean>[] = [unlessAborted(hasFired(), this.#signal)];
     if (this.#waitUntil !== null) {
-      const leftMs = Math.max(0, this.#waitUntil - performance.now());
-      waits.push(markHandled(sleep(leftMs, false, { signal: over.signal })));
+      const remainingMs = Math.max(0, this.#waitUntil - performance.now());
+      waits.push(markHandled(sleep(remainingMs, false, { signal: finished.signal })));
     }
-    const stopSigns = wait.before.length > NEAR ? () => undefined : this.#giveSigns();
+    const stopHeartbeats = wait.before.length > MAX_AHEAD_FOR_HEARTBEATS ? () => undefined : this.#startHeartbeats();
     try {
-      if (!(await Promise.race(waits))) throw tooLate(wait);
+      if (!(await Promise.race(waits))) throw waitTimeoutError(wait);
     } finally {
-      stopSigns();
-      over.abort();
+      stopHeartbeats();
+      finished.abort();
     }
   }
 
@@ -158,17 +159,17 @@ export class Queueing {
    * up to a third of the session timeout. Without heartbeats, the session of a new lock holder could therefore expire
    * that much earlier than its first deadline.
    */
-  #giveSigns(): () => void {
+  #startHeartbeats(): () => void {
     let timer: NodeJS.Timeout;
-    const giveNext = (): void => {
+    const scheduleNext = (): void => {
       // Each new connection can change the session timeout.
       timer = setTimeout(() => {
         if (this.session.state === 'connected')
           this.session.exists('/').catch(ignoreError('A heartbeat needs no response'));
-        giveNext();
-      }, pauseMs(this.session.timeoutMs));
+        scheduleNext();
+      }, heartbeatIntervalMs(this.session.timeoutMs));
     };
-    giveNext();
+    scheduleNext();
     return () => clearTimeout(timer);
   }
 
@@ -189,7 +190,7 @@ export class Queueing {
   }
 }
 
-function tooLate({ holder, before }: Wait): ZkdError {
+function waitTimeoutError({ holder, before }: QueueWait): ZkdError {
   const path = parentPath(holder) ?? '/';
   return new ZkdError('timeout', `"${path}" is held, and the wait timed out: ${before.length} ahead in the queue`, {
     details: { reason: 'held', path, holder, before: before.length, name: nodeName(holder) },

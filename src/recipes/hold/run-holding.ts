@@ -8,15 +8,15 @@ import { isShutdownSignal, forwardSignals, type ShutdownSignal } from '../../run
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import type { HoldRules } from './hold-rules.js';
-import { keepLock, type Holding, type HoldingEvents } from './holding.js';
+import { keepLock, type HeldLock, type HeldLockEvents } from './holding.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
-export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
+export interface GuardedRunRequest extends Pick<HeldLockEvents, 'readTicks'> {
   readonly session: ZooKeeperSession;
-  readonly acquired: Acquired;
+  readonly acquired: AcquiredLock;
   readonly rules: HoldRules;
   readonly watchdog: Watchdog;
   readonly work: GuardedWork;
@@ -31,26 +31,26 @@ export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
   /** Called when the proofs of the session fall behind schedule. */
   readonly onSuspend: (started: StartedWork) => void;
   /** Called once, when processes of the work are found to run as another user, so that zkd cannot stop them. */
-  readonly onForeign: (processes: readonly OtherUserProcess[]) => void;
+  readonly onOtherUserProcesses: (processes: readonly OtherUserProcess[]) => void;
   /** Called with a signal that could not be forwarded, because the work runs as another user. */
-  readonly onUnheard: (signal: NodeJS.Signals) => void;
+  readonly onSignalDenied: (signal: NodeJS.Signals) => void;
 }
 
 type Loss = LossReason | 'unguarded';
 
-interface RanToItsEnd extends ChildExit {
+interface WorkResult extends ChildExit {
   /** Whether the holder was asked to release the lock. */
   readonly wasRevoked: boolean;
   /**
    * The last terminating signal that was forwarded to the work. SIGHUP counts only if there was no other, because many
    * programs use it to reload their settings.
    */
-  readonly passedSignal: ShutdownSignal | null;
+  readonly forwardedSignal: ShutdownSignal | null;
   /**
    * The processes that still run after a lost lock, because this process has no permission to stop them. If the command
    * itself is among them, `exitCode` is meaningless.
    */
-  readonly left: readonly OtherUserProcess[];
+  readonly survivors: readonly OtherUserProcess[];
   /** Why other processes of the work may still run after a lost lock, or null if all of them were found. */
   readonly uncertainty: string | null;
   /** Whether processes started by the work are still running. This reads the list of all processes. */
@@ -62,7 +62,7 @@ interface RanToItsEnd extends ChildExit {
  * The result of running work under a lock. `loss` is why the lock was lost and the work was stopped, or null if the
  * work ended on its own. `token` is the fencing token, or null if the lock was lost before anything was started.
  */
-export type RunOutcome = RanToItsEnd &
+export type RunOutcome = WorkResult &
   ({ readonly loss: null; readonly token: string } | { readonly loss: Loss; readonly token: string | null });
 
 /** Returns the fencing token in decimal. It increases from holder to holder during an ensemble's lifetime. */
@@ -74,39 +74,39 @@ export const fencingToken = (czxid: string): string => BigInt(czxid).toString();
  * all processes that it started. The watchdog does this if this process cannot. Rejects with `interrupted` or
  * `terminated` if signals ask this process to exit but it has no permission to stop the work, which then keeps running.
  */
-export async function runWhileHolding(request: RunWhileHolding): Promise<RunOutcome> {
-  const passing = new Passing(request.onUnheard);
+export async function runWhileHolding(request: GuardedRunRequest): Promise<RunOutcome> {
+  const forwarder = new SignalForwarder(request.onSignalDenied);
   try {
-    return await startAndStay(request, passing);
+    return await startAndSupervise(request, forwarder);
   } finally {
     await request.work.cleanUp?.();
-    passing.release();
+    forwarder.release();
     request.watchdog.send({ kind: 'over' });
   }
 }
 
 /** Forwards signals to the work. A signal that arrives before the work starts is delivered right after the start. */
-class Passing {
+class SignalForwarder {
   last: ShutdownSignal | null = null;
   #started: StartedWork | undefined;
   readonly #signals = forwardSignals((signal) => {
     if (signal === 'SIGHUP') this.last ??= signal;
     else if (isShutdownSignal(signal)) this.last = signal;
-    const isPassed = this.#started?.signal(signal, { isPassedOn: true }) ?? true;
-    if (!isPassed) this.onUnheard(signal);
-    return isPassed;
+    const isDelivered = this.#started?.signal(signal, { isForwarded: true }) ?? true;
+    if (!isDelivered) this.onSignalDenied(signal);
+    return isDelivered;
   });
 
-  constructor(readonly onUnheard: RunWhileHolding['onUnheard']) {}
+  constructor(readonly onSignalDenied: GuardedRunRequest['onSignalDenied']) {}
 
   /** Starts to forward signals. The promise rejects if repeated signals have killed the work, but it still runs. */
-  begin(started: StartedWork): Promise<never> {
+  start(started: StartedWork): Promise<never> {
     this.#started = started;
     // The signal arrived before the work had started.
     if (this.last !== null) started.signal(this.last);
     return this.#signals.exhausted.catch(async (error: unknown) => {
       await started.kill();
-      if (isLeft(started)) throw error;
+      if (isUnstoppable(started)) throw error;
       return new Promise(() => undefined);
     });
   }
@@ -117,37 +117,38 @@ class Passing {
 }
 
 /** Whether the command itself runs as another user, so that this process cannot stop it. */
-const isLeft = (started: StartedWork): boolean => started.foreign().some(({ pid }) => pid === started.pid);
+const isUnstoppable = (started: StartedWork): boolean =>
+  started.otherUserProcesses().some(({ pid }) => pid === started.pid);
 
-async function startAndStay(request: RunWhileHolding, passing: Passing): Promise<RunOutcome> {
+async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalForwarder): Promise<RunOutcome> {
   const { session, acquired, watchdog, work } = request;
-  const heldFrom = performance.now();
-  let suspended = (): void => undefined;
-  let stopLooking = (): void => undefined;
-  const holding = await keepLock(session, acquired.node, request.rules, {
+  const heldSince = performance.now();
+  let notifySuspend = (): void => undefined;
+  let stopWatchingUsers = (): void => undefined;
+  const lock = await keepLock(session, acquired.node, request.rules, {
     onProof: (proof, rules) => watchdog.send({ kind: 'proof', proof, rules }),
-    onSuspend: () => suspended(),
+    onSuspend: () => notifySuspend(),
     ...(request.readTicks && { readTicks: request.readTicks }),
   }).catch(toLoss);
-  if (typeof holding === 'string') return { ...NOT_STARTED, loss: holding, passedSignal: passing.last };
+  if (typeof lock === 'string') return { ...NOT_STARTED, loss: lock, forwardedSignal: forwarder.last };
   try {
-    const token = fencingToken(holding.czxid);
+    const token = fencingToken(lock.czxid);
     const { target, tree } = work;
     watchdog.onFindings((findings) => tree.remember(findings));
-    watchdog.send({ kind: 'guard', target, findings: tree.findings, rules: holding.rules, proof: holding.proof });
-    await untilLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), holding);
-    if (!holding.isProven()) return { ...NOT_STARTED, loss: await holding.lost, passedSignal: passing.last };
+    watchdog.send({ kind: 'guard', target, findings: tree.findings, rules: lock.rules, proof: lock.proof });
+    await prepareUnlessLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), lock);
+    if (!lock.isHeld()) return { ...NOT_STARTED, loss: await lock.lost, forwardedSignal: forwarder.last };
     const started = await work.start(holderVariables(session, acquired, token));
-    const givenUp = passing.begin(started);
+    const killFailure = forwarder.start(started);
     if (started.pid !== undefined) watchdog.send({ kind: 'started', pid: started.pid, sharedGroup: tree.sharedGroup });
     request.onStart();
-    suspended = () => request.onSuspend(started);
-    stopLooking = watchForOtherUserProcesses(() => started.foreign(), request.onForeign);
-    const end = await Promise.race([stay(request, holding, started), givenUp]);
-    return { ...end, token, passedSignal: passing.last, heldMs: Math.round(performance.now() - heldFrom) };
+    notifySuspend = () => request.onSuspend(started);
+    stopWatchingUsers = watchForOtherUserProcesses(() => started.otherUserProcesses(), request.onOtherUserProcesses);
+    const end = await Promise.race([supervise(request, lock, started), killFailure]);
+    return { ...end, token, forwardedSignal: forwarder.last, heldMs: Math.round(performance.now() - heldSince) };
   } finally {
-    stopLooking();
-    holding.stop();
+    stopWatchingUsers();
+    lock.stop();
   }
 }
 
@@ -158,18 +159,22 @@ function toLoss(error: unknown): LossReason {
   return hasReason(error, 'session-expired') ? 'expired' : 'unproven';
 }
 
-async function untilLost(prepare: (signal: AbortSignal) => Promise<void>, holding: Holding): Promise<void> {
-  const over = new AbortController();
-  const preparing = prepare(over.signal).catch((error: unknown) => {
+async function prepareUnlessLost(prepare: (signal: AbortSignal) => Promise<void>, lock: HeldLock): Promise<void> {
+  const finished = new AbortController();
+  const preparing = prepare(finished.signal).catch((error: unknown) => {
     if (!hasCode(error, 'zookeeper-unavailable')) throw error;
-    return holding.lost;
+    return lock.lost;
   });
-  await Promise.race([preparing, holding.lost]);
-  over.abort();
+  await Promise.race([preparing, lock.lost]);
+  finished.abort();
 }
 
 /** Returns the environment variables that describe the lock to the work. */
-function holderVariables(session: ZooKeeperSession, { path, node }: Acquired, token: string): Record<string, string> {
+function holderVariables(
+  session: ZooKeeperSession,
+  { path, node }: AcquiredLock,
+  token: string,
+): Record<string, string> {
   return { ZKD_LOCK_PATH: path, ZKD_LOCK_NODE: node, ZKD_SESSION: session.id, ZKD_FENCING_TOKEN: token };
 }
 
@@ -178,65 +183,64 @@ const NOT_STARTED = {
   token: null,
   startError: null,
   wasRevoked: false,
-  left: [],
+  survivors: [],
   uncertainty: null,
   leavesProcesses: () => false,
   heldMs: 0,
 } as const;
 
-async function stay(
-  request: RunWhileHolding,
-  holding: Holding,
+async function supervise(
+  request: GuardedRunRequest,
+  lock: HeldLock,
   started: StartedWork,
-): Promise<Omit<RanToItsEnd, 'heldMs' | 'passedSignal'> & { readonly loss: Loss | null }> {
+): Promise<Omit<WorkResult, 'heldMs' | 'forwardedSignal'> & { readonly loss: Loss | null }> {
   let wasRevoked = false;
   if (request.isRevocable) {
-    void holding.revoked.then(() => {
+    void lock.revoked.then(() => {
       wasRevoked = true;
-      if (!started.signal('SIGTERM')) request.onUnheard('SIGTERM');
+      if (!started.signal('SIGTERM')) request.onSignalDenied('SIGTERM');
     });
   }
-  let loss = await Promise.race([started.end.then(() => null), whyLost(request, holding)]);
+  let loss = await Promise.race([started.end.then(() => null), waitForLoss(request, lock)]);
   // The watchdog may have killed the work while this process was stopped. Both events then arrive at once, and the loss
   // takes precedence.
-  if (loss === null && !holding.isProven())
-    loss = await Promise.race([holding.lost, Promise.resolve('unproven' as const)]);
+  if (loss === null && !lock.isHeld()) loss = await Promise.race([lock.lost, Promise.resolve('unproven' as const)]);
   if (loss === null) {
     const leavesProcesses = (): boolean => started.leavesProcesses();
-    return { ...(await started.end), loss, wasRevoked, left: [], uncertainty: null, leavesProcesses };
+    return { ...(await started.end), loss, wasRevoked, survivors: [], uncertainty: null, leavesProcesses };
   }
-  await endInTime(loss, request, holding, started);
-  const end = isLeft(started) ? { exitCode: 0, startError: null } : await started.end;
+  await stopByDeadline(loss, request, lock, started);
+  const end = isUnstoppable(started) ? { exitCode: 0, startError: null } : await started.end;
   const { tree } = request.work;
   // Another listing may find processes that the failed one has missed.
   if (tree.listError !== null) await started.kill();
   const { uncertainty } = tree;
-  const left = started.foreign();
-  return { ...end, loss, wasRevoked, left, uncertainty, leavesProcesses: () => false };
+  const survivors = started.otherUserProcesses();
+  return { ...end, loss, wasRevoked, survivors, uncertainty, leavesProcesses: () => false };
 }
 
-function whyLost({ watchdog }: RunWhileHolding, holding: Holding): Promise<Loss> {
+function waitForLoss({ watchdog }: GuardedRunRequest, lock: HeldLock): Promise<Loss> {
   return Promise.race([
-    holding.lost,
+    lock.lost,
     watchdog.ending.then(() => 'unproven' as const),
     watchdog.gone.then(() => 'unguarded' as const),
   ]);
 }
 
 /** Waits until the work exits or the deadline passes, and then kills it. The watchdog may be unable to do that. */
-async function endInTime(
+async function stopByDeadline(
   loss: Loss,
-  { watchdog }: RunWhileHolding,
-  holding: Holding,
+  { watchdog }: GuardedRunRequest,
+  lock: HeldLock,
   started: StartedWork,
 ): Promise<void> {
   // Another contender may have the lock already, so there is no grace period.
   if (loss !== 'unproven') watchdog.send({ kind: 'end', graceMs: 0 });
-  const leftMs = loss === 'unproven' ? holding.rules.validMs - elapsedMs(holding.proof, currentTimestamp()) : 0;
-  const over = new AbortController();
-  const deadline = markHandled(sleep(Math.max(0, leftMs), undefined, { signal: over.signal }));
+  const remainingMs = loss === 'unproven' ? lock.rules.validMs - elapsedMs(lock.proof, currentTimestamp()) : 0;
+  const finished = new AbortController();
+  const deadline = markHandled(sleep(Math.max(0, remainingMs), undefined, { signal: finished.signal }));
   await Promise.race([started.end, deadline]);
-  over.abort();
+  finished.abort();
   // Even if the work has ended, processes that it started may be left.
   await started.kill();
 }

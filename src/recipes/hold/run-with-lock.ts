@@ -6,37 +6,41 @@ import { endMinimumHold } from '../inspect/minimum-hold-node.js';
 import type { GuardedWork } from './guarded-work.js';
 import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
 import { startMinimumHold } from './minimum-hold.js';
-import { runWhileHolding, type RunOutcome, type RunWhileHolding } from './run-holding.js';
+import { runWhileHolding, type RunOutcome, type GuardedRunRequest } from './run-holding.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-interface GrantedWork {
+interface RunWithLockOptions {
   readonly work: GuardedWork;
   /** The command that the work runs, if it runs one. */
   readonly command?: readonly string[] | undefined;
   /** Name of the work in messages. */
-  readonly what: string;
+  readonly workName: string;
   /** How long the lock stays held from the start of the work, even if the work ends sooner. */
   readonly atLeastMs?: number | undefined;
   readonly isRevocable?: boolean;
   readonly suspendSignal?: NodeJS.Signals | undefined;
   /** The warning to print if processes that the work started are still running after its end. */
-  readonly onLeft?: string;
+  readonly leftoverWarning?: string;
   /** Whether more work follows under this lock. Otherwise the lock is released after the work. */
-  readonly goesOn?: boolean;
+  readonly keepsLock?: boolean;
 }
 
-const LEFT = 'The command has exited, but processes that it started are still running without the lock';
+const LEFTOVER_WARNING = 'The command has exited, but processes that it started are still running without the lock';
 
 /** Runs the work until it ends or the lock is lost. Afterwards it releases the lock, unless more work follows. */
-export async function runWithLock(holder: HolderContext, grant: LockGrant, options: GrantedWork): Promise<RunOutcome> {
-  const { work, what, atLeastMs, isRevocable = false, goesOn = false } = options;
+export async function runWithLock(
+  holder: HolderContext,
+  grant: LockGrant,
+  options: RunWithLockOptions,
+): Promise<RunOutcome> {
+  const { work, workName, atLeastMs, isRevocable = false, keepsLock = false } = options;
   const { session } = grant;
   const { path } = grant.acquired;
   let heldUntil = Infinity;
   warnAboutRemoteWork(holder, path, options);
   const watchdog = await holder.startWatchdog();
   holder.handOverSignals();
-  const end = await runWhileHolding({
+  const outcome = await runWhileHolding({
     ...grant,
     ...createWarningCallbacks(holder, path, options),
     work,
@@ -53,27 +57,31 @@ export async function runWithLock(holder: HolderContext, grant: LockGrant, optio
   });
   // From now on the holder handles signals again. A signal does not prevent it from closing the session.
   holder.interruption();
-  holder.report.failureFields = { ...lockReportFields(grant.acquired), heldMs: end.heldMs, token: end.token };
-  if (end.startError !== null) holder.reportError(`Cannot run ${what}: ${end.startError}`);
+  holder.report.failureFields = { ...lockReportFields(grant.acquired), heldMs: outcome.heldMs, token: outcome.token };
+  if (outcome.startError !== null) holder.reportError(`Cannot run ${workName}: ${outcome.startError}`);
   // If the work never started, other contenders need not wait for the minimum hold.
-  const isMinimumHoldOver = atLeastMs !== undefined && (end.startError !== null || performance.now() > heldUntil);
+  const isMinimumHoldOver = atLeastMs !== undefined && (outcome.startError !== null || performance.now() > heldUntil);
   if (session.state === 'disconnected')
     holder.warn(`The connection was lost: "${path}" will be released when the session expires`);
-  else if (isMinimumHoldOver && end.loss === null)
+  else if (isMinimumHoldOver && outcome.loss === null)
     await endMinimumHold(session, path).catch(ignoreError('The next lock holder removes the minimum hold'));
   // Release the lock before the slow search through all processes, so that the next contender need not wait for it.
   // After a lost lock, the session is closed only when the remaining processes have been stopped.
-  if (!goesOn && end.loss === null) await holder.sessions.close();
-  warnAboutLeftoverProcesses(holder, end, options);
-  return end;
+  if (!keepsLock && outcome.loss === null) await holder.sessions.close();
+  warnAboutLeftoverProcesses(holder, outcome, options);
+  return outcome;
 }
 
 /** Warns if the command starts work outside its own process tree, as `ssh` and `docker run` do. */
-function warnAboutRemoteWork(holder: HolderContext, path: string, { command = [], what }: GrantedWork): void {
+function warnAboutRemoteWork(
+  holder: HolderContext,
+  path: string,
+  { command = [], workName }: RunWithLockOptions,
+): void {
   const remote = detectRemoteWork(command);
   if (!remote) return;
   holder.warn(
-    `If "${path}" is lost, zkd may not be able to stop what ${what} starts ${remote.where}: ${remote.instead}`,
+    `If "${path}" is lost, zkd may not be able to stop what ${workName} starts ${remote.where}: ${remote.instead}`,
   );
 }
 
@@ -81,27 +89,27 @@ function warnAboutRemoteWork(holder: HolderContext, path: string, { command = []
 function createWarningCallbacks(
   holder: HolderContext,
   path: string,
-  { what, suspendSignal }: GrantedWork,
-): Pick<RunWhileHolding, 'onSuspend' | 'onForeign' | 'onUnheard'> {
+  { workName, suspendSignal }: RunWithLockOptions,
+): Pick<GuardedRunRequest, 'onSuspend' | 'onOtherUserProcesses' | 'onSignalDenied'> {
   return {
     onSuspend: (started) => {
       holder.warn(`ZooKeeper is not confirming the session: "${path}" will be lost if this continues`);
       if (suspendSignal !== undefined) started.signal(suspendSignal);
     },
-    onForeign: (processes) =>
+    onOtherUserProcesses: (processes) =>
       holder.warn(
         `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
       ),
-    onUnheard: (signal) => holder.warn(`${signal} cannot be forwarded: ${what} runs as another user`),
+    onSignalDenied: (signal) => holder.warn(`${signal} cannot be forwarded: ${workName} runs as another user`),
   };
 }
 
 function warnAboutLeftoverProcesses(
   holder: HolderContext,
-  end: RunOutcome,
-  { work, what, onLeft = LEFT }: GrantedWork,
+  outcome: RunOutcome,
+  { work, workName, leftoverWarning = LEFTOVER_WARNING }: RunWithLockOptions,
 ): void {
-  if (end.leavesProcesses()) holder.warn(onLeft);
-  else if (end.loss === null && work.tree.listError !== null)
-    holder.warn(`zkd cannot check whether ${what} has left processes running: ${work.tree.listError}`);
+  if (outcome.leavesProcesses()) holder.warn(leftoverWarning);
+  else if (outcome.loss === null && work.tree.listError !== null)
+    holder.warn(`zkd cannot check whether ${workName} has left processes running: ${work.tree.listError}`);
 }

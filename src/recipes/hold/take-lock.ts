@@ -8,17 +8,17 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { MinimumHold } from '../inspect/contender.js';
 import { describeHolder } from '../inspect/describe-holder.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { acquire, type Acquired } from './acquire.js';
+import { acquire, type AcquiredLock } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
-import { holdRules } from './hold-rules.js';
+import { computeHoldRules } from './hold-rules.js';
 import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
 import { awaitMinimumHold } from './minimum-hold.js';
-import { checkOneEnsemble } from './one-ensemble.js';
+import { startEnsembleCheck } from './one-ensemble.js';
 import { findOtherPermits } from './other-permits.js';
-import type { Wait } from './queueing.js';
+import type { QueueWait } from './queueing.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-const HEARTBEAT_MS = 30_000;
+const PROGRESS_INTERVAL_MS = 30_000;
 
 export interface LockRequest {
   readonly path: string;
@@ -36,10 +36,10 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
   const { path, contender, waitMs } = request;
   const signal = holder.interruption();
   const waitUntil = waitMs === null ? null : performance.now() + waitMs;
-  const leftMs = (): number | null => waitUntil && Math.max(0, waitUntil - performance.now());
+  const remainingMs = (): number | null => waitUntil && Math.max(0, waitUntil - performance.now());
   holder.report.failureFields = { path, node: null, acquiredMs: null, heldMs: 0, token: null };
   const isOutage = (error: unknown): boolean =>
-    hasCode(error, 'zookeeper-unavailable') && holder.sessions.hasConnected && leftMs() !== 0;
+    hasCode(error, 'zookeeper-unavailable') && holder.sessions.hasConnected && remainingMs() !== 0;
   const onOutage = (error: unknown): void =>
     holder.warn(
       hasReason(error, 'session-expired')
@@ -48,115 +48,122 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
     );
   const onWait = ({ until }: MinimumHold): void =>
     holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
-  const taking = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
+  const attempts = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();
-    const { queuedAt, ...grant } = await acquireIn(holder, connected, { ...request, waitMs: leftMs() });
+    const { queuedAt, ...grant } = await acquireInSession(holder, connected, { ...request, waitMs: remainingMs() });
     if (contender.kind === 'mutex')
       await awaitMinimumHold(grant.session, { acquired: grant.acquired, queuedAt, waitUntil, signal, onWait });
     return grant;
   });
-  return unlessAborted(taking, signal);
+  return unlessAborted(attempts, signal);
 }
 
-async function acquireIn(
+async function acquireInSession(
   holder: HolderContext,
   { session, connection }: ConnectedSession,
   { path, contender, waitMs, graceMs }: LockRequest,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
   let queuedAt: number | undefined;
-  const waiting = tellOfWait(holder, session, path, { hasTime: waitMs !== 0, isElection: contender.kind === 'latch' });
-  const over = new AbortController();
+  const waitReporter = createWaitReporter(holder, session, path, {
+    canWait: waitMs !== 0,
+    isElection: contender.kind === 'latch',
+  });
+  const invalidRules = new AbortController();
   // Check the grace period while queueing, so that an invalid one is reported before a long wait.
   const readTicks = () => connection.readTicks(holder.interruption());
   const { timeoutMs: sessionMs, connectedAt } = session;
-  const ruled = readTicks().then((ticks) => holdRules({ sessionMs, connectedAt, ...ticks, graceMs }));
-  ruled.catch((error: unknown) => over.abort(error));
-  const asked = new AbortController();
-  const demandOneEnsemble = checkOneEnsemble(connection, asked.signal);
+  const pendingRules = readTicks().then((ticks) => computeHoldRules({ sessionMs, connectedAt, ...ticks, graceMs }));
+  pendingRules.catch((error: unknown) => invalidRules.abort(error));
+  const ensembleProbes = new AbortController();
+  const requireOneEnsemble = startEnsembleCheck(connection, ensembleProbes.signal);
   try {
     const acquiring = acquire(session, {
       path,
       contender,
       data: declareSelf(holder.env, contender.kind === 'semaphore' ? contender.permits : undefined),
       waitMs,
-      signal: AbortSignal.any([holder.interruption(), over.signal]),
+      signal: AbortSignal.any([holder.interruption(), invalidRules.signal]),
       onWait(wait) {
         queuedAt ??= performance.now();
-        waiting.onWait(wait);
+        waitReporter.onWait(wait);
       },
     });
-    const [acquired, rules] = await Promise.all([acquiring, ruled]);
-    await demandOneEnsemble(session, acquired);
+    const [acquired, rules] = await Promise.all([acquiring, pendingRules]);
+    await requireOneEnsemble(session, acquired);
     holder.report.failureFields = { ...lockReportFields(acquired), heldMs: 0, token: null };
     if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {
-    if (hasReason(error, 'held')) throw await waiting.withHolder(error as ZkdError);
+    if (hasReason(error, 'held')) throw await waitReporter.addHolderToError(error as ZkdError);
     throw await connection.explain(error, session);
   } finally {
-    waiting.stop();
-    asked.abort();
+    waitReporter.stop();
+    ensembleProbes.abort();
   }
 }
 
 async function comparePermits(
   holder: HolderContext,
   session: ZooKeeperSession,
-  { path, node }: Acquired,
+  { path, node }: AcquiredLock,
   permits: number,
 ): Promise<void> {
-  const other = await findOtherPermits(session, node, permits).catch(
+  const otherPermits = await findOtherPermits(session, node, permits).catch(
     ignoreError('The permits of other holders are only needed for a warning'),
   );
-  if (other !== undefined)
+  if (otherPermits !== undefined)
     holder.warn(
-      `Another holder of "${path}" uses --permits ${other}, not ${permits}: up to ${Math.max(other, permits)} can hold it at once`,
+      `Another holder of "${path}" uses --permits ${otherPermits}, not ${permits}: up to ${Math.max(otherPermits, permits)} can hold it at once`,
     );
 }
 
 /** Reports the lock holder once, and then periodically the number of contenders ahead. */
-function tellOfWait(
+function createWaitReporter(
   holder: HolderContext,
   session: ZooKeeperSession,
   path: string,
-  { hasTime, isElection }: { readonly hasTime: boolean; readonly isElection: boolean },
+  { canWait, isElection }: { readonly canWait: boolean; readonly isElection: boolean },
 ) {
-  let last: Wait | undefined;
-  let described: Promise<string> | undefined;
-  let isOver = false;
+  let lastWait: QueueWait | undefined;
+  let holderDescription: Promise<string> | undefined;
+  let isStopped = false;
   const signal = holder.interruption();
-  const heartbeat = setInterval(() => {
-    const ahead = session.state === 'connected' ? last?.before.length : undefined;
-    const why = ahead === undefined ? 'ZooKeeper is not responding' : `${ahead} ahead in the queue`;
-    holder.info(`Still waiting for "${path}": ${why}`);
-  }, HEARTBEAT_MS);
+  const progressTimer = setInterval(() => {
+    const ahead = session.state === 'connected' ? lastWait?.before.length : undefined;
+    const status = ahead === undefined ? 'ZooKeeper is not responding' : `${ahead} ahead in the queue`;
+    holder.info(`Still waiting for "${path}": ${status}`);
+  }, PROGRESS_INTERVAL_MS);
   return {
-    onWait: (wait: Wait): void => {
-      const isFirst = last === undefined;
-      last = wait;
+    onWait: (wait: QueueWait): void => {
+      const isFirst = lastWait === undefined;
+      lastWait = wait;
       if (!isFirst) return;
-      described = describeHolder(session, wait.holder).catch(
+      holderDescription = describeHolder(session, wait.holder).catch(
         ignoreError('The holder is only described in messages', { fallback: 'another process' }),
       );
-      void described.then((who) => {
+      void holderDescription.then((description) => {
         // The wait may have ended while the holder's description was being read.
-        if (hasTime && !isOver && !signal.aborted)
-          holder.info(`Waiting for "${path}": held by ${who}, ${wait.before.length} ahead in the queue`);
+        if (canWait && !isStopped && !signal.aborted)
+          holder.info(`Waiting for "${path}": held by ${description}, ${wait.before.length} ahead in the queue`);
       });
     },
-    withHolder: async (error: ZkdError): Promise<ZkdError> => {
-      const who = await described;
-      if (who === undefined) return error;
-      return new ZkdError(error.code, `"${path}" is held by ${who}${hasTime ? ', and the wait timed out' : ''}`, {
-        cause: error.cause,
-        details: { ...error.details, path },
-        suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
-      });
+    addHolderToError: async (error: ZkdError): Promise<ZkdError> => {
+      const description = await holderDescription;
+      if (description === undefined) return error;
+      return new ZkdError(
+        error.code,
+        `"${path}" is held by ${description}${canWait ? ', and the wait timed out' : ''}`,
+        {
+          cause: error.cause,
+          details: { ...error.details, path },
+          suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
+        },
+      );
     },
     stop: () => {
-      isOver = true;
-      clearInterval(heartbeat);
+      isStopped = true;
+      clearInterval(progressTimer);
     },
   };
 }

@@ -11,12 +11,12 @@ import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import { isRunning, readOwnStartTime } from '../../runtime/process/process-exit.js';
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Acquired } from './acquire.js';
+import type { AcquiredLock } from './acquire.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** The label that marks a volume as the record of a term. Its value is the version of the format. */
-const LABEL = 'zkd.term';
-const VERSION = '1';
+const TERM_LABEL = 'zkd.term';
+const FORMAT_VERSION = '1';
 
 /** The other labels of the record. Their keys have the prefix `zkd.term.`. */
 interface Term {
@@ -37,7 +37,7 @@ interface Term {
   readonly 'pid-start': string;
 }
 
-export interface Election {
+export interface ElectionContext {
   readonly engine: Engine;
   /** Returns a session. It is called only if the engine's data does not show whether a term is over. */
   readonly session: () => Promise<ZooKeeperSession>;
@@ -46,16 +46,16 @@ export interface Election {
   readonly container: string;
 }
 
-async function identify({ session, path }: Election): Promise<string> {
+async function readElectionId({ session, path }: ElectionContext): Promise<string> {
   const stat = await (await session()).exists(path);
   return stat ? `${stat.czxid} ${stat.ctime}` : '';
 }
 
 /** Records the term, and returns the name of the volume. Call it before the container is started. */
-export async function recordTerm(of: Election, { node }: Acquired): Promise<string> {
-  const { engine, path, container } = of;
-  const [election, led, own] = await Promise.all([
-    identify(of),
+export async function recordTerm(context: ElectionContext, { node }: AcquiredLock): Promise<string> {
+  const { engine, path, container } = context;
+  const [election, leaderContainer, ownContainer] = await Promise.all([
+    readElectionId(context),
     engine.findContainer(container),
     engine.findOwnContainer(),
   ]);
@@ -64,30 +64,30 @@ export async function recordTerm(of: Election, { node }: Acquired): Promise<stri
     election,
     node,
     container,
-    after: led?.finishedAt ?? '',
-    guard: own?.id ?? '',
-    'guard-start': own?.startedAt ?? '',
+    after: leaderContainer?.finishedAt ?? '',
+    guard: ownContainer?.id ?? '',
+    'guard-start': ownContainer?.startedAt ?? '',
     host: findOwnContainerId() ? '' : hostname(),
     pid: String(process.pid),
     'pid-start': readOwnStartTime() ?? '',
   };
   const name = `zkd.term.${randomUUID()}`;
-  const labels = Object.entries<string>({ ...term }).map(([key, value]) => [`${LABEL}.${key}`, value] as const);
-  await engine.createVolume(name, { [LABEL]: VERSION, ...Object.fromEntries(labels) });
+  const labels = Object.entries<string>({ ...term }).map(([key, value]) => [`${TERM_LABEL}.${key}`, value] as const);
+  await engine.createVolume(name, { [TERM_LABEL]: FORMAT_VERSION, ...Object.fromEntries(labels) });
   return name;
 }
 
 /** Returns the containers that an earlier term has left running, and removes the records of finished terms. */
-export async function findAbandoned(of: Election): Promise<ContainerDetails[]> {
-  const { engine } = of;
-  const volumes = await engine.listVolumes({ labels: { [LABEL]: VERSION } });
+export async function findAbandoned(context: ElectionContext): Promise<ContainerDetails[]> {
+  const { engine } = context;
+  const volumes = await engine.listVolumes({ labels: { [TERM_LABEL]: FORMAT_VERSION } });
   const found = volumes.map(async ({ name, labels }) => {
-    const read = (key: keyof Term): string => labels[`${LABEL}.${key}`] ?? '';
-    const led = read('container') ? await engine.findContainer(read('container')) : undefined;
-    const isCurrentRun = led !== undefined && (led.finishedAt ?? '') === read('after');
+    const read = (key: keyof Term): string => labels[`${TERM_LABEL}.${key}`] ?? '';
+    const leaderContainer = read('container') ? await engine.findContainer(read('container')) : undefined;
+    const isCurrentRun = leaderContainer !== undefined && (leaderContainer.finishedAt ?? '') === read('after');
     if (isCurrentRun) {
-      const isAbandoned = isUp(led) && read('path') === of.path && (await isOver(of, read));
-      return isAbandoned ? [led] : [];
+      const isAbandoned = isUp(leaderContainer) && read('path') === context.path && (await isTermOver(context, read));
+      return isAbandoned ? [leaderContainer] : [];
     }
     const isRemoved = (error: unknown): boolean => hasReason(error, 'no-such-volume');
     await engine.removeVolume(name).catch(ignoreError('Another candidate has removed the record', { only: isRemoved }));
@@ -106,15 +106,16 @@ function isLeaderRunning(read: (key: keyof Term) => string): boolean {
   return signalCommand({ pid, hasOwnGroup: false }, 0) && isRunning({ pid, startedAt: null });
 }
 
-async function isOver(of: Election, read: (key: keyof Term) => string): Promise<boolean> {
+async function isTermOver(context: ElectionContext, read: (key: keyof Term) => string): Promise<boolean> {
   if (read('guard')) {
-    const guard = await of.engine.findContainer(read('guard'));
+    const guard = await context.engine.findContainer(read('guard'));
     if (!guard || !isUp(guard) || guard.startedAt !== read('guard-start')) return true;
     // A running zkd stops its container itself. It may be the leader in another ensemble, of which this one is a copy.
     if (guard.state === 'running') return false;
   } else if (read('host') === hostname() && isLeaderRunning(read)) return false;
-  const session = await of.session();
+  const session = await context.session();
   await session.sync('/');
-  const isSameElection = read('container') === of.container || read('election') === (await identify(of));
+  const isSameElection =
+    read('container') === context.container || read('election') === (await readElectionId(context));
   return isSameElection && (await session.exists(read('node'))) === null;
 }

@@ -17,7 +17,7 @@ import { declarationOf, inspectLock, withOwner } from './inspect.js';
 import { endMinimumHold } from './minimum-hold-node.js';
 
 /** Whether a holder is certainly gone, with the reason for that conclusion. */
-export interface Evidence {
+export interface HolderAssessment {
   readonly isGone: boolean;
   readonly why: string;
   /** Whether zkd can read the holder's data. It cannot if a newer version wrote it. */
@@ -34,8 +34,8 @@ export function assessHolder(
   declared: DeclaredOwner | null,
   view: SessionsView,
   clients: Clients | undefined,
-): Evidence {
-  const alive = (why: string): Evidence => ({ isGone: false, why });
+): HolderAssessment {
+  const alive = (why: string): HolderAssessment => ({ isGone: false, why });
   if (holder.session === null) return alive('its znode belongs to no session, so its owner is unknown');
   if (!view.isComplete) return alive('not every member has listed its connections');
   const connection = view.connections.get(holder.session);
@@ -46,7 +46,7 @@ export function assessHolder(
   if (!clients) return alive('no container engine was queried');
   const container = clients.containers.find(({ id }) => id === declared.container);
   if (!container) return alive(`container ${declared.container.slice(0, 12)} is not on this engine`);
-  const sharing = clients.containers.find((one) => isSharing(one, container));
+  const sharing = clients.containers.find((other) => sharesNetwork(other, container));
   if (sharing) return alive(`container "${sharing.name}" runs in the same network`);
   if (container.state !== 'exited' && container.state !== 'dead')
     return alive(`container "${container.name}" is ${container.state ?? 'there'}`);
@@ -58,7 +58,7 @@ export function assessHolder(
   return { isGone: true, why: `container "${container.name}" has exited, and its session has no connection` };
 }
 
-const isSharing = ({ networkOf, state }: ClientContainer, container: ClientContainer): boolean =>
+const sharesNetwork = ({ networkOf, state }: ClientContainer, container: ClientContainer): boolean =>
   networkOf !== null &&
   (networkOf === container.name || container.id.startsWith(networkOf)) &&
   state !== 'exited' &&
@@ -67,7 +67,7 @@ const isSharing = ({ networkOf, state }: ClientContainer, container: ClientConta
 /** Throws `refused` unless every holder is certainly gone. */
 export function checkHoldersGone(
   path: string,
-  holders: readonly { readonly holder: QueuedNode; readonly evidence: Evidence }[],
+  holders: readonly { readonly holder: QueuedNode; readonly evidence: HolderAssessment }[],
 ): void {
   const alive = holders.filter(({ evidence }) => !evidence.isGone);
   const [first] = alive;
@@ -130,13 +130,13 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
   const { session } = lookup;
   const { state } = await inspectLock(session, path);
   const owners = await readOwners(lookup, state.holders.map(declarationOf));
-  const weighed = state.holders.map((holder) => ({
+  const assessments = state.holders.map((holder) => ({
     holder,
     evidence: assessHolder(holder, declarationOf(holder), owners.view, owners.clients),
   }));
   if (!force) {
-    checkHoldersGone(path, weighed);
-    if (state.minimumHold) throw stillHeld(path, state.minimumHold);
+    checkHoldersGone(path, assessments);
+    if (state.minimumHold) throw stillHeldError(path, state.minimumHold);
   }
   const { minimumHold } = state;
   const resultOf = (holders: typeof state.holders): BrokenLock => ({
@@ -157,7 +157,7 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
   };
 }
 
-const stillHeld = (path: string, { until }: MinimumHold): ZkdError =>
+const stillHeldError = (path: string, { until }: MinimumHold): ZkdError =>
   new ZkdError(
     'refused',
     `"${path}" was not released: it is held until ${until} because of --at-least in the last run`,

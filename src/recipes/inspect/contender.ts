@@ -69,18 +69,18 @@ export function contenderName({ data, owner }: Contender): string | null {
 }
 
 /**
- * The lock that the children of a path describe. `Who` is {@link QueuedNode}, or {@link Contender} once owners are
+ * The lock that the children of a path describe. `Member` is {@link QueuedNode}, or {@link Contender} once owners are
  * known.
  */
-export interface LockState<Who extends QueuedNode = Contender> {
+export interface LockState<Member extends QueuedNode = Contender> {
   readonly path: string;
   readonly recipe: Recipe;
   readonly kind: LockKind;
   readonly held: boolean;
   /** How many contenders may hold the lock at once; null if ZooKeeper does not store that number. */
   readonly capacity: number | null;
-  readonly holders: readonly Who[];
-  readonly waiters: readonly Who[];
+  readonly holders: readonly Member[];
+  readonly waiters: readonly Member[];
   readonly warnings: readonly string[];
   /** The minimum hold. It is absent if there is none or if it has expired. */
   readonly minimumHold?: MinimumHold;
@@ -99,12 +99,12 @@ export interface MinimumHold {
   readonly declared: DeclaredOwner | null;
 }
 
-export interface ElectionState<Who extends QueuedNode = Contender> {
+export interface ElectionState<Member extends QueuedNode = Contender> {
   readonly path: string;
   readonly recipe: Recipe;
-  readonly leader: Who | null;
+  readonly leader: Member | null;
   /** The other candidates, in queue order. One with position 0 may act as a leader, too: see the warnings. */
-  readonly candidates: readonly Who[];
+  readonly candidates: readonly Member[];
   readonly warnings: readonly string[];
 }
 /** A client writes this to a holder's node to ask it to release the lock. Curator's `Revoker` writes the same. */

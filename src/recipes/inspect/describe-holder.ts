@@ -3,7 +3,7 @@ import { hasReason } from '../../errors.js';
 import { readDeclaration } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
-const LONGEST = 60;
+const MAX_NAME_LENGTH = 60;
 
 /** Returns a short description of the holder, even if its node is missing or unreadable. */
 export async function describeHolder(session: ZooKeeperSession, node: string): Promise<string> {
@@ -11,13 +11,13 @@ export async function describeHolder(session: ZooKeeperSession, node: string): P
     const { data, stat } = await session.get(node);
     const owner = readDeclaration(data);
     const text = data.toString().trim();
-    const isShown = text !== '' && text.length <= LONGEST && !/\p{Cc}|\uFFFD/u.test(text);
-    if (!owner) return isShown ? `"${text}"` : `session ${stat.ephemeralOwner ?? 'none'}`;
+    const isPrintable = text !== '' && text.length <= MAX_NAME_LENGTH && !/\p{Cc}|\uFFFD/u.test(text);
+    if (!owner) return isPrintable ? `"${text}"` : `session ${stat.ephemeralOwner ?? 'none'}`;
     const { container, host, pid } = owner;
     if (container === null) return `process ${pid ?? '?'} on ${host ?? '?'}`;
     // By default the host name of a container is its id, so it adds nothing.
-    const isNamed = host !== null && !container.startsWith(host);
-    return `process ${pid ?? '?'} in container ${container.slice(0, 12)}${isNamed ? ` (${host})` : ''}`;
+    const hasOwnHostName = host !== null && !container.startsWith(host);
+    return `process ${pid ?? '?'} in container ${container.slice(0, 12)}${hasOwnHostName ? ` (${host})` : ''}`;
   } catch (error) {
     if (hasReason(error, 'no-node')) return 'another process';
     if (hasReason(error, 'no-auth')) return 'a process whose znode cannot be read';

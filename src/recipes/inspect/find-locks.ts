@@ -5,14 +5,14 @@ import { hasReason } from '../../errors.js';
 import { walk } from '../../znodes/index.js';
 import type { ElectionState, LockState, QueuedNode } from './contender.js';
 import { declarationOf, inspectElection, inspectLock } from './inspect.js';
-import { looksLikeLeader, queueOf } from './known-systems.js';
-import { readName } from './layouts.js';
+import { looksLikeLeader, candidatesPathOf } from './known-systems.js';
+import { parseContenderName } from './layouts.js';
 import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
 import { compare } from '../../runtime/compare.js';
 
 /** How many locks to read at once. Reading one lock already sends many parallel requests. */
-const AT_ONCE = 4;
-const LOCK_RECIPES = /-(lock|mutex|read-write|semaphore)$/;
+const LOCK_CONCURRENCY = 4;
+const LOCK_RECIPE_PATTERN = /-(lock|mutex|read-write|semaphore)$/;
 
 export interface FindRequest {
   readonly root: string;
@@ -33,7 +33,7 @@ export function findLocks(
 ): Promise<FoundStates<LockState<QueuedNode>>> {
   return findStates(session, request, async (path) => {
     const { state, others } = await inspectLock(session, path);
-    return [state, ...others].filter(({ recipe }) => LOCK_RECIPES.test(recipe));
+    return [state, ...others].filter(({ recipe }) => LOCK_RECIPE_PATTERN.test(recipe));
   });
 }
 
@@ -46,14 +46,15 @@ export async function findElections(
     const { state, others } = await inspectElection(session, path);
     return [state, ...others].filter(mayBeElection);
   });
-  const queues = new Set(states.map(queueOf));
+  const queues = new Set(states.map(candidatesPathOf));
   return { states: states.filter(({ path }) => !queues.has(path)), denied };
 }
 
 function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
   // zkd uses these node names only for locks, so the path is no election if all contenders are zkd processes.
-  if (recipe === 'curator-selector') return [leader, ...candidates].some((one) => one && !declarationOf(one));
-  return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPES.test(recipe);
+  if (recipe === 'curator-selector')
+    return [leader, ...candidates].some((contender) => contender && !declarationOf(contender));
+  return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPE_PATTERN.test(recipe);
 }
 
 async function findStates<State extends { readonly recipe: string; readonly path: string }>(
@@ -63,7 +64,7 @@ async function findStates<State extends { readonly recipe: string; readonly path
 ): Promise<FoundStates<State>> {
   const { paths, denied } = await findPaths(session, root, signal);
   const states: State[] = [];
-  await forEachConcurrently(paths, AT_ONCE, async (path) => {
+  await forEachConcurrently(paths, LOCK_CONCURRENCY, async (path) => {
     signal.throwIfAborted();
     try {
       states.push(...(await inspect(path)).filter(({ recipe }) => recipe !== 'unknown'));
@@ -89,20 +90,20 @@ async function findPaths(
   for await (const { path, isDenied } of walk(session, root, { skip, signal })) {
     if (isDenied) denied.push(path);
     if (looksLikeLeader(`${session.chroot ?? ''}${path}`)) paths.add(path);
-    const read = readName(nodeName(path));
+    const contenderName = parseContenderName(nodeName(path));
     const parent = parentPath(path);
     if (parent !== null && nodeName(path) === MINIMUM_HOLD_NODE) paths.add(parent);
     if (parent !== null && nodeName(path) === 'leases') semaphores.add(parent);
-    if (!read || parent === null) continue;
-    const above = parentPath(parent) ?? '/';
+    if (!contenderName || parent === null) continue;
+    const grandparent = parentPath(parent) ?? '/';
     // A path that ends with `locks` may also be a lock of its own. The walk visits `leases` first, so semaphores are
     // known by now.
-    const isPart =
-      read.family === 'curator-lease' ||
-      (read.family === 'curator-lock' && nodeName(parent) === 'locks' && semaphores.has(above));
-    paths.add(isPart ? above : parent);
+    const isPartOfSemaphore =
+      contenderName.family === 'curator-lease' ||
+      (contenderName.family === 'curator-lock' && nodeName(parent) === 'locks' && semaphores.has(grandparent));
+    paths.add(isPartOfSemaphore ? grandparent : parent);
   }
-  const isBeside = (path: string): boolean =>
+  const isKazooSemaphoreQueue = (path: string): boolean =>
     path.endsWith('-__lock__') && paths.has(path.slice(0, -'-__lock__'.length));
-  return { paths: [...paths].filter((path) => !isBeside(path)).sort(), denied };
+  return { paths: [...paths].filter((path) => !isKazooSemaphoreQueue(path)).sort(), denied };
 }

@@ -32,31 +32,34 @@ export interface WaitGraph {
 }
 
 /** One wait of a session. It ends when all of these sessions release the lock, or, for a semaphore, when one does. */
-interface Need {
-  readonly of: readonly string[];
+interface Dependency {
+  readonly sessionIds: readonly string[];
   readonly isAny: boolean;
 }
 
-type NameOf<Who> = (contender: Who) => string | null;
+type NameOf<Member> = (contender: Member) => string | null;
 
 /**
  * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
  * waits can never end. A session that waits for itself is not, because it may have several threads.
  */
-export function graphOf<Who extends QueuedNode>(
-  locks: readonly LockState<Who>[],
-  nameOf: NameOf<Who> = () => null,
+export function graphOf<Member extends QueuedNode>(
+  locks: readonly LockState<Member>[],
+  nameOf: NameOf<Member> = () => null,
 ): WaitGraph {
   const orphanWaits = locks.flatMap(orphanWaitsOf);
   return {
     edges: locks.flatMap((lock) => edgesOf(lock, nameOf)),
-    deadlocks: deadlocksOf(needsOf(locks)),
+    deadlocks: findDeadlocks(dependenciesOf(locks)),
     ...(orphanWaits.length > 0 && { orphanWaits }),
   };
 }
 
 /** Returns one edge for each pair of a waiting and a holding session. */
-function edgesOf<Who extends QueuedNode>({ path, holders, waiters }: LockState<Who>, nameOf: NameOf<Who>): WaitEdge[] {
+function edgesOf<Member extends QueuedNode>(
+  { path, holders, waiters }: LockState<Member>,
+  nameOf: NameOf<Member>,
+): WaitEdge[] {
   const holding = [...namesBySession(holders, nameOf)];
   return [...namesBySession(waiters, nameOf)].flatMap(([waiter, waiterNames]) =>
     holding.map(([holder, holderNames]) => ({
@@ -69,9 +72,9 @@ function edgesOf<Who extends QueuedNode>({ path, holders, waiters }: LockState<W
   );
 }
 
-function namesBySession<Who extends QueuedNode>(
-  contenders: readonly Who[],
-  nameOf: NameOf<Who>,
+function namesBySession<Member extends QueuedNode>(
+  contenders: readonly Member[],
+  nameOf: NameOf<Member>,
 ): Map<string, Set<string>> {
   const sessions = new Map<string, Set<string>>();
   for (const contender of contenders) {
@@ -91,8 +94,8 @@ function orphanWaitsOf({ path, holders, waiters }: LockState<QueuedNode>): Orpha
 }
 
 /** Returns the waits of each session for other sessions. */
-function needsOf(locks: readonly LockState<QueuedNode>[]): Map<string, Need[]> {
-  const needs = new Map<string, Need[]>();
+function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, Dependency[]> {
+  const dependencies = new Map<string, Dependency[]>();
   for (const { kind, holders, waiters } of locks) {
     const sessions = new Map([...holders, ...waiters].map(({ node, session }) => [node, session]));
     const holding = new Set(holders.map(({ session }) => session));
@@ -100,74 +103,76 @@ function needsOf(locks: readonly LockState<QueuedNode>[]): Map<string, Need[]> {
       if (session === null) continue;
       // If the session also holds this lock, the waiters ahead of it are waiting for it. That is not a deadlock.
       const awaited = holding.has(session) ? holders.map(({ node }) => node) : waitsFor;
-      const of = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
+      const sessionIds = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
       const isAny = kind === 'semaphore' && awaited.length > 1;
-      needs.set(session, [...(needs.get(session) ?? []), { of, isAny }]);
+      dependencies.set(session, [...(dependencies.get(session) ?? []), { sessionIds, isAny }]);
     }
   }
-  return needs;
+  return dependencies;
 }
 
 /**
  * Finds the deadlocks. It repeatedly removes every session whose waits can all end. The remaining sessions are stuck,
  * and the cycles among them are deadlocks.
  */
-function deadlocksOf(needs: ReadonlyMap<string, readonly Need[]>): string[][] {
-  const stuck = new Set(needs.keys());
-  const canEnd = ({ of, isAny }: Need): boolean =>
-    isAny ? of.length === 0 || of.some((one) => !stuck.has(one)) : of.every((one) => !stuck.has(one));
+function findDeadlocks(dependencies: ReadonlyMap<string, readonly Dependency[]>): string[][] {
+  const stuck = new Set(dependencies.keys());
+  const canEnd = ({ sessionIds, isAny }: Dependency): boolean =>
+    isAny
+      ? sessionIds.length === 0 || sessionIds.some((member) => !stuck.has(member))
+      : sessionIds.every((member) => !stuck.has(member));
   for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
     for (const session of stuck) {
-      if (!needs.get(session)?.every(canEnd)) continue;
+      if (!dependencies.get(session)?.every(canEnd)) continue;
       stuck.delete(session);
       hasChanged = true;
     }
   }
   const next = (session: string): string[] =>
-    (needs.get(session) ?? []).flatMap(({ of }) => of).filter((one) => stuck.has(one));
-  return cyclesIn([...stuck].sort(), next);
+    (dependencies.get(session) ?? []).flatMap(({ sessionIds }) => sessionIds).filter((member) => stuck.has(member));
+  return findCycles([...stuck].sort(), next);
 }
 
 /**
  * Finds the strongly connected components with more than one member, by Tarjan's algorithm. It uses an explicit stack,
  * because long chains of waiters would overflow the call stack.
  */
-function cyclesIn(nodes: readonly string[], next: (node: string) => readonly string[]): string[][] {
+function findCycles(nodes: readonly string[], next: (node: string) => readonly string[]): string[][] {
   const index = new Map<string, number>();
-  const low = new Map<string, number>();
-  const open: string[] = [];
-  const isOpen = new Set<string>();
+  const lowLinks = new Map<string, number>();
+  const stack: string[] = [];
+  const onStack = new Set<string>();
   const cycles: string[][] = [];
-  const lower = (node: string, value: number): void => {
-    low.set(node, Math.min(low.get(node) ?? value, value));
+  const lowerLink = (node: string, value: number): void => {
+    lowLinks.set(node, Math.min(lowLinks.get(node) ?? value, value));
   };
   const enter = (node: string): Visit => {
     index.set(node, index.size);
-    lower(node, index.size - 1);
-    open.push(node);
-    isOpen.add(node);
-    return { node, left: [...next(node)] };
+    lowerLink(node, index.size - 1);
+    stack.push(node);
+    onStack.add(node);
+    return { node, unvisited: [...next(node)] };
   };
   const leave = (node: string): void => {
-    if (low.get(node) !== index.get(node)) return;
-    const component = open.splice(open.lastIndexOf(node));
-    for (const one of component) isOpen.delete(one);
+    if (lowLinks.get(node) !== index.get(node)) return;
+    const component = stack.splice(stack.lastIndexOf(node));
+    for (const member of component) onStack.delete(member);
     if (component.length > 1) cycles.push(component.sort());
   };
   for (const root of nodes) {
     const path = index.has(root) ? [] : [enter(root)];
     for (let visit = path.at(-1); visit; visit = path.at(-1)) {
-      const other = visit.left.pop();
+      const other = visit.unvisited.pop();
       if (other === undefined) {
         path.pop();
         leave(visit.node);
-        const above = path.at(-1);
-        if (above) lower(above.node, low.get(visit.node) ?? 0);
+        const caller = path.at(-1);
+        if (caller) lowerLink(caller.node, lowLinks.get(visit.node) ?? 0);
       } else if (!index.has(other)) {
         path.push(enter(other));
-      } else if (isOpen.has(other)) {
-        lower(visit.node, index.get(other) ?? 0);
+      } else if (onStack.has(other)) {
+        lowerLink(visit.node, index.get(other) ?? 0);
       }
     }
   }
@@ -176,7 +181,7 @@ function cyclesIn(nodes: readonly string[], next: (node: string) => readonly str
 
 interface Visit {
   readonly node: string;
-  readonly left: string[];
+  readonly unvisited: string[];
 }
 
 /** Returns each session that waits or is waited for. */
@@ -190,15 +195,16 @@ const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '
 
 /** Returns the graph as the lines of a Graphviz file. `label` returns the display name of a session. */
 export function toDot({ edges, deadlocks, orphanWaits = [] }: WaitGraph, label: (session: string) => string): string[] {
-  const isDead = new Set(deadlocks.flat());
+  const deadlocked = new Set(deadlocks.flat());
   const sessions = sessionsOf({ edges, orphanWaits }).sort();
   return [
     'digraph locks {',
     ...sessions.map(
-      (session) => `  ${quote(session)} [label=${quote(label(session))}${isDead.has(session) ? ', color=red' : ''}];`,
+      (session) =>
+        `  ${quote(session)} [label=${quote(label(session))}${deadlocked.has(session) ? ', color=red' : ''}];`,
     ),
     ...edges.map(({ waiter, holder, lock }) => {
-      const isRed = waiter !== holder && isDead.has(waiter) && isDead.has(holder);
+      const isRed = waiter !== holder && deadlocked.has(waiter) && deadlocked.has(holder);
       return `  ${quote(waiter)} -> ${quote(holder)} [label=${quote(lock)}${isRed ? ', color=red' : ''}];`;
     }),
     ...orphanWaits.map(({ waiter, node, lock }) => `  ${quote(waiter)} -> ${quote(node)} [label=${quote(lock)}];`),

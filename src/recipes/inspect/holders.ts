@@ -2,8 +2,8 @@
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { QueuedNode } from './contender.js';
 import { inspectElection, inspectLock } from './inspect.js';
-import { groupNames } from './layouts.js';
-import { lineUpAll } from './queue.js';
+import { groupByFamily } from './layouts.js';
+import { buildQueueWithPossibleHolders } from './queue.js';
 import { readNodes } from './read-snapshot.js';
 import { electionStateOf, lockStateOf, type Topic } from './states.js';
 
@@ -14,10 +14,10 @@ export async function readHolders(
   topic: Topic,
 ): Promise<readonly QueuedNode[]> {
   const [{ children }, stat] = await Promise.all([session.children(path), session.exists(path)]);
-  const { groups } = groupNames(children);
+  const { groups } = groupByFamily(children);
   if (children.includes('leases') || groups.size === 0 || groups.has('kazoo-lease'))
-    return readEverything(session, path, topic);
-  const entries = Array.from(groups.values(), lineUpAll).flat();
+    return readFromFullState(session, path, topic);
+  const entries = Array.from(groups.values(), buildQueueWithPossibleHolders).flat();
   const holderNames = entries.filter(({ position }) => position === 0).map(({ contender }) => contender.name);
   const nodes = await readNodes(session, path, holderNames);
   if (stat === null) return [];
@@ -26,7 +26,7 @@ export async function readHolders(
     node: { path, stat, data: null },
     children: nodes,
     semaphore: null,
-    beside: [],
+    kazooQueue: [],
     nowMs: Date.now(),
   };
   if (topic === 'lock') return lockStateOf(snapshot)?.state.holders ?? [];
@@ -34,7 +34,11 @@ export async function readHolders(
   return leader ? [leader] : [];
 }
 
-async function readEverything(session: ZooKeeperSession, path: string, topic: Topic): Promise<readonly QueuedNode[]> {
+async function readFromFullState(
+  session: ZooKeeperSession,
+  path: string,
+  topic: Topic,
+): Promise<readonly QueuedNode[]> {
   if (topic === 'lock') return (await inspectLock(session, path)).state.holders;
   const { leader } = (await inspectElection(session, path)).state;
   return leader ? [leader] : [];

@@ -5,12 +5,12 @@ import { compareSequence, parentPath, type ZooKeeperSession } from '../../zookee
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Contender, ElectionState, LockState, QueuedNode } from './contender.js';
 import { looksLikeLeader, readLeader, type KnownLeader } from './known-systems.js';
-import { readName } from './layouts.js';
+import { parseContenderName } from './layouts.js';
 import { MINIMUM_HOLD_NODE, readMinimumHold } from './minimum-hold-node.js';
 import { withCounterWarning } from './number-warnings.js';
 import { readChildren, readSnapshot } from './read-snapshot.js';
-import { textOf, type ReadNode, type Snapshot } from './snapshot.js';
-import { electionStateOf, lockStateOf, type Found } from './states.js';
+import { textOf, type SnapshotNode, type Snapshot } from './snapshot.js';
+import { electionStateOf, lockStateOf, type PathState } from './states.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Returns the owner of a contender. */
@@ -26,39 +26,39 @@ export const withOwner =
   (ownerOf: OwnerOf) =>
   (queued: QueuedNode): Contender => ({ ...queued, owner: ownerOf(queued.session, declarationOf(queued)) });
 
-export function ownLock(state: LockState<QueuedNode>, ownerOf: OwnerOf): LockState {
-  const own = withOwner(ownerOf);
-  return { ...state, holders: state.holders.map(own), waiters: state.waiters.map(own) };
+export function addLockOwners(state: LockState<QueuedNode>, ownerOf: OwnerOf): LockState {
+  const addOwner = withOwner(ownerOf);
+  return { ...state, holders: state.holders.map(addOwner), waiters: state.waiters.map(addOwner) };
 }
 
-export function ownElection(state: ElectionState<QueuedNode>, ownerOf: OwnerOf): ElectionState {
-  const own = withOwner(ownerOf);
-  return { ...state, leader: state.leader && own(state.leader), candidates: state.candidates.map(own) };
+export function addElectionOwners(state: ElectionState<QueuedNode>, ownerOf: OwnerOf): ElectionState {
+  const addOwner = withOwner(ownerOf);
+  return { ...state, leader: state.leader && addOwner(state.leader), candidates: state.candidates.map(addOwner) };
 }
 
 /** Reads the state of a lock. Rejects with `not-found` if the node is missing, or its children are not contenders. */
-export async function inspectLock(session: ZooKeeperSession, path: string): Promise<Found<LockState<QueuedNode>>> {
+export async function inspectLock(session: ZooKeeperSession, path: string): Promise<PathState<LockState<QueuedNode>>> {
   const snapshot = await readSnapshot(session, { path, now });
   const children = snapshot.children.filter(({ name }) => name !== MINIMUM_HOLD_NODE);
   const found = inspectContenders({ ...snapshot, children });
-  const held = holdIn(snapshot);
-  if (!held) return checkCounter(found, snapshot);
+  const held = findMinimumHold(snapshot);
+  if (!held) return addCounterWarning(found, snapshot);
   const { state, others } = found;
   // Only a mutex can have a minimum hold. The recipe is unknown if the mutex has no contenders.
   const recipe = state.recipe === 'unknown' ? 'curator-mutex' : state.recipe;
   const warnings = [...held.warnings, ...state.warnings];
-  return checkCounter({ state: { ...state, ...held, recipe, held: true, warnings }, others }, snapshot);
+  return addCounterWarning({ state: { ...state, ...held, recipe, held: true, warnings }, others }, snapshot);
 }
 
-function checkCounter<State extends Pick<LockState, 'warnings'>>(
-  { state, others }: Found<State>,
+function addCounterWarning<State extends Pick<LockState, 'warnings'>>(
+  { state, others }: PathState<State>,
   snapshot: Snapshot,
-): Found<State> {
+): PathState<State> {
   return { state: { ...state, warnings: withCounterWarning(state.warnings, snapshot) }, others };
 }
 
 /** Returns the minimum hold and its warning, or undefined if there is none or it has expired by the local clock. */
-function holdIn({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'minimumHold'> | undefined {
+function findMinimumHold({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'minimumHold'> | undefined {
   const node = children.find(({ name }) => name === MINIMUM_HOLD_NODE);
   if (!node?.data) return undefined;
   try {
@@ -71,14 +71,14 @@ function holdIn({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'mi
   }
 }
 
-function inspectContenders(snapshot: Snapshot): Found<LockState<QueuedNode>> {
+function inspectContenders(snapshot: Snapshot): PathState<LockState<QueuedNode>> {
   const { path } = snapshot;
   const found = lockStateOf(snapshot);
   if (found) return found;
   const isSemaphore = snapshot.semaphore !== null;
   const conflicts = snapshot.children.filter(({ name }) => !isSemaphore || (name !== 'locks' && name !== 'leases'));
-  if (conflicts.length > 0) throw noContender('lock', path, conflicts);
-  const holders = itself(snapshot, 'exclusive');
+  if (conflicts.length > 0) throw noContendersError('lock', path, conflicts);
+  const holders = ephemeralNodeAsHolder(snapshot, 'exclusive');
   return {
     state: {
       path,
@@ -98,16 +98,16 @@ function inspectContenders(snapshot: Snapshot): Found<LockState<QueuedNode>> {
 export async function inspectElection(
   session: ZooKeeperSession,
   path: string,
-): Promise<Found<ElectionState<QueuedNode>>> {
+): Promise<PathState<ElectionState<QueuedNode>>> {
   const snapshot = await readSnapshot(session, { path, now });
-  const whole = fullPath(session, path);
-  const siblings = looksLikeLeader(whole) ? await readSiblings(session, path) : [];
-  const known = readLeader(whole, snapshot.node.data, siblings);
-  if (known) return { state: await knownElection(session, snapshot, known), others: [] };
+  const pathWithChroot = fullPath(session, path);
+  const siblings = looksLikeLeader(pathWithChroot) ? await readSiblings(session, path) : [];
+  const known = readLeader(pathWithChroot, snapshot.node.data, siblings);
+  if (known) return { state: await readKnownElection(session, snapshot, known), others: [] };
   const found = electionStateOf(snapshot);
-  if (found) return checkCounter(found, snapshot);
-  if (snapshot.children.length > 0) throw noContender('election', path, snapshot.children);
-  const [leader = null] = itself(snapshot, 'leader');
+  if (found) return addCounterWarning(found, snapshot);
+  if (snapshot.children.length > 0) throw noContendersError('election', path, snapshot.children);
+  const [leader = null] = ephemeralNodeAsHolder(snapshot, 'leader');
   const warnings = withCounterWarning([], snapshot);
   return { state: { path, recipe: 'unknown', leader, candidates: [], warnings }, others: [] };
 }
@@ -121,42 +121,50 @@ async function readSiblings(session: ZooKeeperSession, path: string): Promise<re
 }
 
 /** Returns the node itself as the only holder if it is ephemeral, because such a node cannot have children. */
-function itself({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
+function ephemeralNodeAsHolder({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
   if (node.stat.ephemeralOwner === null) return [];
-  const holder = plain({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: textOf(node.data) });
+  const holder = toUnnumberedContender(
+    { ...node, name: '' },
+    { nowMs, position: 0, waitsFor: [], data: textOf(node.data) },
+  );
   return [{ ...holder, mode }];
 }
 
 const fullPath = ({ chroot }: ZooKeeperSession, path: string): string => `${chroot ?? ''}${path}`;
 
-async function knownElection(
+async function readKnownElection(
   session: ZooKeeperSession,
   { node, path, nowMs }: Snapshot,
   known: KnownLeader,
 ): Promise<ElectionState<QueuedNode>> {
   const chroot = session.chroot ?? '';
-  const below = known.candidates === null ? null : known.candidates.slice(chroot.length);
-  const others = below === null ? [] : await readChildren(session, below);
-  const leader = plain({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: known.name });
-  const numberOf = ({ name }: ReadNode): string => readName(name)?.number ?? '';
+  const candidatesPath = known.candidates === null ? null : known.candidates.slice(chroot.length);
+  const others = candidatesPath === null ? [] : await readChildren(session, candidatesPath);
+  const leader = toUnnumberedContender({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: known.name });
+  const numberOf = ({ name }: SnapshotNode): string => parseContenderName(name)?.number ?? '';
   const queue = others
     .filter(({ stat }) => stat.ephemeralOwner !== null)
     // Solr's names start with the session, so only the number gives the order. Other systems have no numbers or order.
-    .sort((one, other) => compareSequence(numberOf(one), numberOf(other)));
+    .sort((a, b) => compareSequence(numberOf(a), numberOf(b)));
   // One Solr node can have several replicas of a shard, so only the first entry of the leader's session is skipped.
-  const own = queue.find(({ stat }) => stat.ephemeralOwner === node.stat.ephemeralOwner);
+  const leaderEntry = queue.find(({ stat }) => stat.ephemeralOwner === node.stat.ephemeralOwner);
   const candidates = queue
-    .filter((one) => one !== own)
-    .map((one, index) =>
-      plain(one, { nowMs, position: index + 1, waitsFor: [path], data: known.readCandidate(one.data, one.name) }),
+    .filter((entry) => entry !== leaderEntry)
+    .map((entry, index) =>
+      toUnnumberedContender(entry, {
+        nowMs,
+        position: index + 1,
+        waitsFor: [path],
+        data: known.readCandidate(entry.data, entry.name),
+      }),
     );
   const isHeld = node.stat.ephemeralOwner !== null;
   const warnings = isHeld ? [] : ['The leader znode belongs to no session: it remains until it is removed manually'];
   return { path, recipe: known.recipe, leader, candidates, warnings };
 }
 
-function plain(
-  { path, stat }: ReadNode,
+function toUnnumberedContender(
+  { path, stat }: SnapshotNode,
   { nowMs, position, waitsFor, data }: { readonly nowMs: number } & Pick<QueuedNode, 'position' | 'waitsFor' | 'data'>,
 ): QueuedNode {
   return {
@@ -172,15 +180,15 @@ function plain(
   };
 }
 
-function noContender(what: 'lock' | 'election', path: string, children: readonly ReadNode[]): ZkdError {
+function noContendersError(topic: 'lock' | 'election', path: string, children: readonly SnapshotNode[]): ZkdError {
   const names = children.slice(0, 3).map(({ name }) => `"${name}"`);
   const more = children.length > 3 ? ` and ${children.length - 3} more` : '';
   return new ZkdError(
     'not-found',
-    `"${path}" is not a known kind of ${what}: its children are not contenders (${names.join(', ')}${more})`,
+    `"${path}" is not a known kind of ${topic}: its children are not contenders (${names.join(', ')}${more})`,
     {
       details: { reason: 'no-contenders', path, children: children.length },
-      suggestions: [cmd`zkd ${what === 'lock' ? 'lock' : 'leader'} ls ${path}`, cmd`zkd znode ls ${path}`],
+      suggestions: [cmd`zkd ${topic === 'lock' ? 'lock' : 'leader'} ls ${path}`, cmd`zkd znode ls ${path}`],
     },
   );
 }

@@ -7,7 +7,7 @@
  */
 import { nodeName } from '../../zookeeper/index.js';
 import type { Recipe } from './contender.js';
-import { solrCandidate } from './layouts.js';
+import { solrCandidateName } from './layouts.js';
 import { textOf } from './snapshot.js';
 
 export interface KnownLeader {
@@ -25,24 +25,24 @@ interface KnownSystem {
   /** The usual path of the leader node. It matches only the end, because the start may be a chroot or configurable. */
   readonly path: RegExp;
   /** The name of the leader node and the siblings that identify the system at an unusual path. */
-  readonly layout?: { readonly name: string; readonly beside: readonly string[] };
+  readonly layout?: { readonly name: string; readonly siblings: readonly string[] };
   /** Returns the leader's name, null if it is not text, or undefined if the data does not belong to this system. */
   readonly read: (data: Buffer | null) => string | null | undefined;
   readonly candidates?: (path: string) => string;
   readonly readCandidate?: KnownLeader['readCandidate'];
 }
 
-const anyText = (data: Buffer | null): string | undefined => textOf(data) || undefined;
+const readNonEmptyText = (data: Buffer | null): string | undefined => textOf(data) || undefined;
 
 /** Creates a function that returns the first of these fields of a JSON object, as text. */
-const field =
+const jsonFieldReader =
   (...names: readonly string[]) =>
   (data: Buffer | null): string | undefined => {
     try {
       const document = JSON.parse(textOf(data) ?? '') as Record<string, unknown> | null;
       const value = names
         .map((name) => document?.[name])
-        .find((one) => typeof one === 'string' || typeof one === 'number');
+        .find((candidate) => typeof candidate === 'string' || typeof candidate === 'number');
       return value === undefined ? undefined : String(value);
     } catch {
       return undefined;
@@ -57,10 +57,10 @@ const LENGTH_DELIMITED = 2;
  * Returns the fields of a protocol buffer by their numbers: strings and messages as bytes, and integers as numbers.
  * Returns undefined if the data is not a protocol buffer.
  */
-function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | undefined {
+function parseProtobuf(data: Buffer): ReadonlyMap<number, Buffer | number> | undefined {
   const found = new Map<number, Buffer | number>();
   let position = 0;
-  const readNumber = (): number => {
+  const readVarint = (): number => {
     let value = 0;
     for (let scale = 1; ; scale *= 128) {
       const byte = data[position];
@@ -71,8 +71,8 @@ function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | un
     }
   };
   while (position < data.length) {
-    const tag = readNumber();
-    const number = readNumber();
+    const tag = readVarint();
+    const number = readVarint();
     const wireType = tag % 8;
     if (Number.isNaN(number)) return undefined;
     if (wireType === VARINT) {
@@ -88,93 +88,99 @@ function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | un
 }
 
 /** Returns `host:port` from the protobuf fields with these numbers, or null if the data has another form. */
-function serverIn(data: Buffer, hostField: number, portField: number): string | null {
-  const fields = protobufFields(data);
+function readServerAddress(data: Buffer, hostField: number, portField: number): string | null {
+  const fields = parseProtobuf(data);
   const host = fields?.get(hostField);
   const port = fields?.get(portField);
   return Buffer.isBuffer(host) && typeof port === 'number' ? `${host.toString()}:${port}` : null;
 }
 
 /** Returns the name node's address from an `ActiveNodeInfo` of HDFS. */
-const hdfsNode = (data: Buffer | null): string | null => (data ? serverIn(data, 3, 4) : null);
+const readHdfsNode = (data: Buffer | null): string | null => (data ? readServerAddress(data, 3, 4) : null);
 
 /** Returns the id of the resource manager, such as `rm1`, from an `ActiveRMInfoProto` of YARN. */
-function yarnManager(data: Buffer | null): string | null {
-  const id = data ? protobufFields(data)?.get(2) : undefined;
+function readYarnManager(data: Buffer | null): string | null {
+  const id = data ? parseProtobuf(data)?.get(2) : undefined;
   return Buffer.isBuffer(id) ? textOf(id) : null;
 }
 
 /** Returns the address of an HBase master. It is the first field of the message that follows the marker `PBUF`. */
-function hbaseServer(data: Buffer | null): string | null {
+function readHbaseServer(data: Buffer | null): string | null {
   const start = data?.indexOf('PBUF') ?? -1;
-  const name = data && start !== -1 ? protobufFields(data.subarray(start + 4))?.get(1) : undefined;
-  return Buffer.isBuffer(name) ? serverIn(name, 1, 2) : null;
+  const name = data && start !== -1 ? parseProtobuf(data.subarray(start + 4))?.get(1) : undefined;
+  return Buffer.isBuffer(name) ? readServerAddress(name, 1, 2) : null;
 }
 
-const ELECTOR = { name: 'ActiveStandbyElectorLock', beside: [] };
+const HADOOP_ELECTOR_LAYOUT = { name: 'ActiveStandbyElectorLock', siblings: [] };
 
-const SYSTEMS: readonly KnownSystem[] = [
+const KNOWN_SYSTEMS: readonly KnownSystem[] = [
   {
     recipe: 'kafka-controller',
     path: /(^|\/)controller$/,
     read: (data) => {
-      const id = field('brokerid')(data);
+      const id = jsonFieldReader('brokerid')(data);
       return id === undefined ? undefined : `broker ${id}`;
     },
   },
   {
     recipe: 'solr-overseer',
     path: /\/overseer_elect\/leader$/,
-    read: field('id'),
+    read: jsonFieldReader('id'),
     candidates: (path) => path.replace(/leader$/, 'election'),
-    readCandidate: (_, name) => solrCandidate(name),
+    readCandidate: (_, name) => solrCandidateName(name),
   },
   {
     recipe: 'solr-shard',
     path: /\/collections\/[^/]+\/leaders\/[^/]+(\/leader)?$/,
-    read: field('core', 'node_name'),
+    read: jsonFieldReader('core', 'node_name'),
     candidates: (path) => path.replace(/\/leaders\/([^/]+)(\/leader)?$/, '/leader_elect/$1/election'),
-    readCandidate: (_, name) => solrCandidate(name),
+    readCandidate: (_, name) => solrCandidateName(name),
   },
-  { recipe: 'pulsar', path: /\/loadbalance\/leader$/, read: field('serviceUrl', 'brokerId') },
+  { recipe: 'pulsar', path: /\/loadbalance\/leader$/, read: jsonFieldReader('serviceUrl', 'brokerId') },
   {
     recipe: 'patroni',
     path: /\/service\/[^/]+\/leader$/,
-    layout: { name: 'leader', beside: ['members', 'initialize'] },
-    read: anyText,
+    layout: { name: 'leader', siblings: ['members', 'initialize'] },
+    read: readNonEmptyText,
     readCandidate: (_, name) => name,
     candidates: (path) => path.replace(/leader$/, 'members'),
   },
   {
     recipe: 'hbase-master',
     path: /\/hbase[^/]*\/master$/,
-    layout: { name: 'master', beside: [] },
-    read: hbaseServer,
+    layout: { name: 'master', siblings: [] },
+    read: readHbaseServer,
     candidates: (path) => path.replace(/master$/, 'backup-masters'),
-    readCandidate: hbaseServer,
+    readCandidate: readHbaseServer,
   },
-  { recipe: 'hdfs-namenode', path: /\/hadoop-ha\/[^/]+\/ActiveStandbyElectorLock$/, layout: ELECTOR, read: hdfsNode },
+  {
+    recipe: 'hdfs-namenode',
+    path: /\/hadoop-ha\/[^/]+\/ActiveStandbyElectorLock$/,
+    layout: HADOOP_ELECTOR_LAYOUT,
+    read: readHdfsNode,
+  },
   {
     recipe: 'yarn-resource-manager',
     path: /\/yarn-leader-election\/[^/]+\/ActiveStandbyElectorLock$/,
-    layout: ELECTOR,
-    read: yarnManager,
+    layout: HADOOP_ELECTOR_LAYOUT,
+    read: readYarnManager,
   },
 ];
 
 /** Systems that use Curator's LeaderLatch, with the names that they write into their nodes. */
-const LATCHES: readonly { readonly recipe: Recipe; readonly path: RegExp; readonly name: RegExp }[] = [
+const KNOWN_LATCHES: readonly { readonly recipe: Recipe; readonly path: RegExp; readonly name: RegExp }[] = [
   { recipe: 'marathon', path: /\/leader-curator$/, name: /^\S+:\d+$/ },
   { recipe: 'yarn-resource-manager', path: /\/yarn-leader-election\/[^/]+$/, name: /^[\w.-]+$/ },
 ];
 
 /** Returns the system that a latch belongs to, from its path and the data of one of its nodes. */
 export const latchRecipe = (latchPath: string, data: Buffer | null): Recipe =>
-  LATCHES.find(({ path, name }) => path.test(latchPath) && name.test(textOf(data) ?? ''))?.recipe ?? 'curator-latch';
+  KNOWN_LATCHES.find(({ path, name }) => path.test(latchPath) && name.test(textOf(data) ?? ''))?.recipe ??
+  'curator-latch';
 
 /** Whether a path looks like the leader node of a known system, without reading the node. */
 export const looksLikeLeader = (path: string): boolean =>
-  SYSTEMS.some((system) => system.path.test(path) || system.layout?.name === nodeName(path));
+  KNOWN_SYSTEMS.some((system) => system.path.test(path) || system.layout?.name === nodeName(path));
 
 /** Identifies the system and its leader, or returns undefined if no system matches. `path` includes the chroot. */
 export function readLeader(
@@ -182,12 +188,12 @@ export function readLeader(
   data: Buffer | null,
   siblings: readonly string[] = [],
 ): KnownLeader | undefined {
-  const usual = SYSTEMS.filter((system) => system.path.test(path));
-  const alike = SYSTEMS.filter(
+  const matchesByPath = KNOWN_SYSTEMS.filter((system) => system.path.test(path));
+  const matchesByLayout = KNOWN_SYSTEMS.filter(
     ({ layout, read }) =>
-      layout?.name === nodeName(path) && layout.beside.every((name) => siblings.includes(name)) && read(data),
+      layout?.name === nodeName(path) && layout.siblings.every((name) => siblings.includes(name)) && read(data),
   );
-  for (const { recipe, read, candidates, readCandidate = textOf } of [...usual, ...alike]) {
+  for (const { recipe, read, candidates, readCandidate = textOf } of [...matchesByPath, ...matchesByLayout]) {
     const name = read(data);
     if (name !== undefined) return { recipe, name, candidates: candidates?.(path) ?? null, readCandidate };
   }
@@ -195,7 +201,13 @@ export function readLeader(
 }
 
 /** Returns the path that has the candidates of an election, if it differs from the leader's path. */
-export function queueOf({ recipe, path }: { readonly recipe: Recipe; readonly path: string }): string | undefined {
-  const queue = SYSTEMS.find((system) => system.recipe === recipe)?.candidates?.(path);
+export function candidatesPathOf({
+  recipe,
+  path,
+}: {
+  readonly recipe: Recipe;
+  readonly path: string;
+}): string | undefined {
+  const queue = KNOWN_SYSTEMS.find((system) => system.recipe === recipe)?.candidates?.(path);
   return queue === path ? undefined : queue;
 }

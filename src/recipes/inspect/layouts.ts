@@ -10,7 +10,7 @@ import type { ContenderMode } from './contender.js';
 import { compare } from '../../runtime/compare.js';
 
 /** Contenders of one family exclude each other. Contenders of different families in one path ignore each other. */
-export type Family =
+export type RecipeFamily =
   | 'curator-lock'
   | 'curator-read-write'
   | 'curator-latch'
@@ -27,27 +27,27 @@ export type Family =
   | 'ruby-lock';
 
 interface Layout {
-  readonly family: Family;
+  readonly family: RecipeFamily;
   /** The pattern for a contender's name. Its last group matches the sequence number. */
   readonly name: RegExp;
   readonly mode: ContenderMode;
 }
 
-const N = `(${SEQUENCE_NUMBER})$`;
+const NUMBER_SUFFIX = `(${SEQUENCE_NUMBER})$`;
 /** Curator's protection prefix with a UUID, which go-zookeeper writes without dashes. */
-const PROTECTED = '^(?:_c_[0-9a-f-]{32,36}-)?';
-const layout = (family: Family, mode: ContenderMode, before: string): Layout => ({
+const PROTECTION_PREFIX = '^(?:_c_[0-9a-f-]{32,36}-)?';
+const layout = (family: RecipeFamily, mode: ContenderMode, prefix: string): Layout => ({
   family,
   mode,
-  name: new RegExp(`${before}${N}`),
+  name: new RegExp(`${prefix}${NUMBER_SUFFIX}`),
 });
 
 const LAYOUTS: readonly Layout[] = [
-  layout('curator-lock', 'exclusive', `${PROTECTED}lock-`),
-  layout('curator-read-write', 'read', `${PROTECTED}__READ__`),
-  layout('curator-read-write', 'write', `${PROTECTED}__WRIT__`),
-  layout('curator-latch', 'leader', `${PROTECTED}latch-`),
-  layout('curator-lease', 'lease', `${PROTECTED}lease-`),
+  layout('curator-lock', 'exclusive', `${PROTECTION_PREFIX}lock-`),
+  layout('curator-read-write', 'read', `${PROTECTION_PREFIX}__READ__`),
+  layout('curator-read-write', 'write', `${PROTECTION_PREFIX}__WRIT__`),
+  layout('curator-latch', 'leader', `${PROTECTION_PREFIX}latch-`),
+  layout('curator-lease', 'lease', `${PROTECTION_PREFIX}lease-`),
   layout('kazoo-lock', 'exclusive', '^[0-9a-f]{32}__lock__'),
   layout('kazoo-lock', 'read', '^[0-9a-f]{32}__rlock__'),
   layout('zookeeper-lock', 'exclusive', '^x-(?:-?[0-9]+|[0-9a-f]{16})-'),
@@ -66,14 +66,14 @@ const LAYOUTS: readonly Layout[] = [
 /** The parts of a contender's name. */
 export interface ContenderName {
   readonly name: string;
-  readonly family: Family;
+  readonly family: RecipeFamily;
   readonly mode: ContenderMode;
   /** The sequence number, or null if there is none. It is a string, because most clients sort it as text. */
   readonly number: string | null;
 }
 
 /** Parses the name of a contender. Returns undefined if no recipe uses such a name. */
-export function readName(name: string): ContenderName | undefined {
+export function parseContenderName(name: string): ContenderName | undefined {
   for (const { family, mode, name: pattern } of LAYOUTS) {
     const match = pattern.exec(name);
     if (match) return { name, family, mode, number: match[1] ?? null };
@@ -82,10 +82,10 @@ export function readName(name: string): ContenderName | undefined {
 }
 
 /** Returns a Solr candidate's name, such as `10.0.0.1:8983_solr`, from the name of its znode, which has no data. */
-export const solrCandidate = (name: string): string | null => /^-?[0-9]+-(.+)-n_/.exec(name)?.[1] ?? null;
+export const solrCandidateName = (name: string): string | null => /^-?[0-9]+-(.+)-n_/.exec(name)?.[1] ?? null;
 
 /** Families whose clients sort the sequence number by value, not as text. */
-const VALUES: Partial<Record<Family, (number: string) => number>> = {
+const NUMERIC_SORT_KEYS: Partial<Record<RecipeFamily, (number: string) => number>> = {
   'zookeeper-election': Number,
   'mesos-election': Number,
   'bookkeeper-election': Number,
@@ -97,32 +97,32 @@ const VALUES: Partial<Record<Family, (number: string) => number>> = {
  * Compares contenders as the family's own clients do. Two contenders have the same number if a Curator writer also
  * reads: the reader then comes after the writer. Any other pair with the same number is sorted by name.
  */
-export function compareContenders(one: ContenderName, other: ContenderName): number {
-  const a = one.number ?? '';
-  const b = other.number ?? '';
-  if (a === b && one.mode !== other.mode) return one.mode === 'read' ? 1 : -1;
-  if (a === b) return compare(one.name, other.name);
-  const valueOf = VALUES[one.family];
+export function compareContenders(first: ContenderName, second: ContenderName): number {
+  const a = first.number ?? '';
+  const b = second.number ?? '';
+  if (a === b && first.mode !== second.mode) return first.mode === 'read' ? 1 : -1;
+  if (a === b) return compare(first.name, second.name);
+  const valueOf = NUMERIC_SORT_KEYS[first.family];
   if (valueOf) return valueOf(a) - valueOf(b);
   return compare(a, b);
 }
 
 /** Groups contenders by family, each group sorted, and returns separately the names that are not contenders. */
-export function groupNames(names: readonly string[]): {
-  readonly groups: ReadonlyMap<Family, ContenderName[]>;
+export function groupByFamily(names: readonly string[]): {
+  readonly groups: ReadonlyMap<RecipeFamily, ContenderName[]>;
   readonly others: string[];
 } {
-  const groups = new Map<Family, ContenderName[]>();
+  const groups = new Map<RecipeFamily, ContenderName[]>();
   const others: string[] = [];
   for (const name of names) {
-    const read = readName(name);
-    if (!read) {
+    const contender = parseContenderName(name);
+    if (!contender) {
       others.push(name);
       continue;
     }
-    const group = groups.get(read.family);
-    if (group) group.push(read);
-    else groups.set(read.family, [read]);
+    const group = groups.get(contender.family);
+    if (group) group.push(contender);
+    else groups.set(contender.family, [contender]);
   }
   for (const group of groups.values()) group.sort(compareContenders);
   return { groups, others };
@@ -131,9 +131,9 @@ export function groupNames(names: readonly string[]): {
 /**
  * Whether the sequence numbers below a path have overflowed. From then on clients no longer sort contenders by arrival.
  */
-export const haveWrapped = (names: readonly ContenderName[]): boolean =>
+export const hasOverflowed = (names: readonly ContenderName[]): boolean =>
   names.some(({ number }) => number?.startsWith('-'));
 
 /** Compares contenders by arrival, regardless of how their clients sort. Those with the same number are equal. */
-export const byArrival = (one: ContenderName, other: ContenderName): number =>
-  compareSequence(one.number ?? '', other.number ?? '');
+export const compareByArrival = (first: ContenderName, second: ContenderName): number =>
+  compareSequence(first.number ?? '', second.number ?? '');

@@ -3,4 +3,4 @@ export { planBreak } from './break-lock.js';
 export { graphOf, toDot } from './graph.js';
 export { declarationOf, inspectElection, withOwner } from './inspect.js';
 export { reportElection, reportElections, reportGraph, reportHolders, reportLock, reportLocks } from './reports.js';
-export { askToResign } from './resign.js';
+export { requestResignation } from './resign.js';

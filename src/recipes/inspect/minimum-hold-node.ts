@@ -12,8 +12,8 @@ export function readMinimumHold(
   node: string,
   { data, stat }: Pick<NodeData, 'data' | 'stat'>,
 ): MinimumHold | undefined {
-  const newer = newerDeclarationError(node, data);
-  if (newer) throw newer;
+  const newerFormat = newerDeclarationError(node, data);
+  if (newerFormat) throw newerFormat;
   const atLeastMs = readMinimumHoldMs(data);
   if (atLeastMs === null) return undefined;
   const until = new Date(Date.parse(stat.mtime) + atLeastMs).toISOString();
@@ -25,9 +25,9 @@ export async function endMinimumHold(session: ZooKeeperSession, path: string): P
   await unlessMissing(session.delete(joinPath(path, MINIMUM_HOLD_NODE)));
 }
 
-export async function unlessMissing<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await request;
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     throw error;

@@ -3,15 +3,15 @@ import { hasExhaustedCounter, isExhaustedSequence } from '../../zookeeper/index.
 import type { ContenderName } from './layouts.js';
 import type { Snapshot } from './snapshot.js';
 
-const EXHAUSTED =
+const EXHAUSTED_WARNING =
   'No sequence numbers are left, so several clients may hold the lock at once: stop them, and remove the znode to start again at 0';
 
 /** Returns the warnings about the numbers of these contenders. */
 export function numberWarnings(contenders: readonly ContenderName[]): string[] {
-  if (contenders.some(({ number }) => number !== null && isExhaustedSequence(number))) return [EXHAUSTED];
-  const tied = findTiedNumber(contenders);
-  if (tied === undefined) return [];
-  return [`Several contenders have the sequence number ${Number(tied)}, so they may hold the lock at once`];
+  if (contenders.some(({ number }) => number !== null && isExhaustedSequence(number))) return [EXHAUSTED_WARNING];
+  const tiedNumber = findTiedNumber(contenders);
+  if (tiedNumber === undefined) return [];
+  return [`Several contenders have the sequence number ${Number(tiedNumber)}, so they may hold the lock at once`];
 }
 
 /**
@@ -35,5 +35,5 @@ export function withCounterWarning(warnings: readonly string[], snapshot: Snapsh
   const { node, children, semaphore } = snapshot;
   const parents = semaphore ? children.filter(({ name }) => name === 'locks' || name === 'leases') : [node];
   if (!parents.some(({ stat }) => hasExhaustedCounter(stat))) return warnings;
-  return [EXHAUSTED, ...warnings.filter((warning) => warning !== EXHAUSTED)];
+  return [EXHAUSTED_WARNING, ...warnings.filter((warning) => warning !== EXHAUSTED_WARNING)];
 }

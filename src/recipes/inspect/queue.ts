@@ -1,5 +1,5 @@
 /** Determines from sorted contenders which of them hold the lock, and for whom each of the others waits. Pure. */
-import { byArrival, haveWrapped, type ContenderName } from './layouts.js';
+import { compareByArrival, hasOverflowed, type ContenderName } from './layouts.js';
 
 export interface QueueEntry {
   readonly contender: ContenderName;
@@ -15,7 +15,7 @@ export interface QueueEntry {
  * A reader with the same number as the writer before it belongs to that writer, which may also read (CURATOR-621), so
  * it holds the lock, too.
  */
-export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
+export function buildQueue(contenders: readonly ContenderName[]): QueueEntry[] {
   let position = 0;
   /** The readers since the last contender that is not a reader. */
   let readers: string[] = [];
@@ -40,27 +40,27 @@ export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
 }
 
 /**
- * Builds the queue like {@link lineUp}, but counts every contender that may hold the lock as a holder. After the
+ * Builds the queue like {@link buildQueue}, but counts every contender that may hold the lock as a holder. After the
  * sequence numbers overflow, clients grant the lock to newcomers while earlier holders continue. Contenders with the
  * same number may each consider themselves first. The names do not show whether there are even more holders.
  */
-export function lineUpAll(contenders: readonly ContenderName[]): QueueEntry[] {
-  const line = lineUp(contenders);
-  const arrived = haveWrapped(contenders) ? lineUp(contenders.toSorted(byArrival)) : [];
-  const first = [...line, ...arrived].filter(({ position }) => position === 0);
+export function buildQueueWithPossibleHolders(contenders: readonly ContenderName[]): QueueEntry[] {
+  const waiting = buildQueue(contenders);
+  const byArrival = hasOverflowed(contenders) ? buildQueue(contenders.toSorted(compareByArrival)) : [];
+  const first = [...waiting, ...byArrival].filter(({ position }) => position === 0);
   const heldNumbers = new Set(first.map(({ contender }) => contender.number));
   const mayHold = ({ contender }: QueueEntry): boolean => heldNumbers.has(contender.number);
   return [
-    ...line.filter(mayHold).map((entry) => ({ ...entry, position: 0, waitsFor: [] })),
-    ...line.filter((entry) => !mayHold(entry)).map((entry, index) => ({ ...entry, position: index + 1 })),
+    ...waiting.filter(mayHold).map((entry) => ({ ...entry, position: 0, waitsFor: [] })),
+    ...waiting.filter((entry) => !mayHold(entry)).map((entry, index) => ({ ...entry, position: index + 1 })),
   ];
 }
 
-export interface LeaseLine {
+export interface SemaphoreContenders {
   /** Children of the semaphore's leases. */
   readonly leases: readonly ContenderName[];
   /** Contenders for a lease, in queue order. Only the first one takes a lease at a time. */
-  readonly line: readonly ContenderName[];
+  readonly waiting: readonly ContenderName[];
   /** The number of permits, or null if it is unknown. */
   readonly capacity: number | null;
   readonly sessionOf: (name: string) => string | null;
@@ -70,8 +70,8 @@ export interface LeaseLine {
  * Builds the queue of a semaphore. While the first contender in the queue still exists, its lease, the newest one, is
  * not granted yet: the contender waits for another lease to be released, or is about to leave the queue.
  */
-export function lineUpLeases({ leases, line, capacity, sessionOf }: LeaseLine): QueueEntry[] {
-  const [first] = line;
+export function buildSemaphoreQueue({ leases, waiting, capacity, sessionOf }: SemaphoreContenders): QueueEntry[] {
+  const [first] = waiting;
   const newest = leases.at(-1);
   const isPending =
     first !== undefined &&
@@ -80,7 +80,7 @@ export function lineUpLeases({ leases, line, capacity, sessionOf }: LeaseLine): 
     leases.length > (capacity ?? 1);
   const granted = isPending ? leases.slice(0, -1) : leases;
   const holders = granted.map(({ name }) => name);
-  const waiters = isPending ? [newest, ...line.slice(1)] : line;
+  const waiters = isPending ? [newest, ...waiting.slice(1)] : waiting;
   return [
     ...granted.map((contender) => ({ contender, position: 0, waitsFor: [] })),
     ...waiters.map((contender, index) => ({

@@ -3,11 +3,11 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readName } from './layouts.js';
-import type { ReadNode, Snapshot } from './snapshot.js';
+import { parseContenderName } from './layouts.js';
+import type { SnapshotNode, Snapshot } from './snapshot.js';
 
 /** The maximum number of concurrent reads. A higher number is not faster. */
-const AT_ONCE = 64;
+const READ_CONCURRENCY = 64;
 
 export interface ReadRequest {
   readonly path: string;
@@ -16,21 +16,22 @@ export interface ReadRequest {
 
 /** Reads the node and its contenders, except those deleted meanwhile. Rejects with `not-found` if it is missing. */
 export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
-  const [node, { children: names }] = await Promise.all([readOwn(session, path), session.children(path)]);
-  const mayBeKazooSemaphore = names.some((name) => readName(name)?.family === 'kazoo-lease') || isNumber(node.data);
-  const [children, locks, leases, beside] = await Promise.all([
+  const [node, { children: names }] = await Promise.all([readRoot(session, path), session.children(path)]);
+  const mayBeKazooSemaphore =
+    names.some((name) => parseContenderName(name)?.family === 'kazoo-lease') || isNumber(node.data);
+  const [children, locks, leases, kazooQueue] = await Promise.all([
     readNodes(session, path, names),
     names.includes('locks') ? readChildren(session, joinPath(path, 'locks')) : undefined,
     names.includes('leases') ? readChildren(session, joinPath(path, 'leases')) : undefined,
     mayBeKazooSemaphore ? readChildren(session, `${path}-__lock__`) : [],
   ]);
   const semaphore = leases === undefined ? null : { locks: locks ?? [], leases };
-  return { path, node, children, semaphore, beside, nowMs: now() };
+  return { path, node, children, semaphore, kazooQueue, nowMs: now() };
 }
 
 const isNumber = (data: Buffer | null): boolean => data !== null && /^\d{1,9}$/.test(data.toString());
 
-async function readOwn(session: ZooKeeperSession, path: string): Promise<Snapshot['node']> {
+async function readRoot(session: ZooKeeperSession, path: string): Promise<Snapshot['node']> {
   const node = await readNode(session, path);
   if (node) return { path, ...node };
   throw new ZkdError('not-found', `Znode "${path}" does not exist`, {
@@ -40,7 +41,7 @@ async function readOwn(session: ZooKeeperSession, path: string): Promise<Snapsho
 }
 
 /** Reads all children of the path. Returns an empty list if the path does not exist. */
-export async function readChildren(session: ZooKeeperSession, path: string): Promise<ReadNode[]> {
+export async function readChildren(session: ZooKeeperSession, path: string): Promise<SnapshotNode[]> {
   try {
     return await readNodes(session, path, (await session.children(path)).children);
   } catch (error) {
@@ -54,17 +55,17 @@ export async function readNodes(
   session: ZooKeeperSession,
   path: string,
   names: readonly string[],
-): Promise<ReadNode[]> {
-  const read = new Map<string, ReadNode>();
-  await forEachConcurrently(names, AT_ONCE, async (name) => {
+): Promise<SnapshotNode[]> {
+  const nodesByName = new Map<string, SnapshotNode>();
+  await forEachConcurrently(names, READ_CONCURRENCY, async (name) => {
     const node = await readNode(session, joinPath(path, name));
-    if (node) read.set(name, { path: joinPath(path, name), name, ...node });
+    if (node) nodesByName.set(name, { path: joinPath(path, name), name, ...node });
   });
-  return names.flatMap((name) => read.get(name) ?? []);
+  return names.flatMap((name) => nodesByName.get(name) ?? []);
 }
 
 /** Reads a node. Returns null if it no longer exists, and only its stat if access to the data is denied. */
-async function readNode(session: ZooKeeperSession, path: string): Promise<Pick<ReadNode, 'stat' | 'data'> | null> {
+async function readNode(session: ZooKeeperSession, path: string): Promise<Pick<SnapshotNode, 'stat' | 'data'> | null> {
   try {
     const { data, stat }: NodeData = await session.get(path);
     return { data, stat };

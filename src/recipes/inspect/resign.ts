@@ -11,7 +11,7 @@ import { REVOKE_REQUEST } from './contender.js';
  * Writes a revoke request to the holder's node, and waits until the node is deleted. Rejects with `timeout` after
  * `waitMs`. It is safe to repeat.
  */
-export async function askToResign(
+export async function requestResignation(
   session: ZooKeeperSession,
   { node }: QueuedNode,
   { waitMs, signal }: { readonly waitMs: number; readonly signal: AbortSignal },
@@ -22,7 +22,7 @@ export async function askToResign(
     if (hasReason(error, 'no-node')) return;
     throw error;
   }
-  const isGone = await waitAtMost(waitMs, unlessAborted(goes(session, node), signal));
+  const isGone = await waitAtMost(waitMs, unlessAborted(waitForDeletion(session, node), signal));
   if (isGone) return;
   throw new ZkdError('timeout', 'The leader was asked to resign, but did not resign in time', {
     details: { node },
@@ -30,7 +30,7 @@ export async function askToResign(
   });
 }
 
-async function goes(session: ZooKeeperSession, node: string): Promise<true> {
+async function waitForDeletion(session: ZooKeeperSession, node: string): Promise<true> {
   for (;;) {
     const { node: found, watch } = await session.watchNode(node);
     if (found === null) return true;

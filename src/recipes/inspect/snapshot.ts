@@ -1,7 +1,7 @@
 /** The znodes of a lock or an election at the time they were read. */
 import type { Stat } from '../../zookeeper/index.js';
 
-export interface ReadNode {
+export interface SnapshotNode {
   /** The full path of the znode. */
   readonly path: string;
   readonly name: string;
@@ -12,12 +12,12 @@ export interface ReadNode {
 
 export interface Snapshot {
   readonly path: string;
-  readonly node: Omit<ReadNode, 'name'>;
-  readonly children: readonly ReadNode[];
+  readonly node: Omit<SnapshotNode, 'name'>;
+  readonly children: readonly SnapshotNode[];
   /** The children of `locks` and `leases` of a Curator semaphore; null for other recipes. */
-  readonly semaphore: { readonly locks: readonly ReadNode[]; readonly leases: readonly ReadNode[] } | null;
+  readonly semaphore: { readonly locks: readonly SnapshotNode[]; readonly leases: readonly SnapshotNode[] } | null;
   /** The children of `PATH-__lock__`, the sibling in which the contenders for a kazoo semaphore queue. */
-  readonly beside: readonly ReadNode[];
+  readonly kazooQueue: readonly SnapshotNode[];
   /** When the snapshot was taken. */
   readonly nowMs: number;
 }

@@ -3,17 +3,17 @@ import { readPermits } from '../../sessions/index.js';
 import { nodeName } from '../../zookeeper/index.js';
 import type { ElectionState, LockKind, LockState, QueuedNode, Recipe } from './contender.js';
 import { latchRecipe } from './known-systems.js';
-import { groupNames, solrCandidate, type ContenderName, type Family } from './layouts.js';
+import { groupByFamily, solrCandidateName, type ContenderName, type RecipeFamily } from './layouts.js';
 import { numberWarnings } from './number-warnings.js';
-import { lineUpAll, lineUpLeases, type QueueEntry } from './queue.js';
-import { textOf, type ReadNode, type Snapshot } from './snapshot.js';
+import { buildQueueWithPossibleHolders, buildSemaphoreQueue, type QueueEntry } from './queue.js';
+import { textOf, type SnapshotNode, type Snapshot } from './snapshot.js';
 import { compare } from '../../runtime/compare.js';
 
 export type Topic = 'lock' | 'election';
 
 /** The contenders of one family in a path. */
-export interface Line {
-  readonly family: Family;
+export interface FamilyQueue {
+  readonly family: RecipeFamily;
   readonly recipe: Recipe;
   readonly kind: LockKind;
   readonly topic: Topic | 'both';
@@ -23,7 +23,7 @@ export interface Line {
   readonly warnings: readonly string[];
 }
 
-const TOPICS: Readonly<Record<Family, Line['topic']>> = {
+const TOPIC_BY_FAMILY: Readonly<Record<RecipeFamily, FamilyQueue['topic']>> = {
   'curator-lock': 'both',
   'curator-read-write': 'lock',
   'curator-latch': 'election',
@@ -42,10 +42,10 @@ const TOPICS: Readonly<Record<Family, Line['topic']>> = {
 
 /** Returns the recipe of a family. Where names alone are ambiguous, the topic decides. */
 function recipeOf(
-  family: Family,
+  family: RecipeFamily,
   topic: Topic,
   contenders: readonly ContenderName[],
-  { path, nodes }: { readonly path: string; readonly nodes: Nodes },
+  { path, nodes }: { readonly path: string; readonly nodes: NodesByName },
 ): Recipe {
   const isElection = topic === 'election';
   switch (family) {
@@ -75,58 +75,62 @@ const RECIPES_BY_FAMILY = {
   'bookkeeper-election': 'bookkeeper-auditor',
   'hive-lock': 'hive-lock',
   'ruby-lock': 'ruby-zk-lock',
-} as const satisfies Partial<Record<Family, Recipe>>;
+} as const satisfies Partial<Record<RecipeFamily, Recipe>>;
 
 /** Returns all families in the path, the oldest first, and the names that belong to none. */
-export function linesOf(
+export function readQueues(
   snapshot: Snapshot,
   topic: Topic,
-): { readonly lines: Line[]; readonly others: readonly string[] } {
+): { readonly queues: FamilyQueue[]; readonly others: readonly string[] } {
   const { children, semaphore, path } = snapshot;
-  const { groups, others } = groupNames(children.map(({ name }) => name));
-  const nodes = byName(children);
-  const lines = Array.from(groups, ([family, contenders]) =>
+  const { groups, others } = groupByFamily(children.map(({ name }) => name));
+  const nodes = indexByName(children);
+  const queues = Array.from(groups, ([family, contenders]) =>
     family === 'kazoo-lease'
-      ? kazooSemaphore(snapshot, contenders, nodes)
-      : simpleLine(family, topic, contenders, { nodes, path, nowMs: snapshot.nowMs }),
-  ).filter((line) => line !== undefined);
-  const curator = semaphore && curatorSemaphore(snapshot, semaphore);
-  const all = curator ? [curator, ...lines] : lines;
+      ? buildKazooSemaphore(snapshot, contenders, nodes)
+      : buildLockQueue(family, topic, contenders, { nodes, path, nowMs: snapshot.nowMs }),
+  ).filter((group) => group !== undefined);
+  const curator = semaphore && buildCuratorSemaphore(snapshot, semaphore);
+  const all = curator ? [curator, ...queues] : queues;
   const parts = semaphore ? ['locks', 'leases'] : [];
   // Every ISO 8601 time sorts before "9".
-  const age = ({ queue }: Line): string => queue.reduce((oldest, { since }) => (since < oldest ? since : oldest), '9');
+  const oldestTimeOf = ({ queue }: FamilyQueue): string =>
+    queue.reduce((oldest, { since }) => (since < oldest ? since : oldest), '9');
   return {
-    lines: all.sort((a, b) => compare(age(a), age(b))),
+    queues: all.sort((a, b) => compare(oldestTimeOf(a), oldestTimeOf(b))),
     others: others.filter((name) => !parts.includes(name)),
   };
 }
 
-type Nodes = ReadonlyMap<string, ReadNode>;
+type NodesByName = ReadonlyMap<string, SnapshotNode>;
 
-const byName = (nodes: readonly ReadNode[]): Nodes => new Map(nodes.map((node) => [node.name, node]));
+const indexByName = (nodes: readonly SnapshotNode[]): NodesByName => new Map(nodes.map((node) => [node.name, node]));
 
-function simpleLine(
-  family: Family,
+function buildLockQueue(
+  family: RecipeFamily,
   topic: Topic,
   contenders: readonly ContenderName[],
-  { nodes, path, nowMs }: { readonly nodes: Nodes; readonly path: string; readonly nowMs: number },
-): Line {
+  { nodes, path, nowMs }: { readonly nodes: NodesByName; readonly path: string; readonly nowMs: number },
+): FamilyQueue {
   const recipe = recipeOf(family, topic, contenders, { path, nodes });
   const isReadWrite = contenders.some(({ mode }) => mode === 'read' || mode === 'write');
-  const isLeader = TOPICS[family] === 'election' || (topic === 'election' && TOPICS[family] === 'both');
+  const isLeader =
+    TOPIC_BY_FAMILY[family] === 'election' || (topic === 'election' && TOPIC_BY_FAMILY[family] === 'both');
   const modeOf = ({ mode }: ContenderName): QueuedNode['mode'] => {
     if (isLeader) return 'leader';
     return isReadWrite && mode === 'exclusive' ? 'write' : mode;
   };
-  const queue = lineUpAll(contenders).map((entry) => toQueued(entry, nodes, { nowMs, mode: modeOf(entry.contender) }));
+  const queue = buildQueueWithPossibleHolders(contenders).map((entry) =>
+    toQueuedNode(entry, nodes, { nowMs, mode: modeOf(entry.contender) }),
+  );
   return {
     family,
     recipe,
     kind: isReadWrite ? 'read-write' : 'mutex',
-    topic: TOPICS[family],
+    topic: TOPIC_BY_FAMILY[family],
     capacity: isReadWrite ? null : 1,
     queue,
-    warnings: [...warningsOf(contenders, queue), ...ownReaders(queue)],
+    warnings: [...warningsOf(contenders, queue), ...writerSessionWarnings(queue)],
   };
 }
 
@@ -134,7 +138,7 @@ function simpleLine(
  * Returns a warning for each reader in the writer's session. A thread that has Curator's write lock may also take the
  * read lock, but the znodes do not distinguish threads.
  */
-function ownReaders(queue: readonly QueuedNode[]): string[] {
+function writerSessionWarnings(queue: readonly QueuedNode[]): string[] {
   const [writer] = queue;
   if (writer?.mode !== 'write' || writer.session === null) return [];
   return queue
@@ -147,21 +151,21 @@ function ownReaders(queue: readonly QueuedNode[]): string[] {
     );
 }
 
-function curatorSemaphore(
+function buildCuratorSemaphore(
   { nowMs }: Snapshot,
   { locks, leases }: NonNullable<Snapshot['semaphore']>,
-): Line | undefined {
-  const nodes = byName([...locks, ...leases]);
-  const granted = groupNames(leases.map(({ name }) => name)).groups.get('curator-lease') ?? [];
-  const line = groupNames(locks.map(({ name }) => name)).groups.get('curator-lock') ?? [];
-  if (granted.length + line.length === 0) return undefined;
+): FamilyQueue | undefined {
+  const nodes = indexByName([...locks, ...leases]);
+  const granted = groupByFamily(leases.map(({ name }) => name)).groups.get('curator-lease') ?? [];
+  const waiting = groupByFamily(locks.map(({ name }) => name)).groups.get('curator-lock') ?? [];
+  if (granted.length + waiting.length === 0) return undefined;
   const sessionOf = (name: string): string | null => nodes.get(name)?.stat.ephemeralOwner ?? null;
   // Curator does not store the capacity; zkd writes it to its leases.
   const permits = leases.flatMap(({ data }) => (data && readPermits(data)) ?? []);
   const capacity = permits.length === 0 ? null : Math.max(...permits);
-  const entries = lineUpLeases({ leases: granted, line, capacity, sessionOf });
-  const queue = entries.map((entry) => toQueued(entry, nodes, { nowMs, mode: 'lease' }));
-  const warnings = warningsOf([...granted, ...line], queue);
+  const entries = buildSemaphoreQueue({ leases: granted, waiting, capacity, sessionOf });
+  const queue = entries.map((entry) => toQueuedNode(entry, nodes, { nowMs, mode: 'lease' }));
+  const warnings = warningsOf([...granted, ...waiting], queue);
   return {
     family: 'curator-lease',
     recipe: 'curator-semaphore',
@@ -177,21 +181,21 @@ function curatorSemaphore(
  * Returns the queue of a kazoo semaphore, which stores the number of leases in its node. Returns undefined without
  * that number, because names of 32 hex digits could belong to anything.
  */
-function kazooSemaphore(
-  { node, beside, nowMs }: Snapshot,
+function buildKazooSemaphore(
+  { node, kazooQueue, nowMs }: Snapshot,
   leases: readonly ContenderName[],
-  nodes: Nodes,
-): Line | undefined {
+  nodes: NodesByName,
+): FamilyQueue | undefined {
   const text = textOf(node.data) ?? '';
   if (!/^\d{1,9}$/.test(text)) return undefined;
   const capacity = Number(text);
-  const line = groupNames(beside.map(({ name }) => name)).groups.get('kazoo-lock') ?? [];
-  const all = new Map([...nodes, ...byName(beside)]);
+  const waiting = groupByFamily(kazooQueue.map(({ name }) => name)).groups.get('kazoo-lock') ?? [];
+  const all = new Map([...nodes, ...indexByName(kazooQueue)]);
   const sessionOf = (name: string): string | null => all.get(name)?.stat.ephemeralOwner ?? null;
   const createdAt = ({ name }: ContenderName): bigint => BigInt(nodes.get(name)?.stat.czxid ?? 0);
   const byAge = [...leases].sort((a, b) => compare(createdAt(a), createdAt(b)));
-  const queue = lineUpLeases({ leases: byAge, line, capacity, sessionOf }).map((entry) =>
-    toQueued(entry, all, { nowMs, mode: 'lease' }),
+  const queue = buildSemaphoreQueue({ leases: byAge, waiting, capacity, sessionOf }).map((entry) =>
+    toQueuedNode(entry, all, { nowMs, mode: 'lease' }),
   );
   return {
     family: 'kazoo-lease',
@@ -200,13 +204,13 @@ function kazooSemaphore(
     topic: 'lock',
     capacity,
     queue,
-    warnings: warningsOf([...leases, ...line], queue),
+    warnings: warningsOf([...leases, ...waiting], queue),
   };
 }
 
-function toQueued(
+function toQueuedNode(
   { contender, position, waitsFor }: QueueEntry,
-  nodes: Nodes,
+  nodes: NodesByName,
   { nowMs, mode }: { readonly nowMs: number; readonly mode: QueuedNode['mode'] },
 ): QueuedNode {
   const node = nodes.get(contender.name);
@@ -216,7 +220,7 @@ function toQueued(
     sequence: contender.number === null ? null : Number(contender.number),
     mode,
     session: node?.stat.ephemeralOwner ?? null,
-    data: contender.family === 'solr-election' ? solrCandidate(contender.name) : textOf(node?.data ?? null),
+    data: contender.family === 'solr-election' ? solrCandidateName(contender.name) : textOf(node?.data ?? null),
     since,
     ageMs: Math.max(0, nowMs - Date.parse(since)),
     position,
@@ -225,26 +229,26 @@ function toQueued(
 }
 
 function warningsOf(names: readonly ContenderName[], queue: readonly QueuedNode[]): string[] {
-  const stuck = queue
+  const orphanWarnings = queue
     .filter(({ session }) => session === null)
     .map(({ node }) => `"${nodeName(node)}" belongs to no session: it remains until it is removed manually`);
-  return [...numberWarnings(names), ...stuck];
+  return [...numberWarnings(names), ...orphanWarnings];
 }
 
 /** Chooses the family that matches the topic, or else the oldest one; undefined if there is none. */
-export function chooseLine(lines: readonly Line[], topic: Topic): Line | undefined {
-  return lines.find((line) => line.topic === topic) ?? lines.find((line) => line.topic === 'both') ?? lines[0];
+export function chooseQueue(queues: readonly FamilyQueue[], topic: Topic): FamilyQueue | undefined {
+  return queues.find((group) => group.topic === topic) ?? queues.find((group) => group.topic === 'both') ?? queues[0];
 }
 
 /** Returns the warnings of the chosen family, and warnings about all other znodes in the path. */
-export function pathWarnings(chosen: Line, lines: readonly Line[], others: readonly string[]): string[] {
-  const blind = lines
-    .filter((line) => line !== chosen)
+export function pathWarnings(chosen: FamilyQueue, queues: readonly FamilyQueue[], others: readonly string[]): string[] {
+  const otherRecipeWarnings = queues
+    .filter((group) => group !== chosen)
     .map(
       ({ recipe, queue }) =>
         `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
     );
-  const warnings = [...chosen.warnings, ...blind];
+  const warnings = [...chosen.warnings, ...otherRecipeWarnings];
   if (others.length > 0) {
     const names = others.slice(0, 3).map((name) => `"${name}"`);
     if (others.length > 3) names.push('...');
@@ -253,20 +257,20 @@ export function pathWarnings(chosen: Line, lines: readonly Line[], others: reado
   return warnings;
 }
 
-export interface Found<State> {
+export interface PathState<State> {
   readonly state: State;
   /** Other recipes in the same path. */
   readonly others: readonly State[];
 }
 
 /** Returns the state of the lock in a snapshot, or undefined if the path has no contenders. */
-export function lockStateOf(snapshot: Snapshot): Found<LockState<QueuedNode>> | undefined {
-  const { lines, others } = linesOf(snapshot, 'lock');
-  const chosen = chooseLine(lines, 'lock');
+export function lockStateOf(snapshot: Snapshot): PathState<LockState<QueuedNode>> | undefined {
+  const { queues, others } = readQueues(snapshot, 'lock');
+  const chosen = chooseQueue(queues, 'lock');
   if (!chosen) return undefined;
-  const toState = (line: Line, warnings: readonly string[]): LockState<QueuedNode> => {
-    const holders = line.queue.filter(({ position }) => position === 0);
-    const { recipe, kind, capacity, queue } = line;
+  const toState = (group: FamilyQueue, warnings: readonly string[]): LockState<QueuedNode> => {
+    const holders = group.queue.filter(({ position }) => position === 0);
+    const { recipe, kind, capacity, queue } = group;
     return {
       path: snapshot.path,
       recipe,
@@ -279,22 +283,28 @@ export function lockStateOf(snapshot: Snapshot): Found<LockState<QueuedNode>> | 
     };
   };
   return {
-    state: toState(chosen, pathWarnings(chosen, lines, others)),
-    others: lines.filter((line) => line !== chosen).map((line) => toState(line, line.warnings)),
+    state: toState(chosen, pathWarnings(chosen, queues, others)),
+    others: queues.filter((group) => group !== chosen).map((group) => toState(group, group.warnings)),
   };
 }
 
 /** Returns the state of the election in a snapshot, or undefined if the path has no candidates. */
-export function electionStateOf(snapshot: Snapshot): Found<ElectionState<QueuedNode>> | undefined {
-  const { lines, others } = linesOf(snapshot, 'election');
-  const chosen = chooseLine(lines, 'election');
+export function electionStateOf(snapshot: Snapshot): PathState<ElectionState<QueuedNode>> | undefined {
+  const { queues, others } = readQueues(snapshot, 'election');
+  const chosen = chooseQueue(queues, 'election');
   if (!chosen) return undefined;
-  const toState = ({ recipe, queue }: Line, warnings: readonly string[]): ElectionState<QueuedNode> => {
+  const toState = ({ recipe, queue }: FamilyQueue, warnings: readonly string[]): ElectionState<QueuedNode> => {
     const leader = queue.find(({ position }) => position === 0) ?? null;
-    return { path: snapshot.path, recipe, leader, candidates: queue.filter((one) => one !== leader), warnings };
+    return {
+      path: snapshot.path,
+      recipe,
+      leader,
+      candidates: queue.filter((candidate) => candidate !== leader),
+      warnings,
+    };
   };
   return {
-    state: toState(chosen, pathWarnings(chosen, lines, others)),
-    others: lines.filter((line) => line !== chosen).map((line) => toState(line, line.warnings)),
+    state: toState(chosen, pathWarnings(chosen, queues, others)),
+    others: queues.filter((group) => group !== chosen).map((group) => toState(group, group.warnings)),
   };
 }

@@ -7,7 +7,7 @@ import { Notifier } from '../../runtime/async/notifier.js';
 export interface HolderWatch<Held> extends SessionSource {
   readonly path: string;
   /** Reads the current holders. Returns none if the path does not exist. */
-  readonly look: (session: ZooKeeperSession) => Promise<readonly Held[]>;
+  readonly readHolders: (session: ZooKeeperSession) => Promise<readonly Held[]>;
   readonly keyOf: (held: Held) => string;
 }
 
@@ -25,31 +25,31 @@ export interface HolderEvent<Held> {
  */
 export async function* watchHolder<Held>(watch: HolderWatch<Held>): AsyncGenerator<HolderEvent<Held>, void, undefined> {
   const { path, keyOf } = watch;
-  let before = new Map<string, Held>();
-  for await (const held of keepSession(watch, (session) => holders(session, watch))) {
-    const now = new Map(held.map((one) => [keyOf(one), one]));
+  let previous = new Map<string, Held>();
+  for await (const held of keepSession(watch, (session) => followHolders(session, watch))) {
+    const current = new Map(held.map((holder) => [keyOf(holder), holder]));
     const time = new Date().toISOString();
-    for (const [key, one] of before) if (!now.has(key)) yield { type: 'released', time, path, held: one };
-    for (const [key, one] of now) if (!before.has(key)) yield { type: 'acquired', time, path, held: one };
-    before = now;
+    for (const [key, holder] of previous) if (!current.has(key)) yield { type: 'released', time, path, held: holder };
+    for (const [key, holder] of current) if (!previous.has(key)) yield { type: 'acquired', time, path, held: holder };
+    previous = current;
   }
 }
 
 /** Yields the holders now and after each change, as long as the session lasts. */
-async function* holders<Held>(
+async function* followHolders<Held>(
   session: ZooKeeperSession,
-  { path, signal, look }: HolderWatch<Held>,
+  { path, signal, readHolders }: HolderWatch<Held>,
 ): AsyncGenerator<readonly Held[], never, undefined> {
   const watches = new ContenderWatches(session);
   try {
     for (;;) {
       signal.throwIfAborted();
       await watches.arm(path);
-      yield await look(session).catch((error: unknown) => {
+      yield await readHolders(session).catch((error: unknown) => {
         if (hasReason(error, 'no-node', 'no-contenders')) return [];
         throw error;
       });
-      await unlessAborted(watches.fires(), signal);
+      await unlessAborted(watches.waitForChange(), signal);
     }
   } finally {
     watches.stop();
@@ -80,7 +80,7 @@ class ContenderWatches {
   }
 
   /** Resolves when a watch has fired since the watches were armed. */
-  async fires(): Promise<void> {
+  async waitForChange(): Promise<void> {
     if (!this.#hasFired) await this.#notifier.next();
     if (this.#failure) throw this.#failure.error;
   }
@@ -106,13 +106,13 @@ class ContenderWatches {
 
   #follow(name: string, watch: Watch): void {
     this.#active.add(name);
-    const fired = async (): Promise<void> => {
+    const waitUntilFired = async (): Promise<void> => {
       for (let signal = await watch.next(); signal !== 'fired'; signal = await watch.next())
-        this.#noteConnection(signal);
-      this.#noteConnection('connected');
+        this.#trackConnection(signal);
+      this.#trackConnection('connected');
       this.#active.delete(name);
     };
-    void fired()
+    void waitUntilFired()
       .catch((error: unknown) => {
         this.#failure = { error };
       })
@@ -128,7 +128,7 @@ class ContenderWatches {
    * If the connection is lost for longer than the session timeout, the session has expired. The servers report that
    * only after a reconnect, so a timer decides.
    */
-  #noteConnection(signal: 'connected' | 'disconnected'): void {
+  #trackConnection(signal: 'connected' | 'disconnected'): void {
     clearTimeout(this.#expiry);
     if (signal === 'connected') return;
     this.#expiry = setTimeout(() => {

@@ -8,9 +8,9 @@ interface Page<Item> {
   readonly items: Spool<Item>;
 }
 
-const PAGE_ITEMS = 256;
+const ITEMS_PER_PAGE = 256;
 /** The number of pages to cache. It allows each concurrent request of a removal to use a different page. */
-const CACHED_PAGES = 128;
+const MAX_CACHED_PAGES = 128;
 
 export class IndexedSpool<Item extends { readonly path: string }> implements AsyncIterable<Item> {
   readonly #pages: Page<Item>[] = [];
@@ -24,7 +24,7 @@ export class IndexedSpool<Item extends { readonly path: string }> implements Asy
 
   add(item: Item): void {
     let page = this.#pages.at(-1);
-    if (!page || page.items.length === PAGE_ITEMS) {
+    if (!page || page.items.length === ITEMS_PER_PAGE) {
       page?.items.flush();
       page = { firstPath: item.path, items: new Spool(this.scratch, this.codec) };
       this.#pages.push(page);
@@ -38,7 +38,7 @@ export class IndexedSpool<Item extends { readonly path: string }> implements Asy
     if (!page) return undefined;
     const items = this.#cache.get(page) ?? indexByPath(page.items);
     this.#cache.set(page, items);
-    if (this.#cache.size > CACHED_PAGES) {
+    if (this.#cache.size > MAX_CACHED_PAGES) {
       const [oldest = page] = this.#cache.keys();
       this.#cache.delete(oldest);
     }

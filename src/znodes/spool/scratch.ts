@@ -13,20 +13,20 @@ import { MIB } from '../../runtime/bytes.js';
 /** A stored block: either the bytes themselves, or their location in the file. */
 export type Block = Buffer | { readonly position: number; readonly length: number };
 
-const MEMORY_BYTES = 16 * MIB;
+const DEFAULT_MEMORY_BYTES = 16 * MIB;
 
 export class Scratch {
-  #heldBytes = 0;
+  #bytesInMemory = 0;
   #descriptor: number | undefined;
   #fileBytes = 0;
 
   /** If `memoryBytes` is `Infinity`, the store never opens a file, and need not be closed. */
-  constructor(readonly memoryBytes: number = MEMORY_BYTES) {}
+  constructor(readonly memoryBytes: number = DEFAULT_MEMORY_BYTES) {}
 
   /** Stores the bytes. It is synchronous, so that a producer cannot run ahead of the disk. */
   store(bytes: Buffer): Block {
-    if (this.#heldBytes + bytes.length <= this.memoryBytes) {
-      this.#heldBytes += bytes.length;
+    if (this.#bytesInMemory + bytes.length <= this.memoryBytes) {
+      this.#bytesInMemory += bytes.length;
       // Copy the bytes, because they may be a small part of a larger buffer.
       return Buffer.from(bytes);
     }
@@ -34,7 +34,7 @@ export class Scratch {
       this.#descriptor ??= openUnnamedFile();
       appendFileSync(this.#descriptor, bytes);
     } catch (error) {
-      throw fileFailure(error);
+      throw temporaryFileError(error);
     }
     const position = this.#fileBytes;
     this.#fileBytes += bytes.length;
@@ -51,7 +51,7 @@ export class Scratch {
       const bytesRead = readSync(this.#descriptor, bytes, 0, block.length, block.position);
       if (bytesRead < block.length) throw new Error('the file is shorter than expected');
     } catch (error) {
-      throw fileFailure(error);
+      throw temporaryFileError(error);
     }
     return bytes;
   }
@@ -69,7 +69,7 @@ function openUnnamedFile(): number {
   return descriptor;
 }
 
-function fileFailure(cause: unknown): ZkdError {
+function temporaryFileError(cause: unknown): ZkdError {
   return new ZkdError('failure', `Cannot use a temporary file in ${tmpdir()}: ${messageOf(cause)}`, {
     cause,
     suggestions: ['Set TMPDIR to a writable folder that has more space'],

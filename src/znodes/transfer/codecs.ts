@@ -60,7 +60,7 @@ export const DIFFERENCE_CODEC: Codec<Difference> = {
     const path = reader.string();
     const kind = reader.string() as Difference['kind'];
     const fields: Field[] = [];
-    for (let left = reader.int(); left > 0; left -= 1) fields.push(reader.string() as Field);
+    for (let remaining = reader.int(); remaining > 0; remaining -= 1) fields.push(reader.string() as Field);
     return { path, kind, fields };
   },
 };

@@ -2,7 +2,7 @@
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { TreeComparison, type Difference } from './diff.js';
-import { pair } from './pair.js';
+import { pairByPath } from './pair.js';
 import { readTree } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 
@@ -32,10 +32,10 @@ export async function* compareWithPast(
   await session.sync(root);
   const comparison = new TreeComparison();
   const currentRecords = readCurrentTree(session, root, signal);
-  for await (const { path: relative, left: past, right: current } of pair(tree.readRecords(), currentRecords)) {
+  for await (const { path: relative, left: past, right: current } of pairByPath(tree.readRecords(), currentRecords)) {
     signal.throwIfAborted();
     const path = absolutePath(root, relative);
-    const difference = comparison.compare(path, unlessEphemeral(past && plain(past)), unlessEphemeral(current));
+    const difference = comparison.compare(path, unlessEphemeral(past && asPersistent(past)), unlessEphemeral(current));
     yield { path, past, current, difference };
   }
   comparison.finish();
@@ -54,7 +54,7 @@ function unlessEphemeral(record: TreeRecord | undefined): TreeRecord | undefined
 }
 
 /** Returns a container or TTL record as a persistent one, because servers report existing znodes that way. */
-export function plain(record: TreeRecord): TreeRecord {
-  const isPlain = record.kind === 'ephemeral' || record.kind === 'persistent';
-  return isPlain ? record : { ...record, kind: 'persistent', ttlMs: null };
+export function asPersistent(record: TreeRecord): TreeRecord {
+  const isReportedKind = record.kind === 'ephemeral' || record.kind === 'persistent';
+  return isReportedKind ? record : { ...record, kind: 'persistent', ttlMs: null };
 }

@@ -12,7 +12,7 @@ export interface TreeLocation {
   readonly path: string;
 }
 
-interface ParentRules {
+interface ParentCallbacks {
   /** Called for a parent that is protected in the source, and open in the copy. */
   readonly onOpenParent: (path: string) => void;
 }
@@ -24,11 +24,11 @@ interface ParentRules {
 export async function copyTree(
   from: TreeLocation,
   to: TreeLocation,
-  options: WriteTreeOptions & Partial<ParentRules>,
+  options: WriteTreeOptions & Partial<ParentCallbacks>,
 ): Promise<WriteTreeResult> {
-  await refuseOverlap(from, to, options.mode === 'mirror');
+  await rejectOverlap(from, to, options.mode === 'mirror');
   if (isReserved(from.path, from.session.chroot))
-    throw refusal(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
+    throw copyRefusedError(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] => {
@@ -45,7 +45,7 @@ export async function copyTree(
 async function readParentAcl(
   { session }: TreeLocation,
   path: string,
-  { onOpenParent }: Partial<ParentRules>,
+  { onOpenParent }: Partial<ParentCallbacks>,
 ): Promise<readonly AclEntry[]> {
   const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
   const found = await session.getAcl(path).catch(ignoreError('The parent gets an open ACL', { only: isDenied }));
@@ -58,66 +58,67 @@ async function readParentAcl(
  * Rejects a copy into the source itself, which would never end, and a mirror of a subtree onto a node above it, which
  * would remove the source.
  */
-async function refuseOverlap(from: TreeLocation, to: TreeLocation, isMirror: boolean): Promise<void> {
-  const source = wholePath(from);
-  const target = wholePath(to);
-  const isInto = isWithin(source, target);
-  if (!isInto && !(isMirror && isWithin(target, source))) return;
-  if (!(await isOneEnsemble(from, to))) return;
-  if (isInto) throw refusal(`Znode "${source}" cannot be copied into itself ("${target}")`, from, to);
-  throw refusal(`A mirror of "${source}" in "${target}" would remove the original`, from, to);
+async function rejectOverlap(from: TreeLocation, to: TreeLocation, isMirror: boolean): Promise<void> {
+  const source = pathWithChroot(from);
+  const target = pathWithChroot(to);
+  const isIntoSource = isWithin(source, target);
+  if (!isIntoSource && !(isMirror && isWithin(target, source))) return;
+  if (!(await isSameEnsemble(from, to))) return;
+  if (isIntoSource) throw copyRefusedError(`Znode "${source}" cannot be copied into itself ("${target}")`, from, to);
+  throw copyRefusedError(`A mirror of "${source}" in "${target}" would remove the original`, from, to);
 }
 
 /** Returns the path including the session's chroot. */
-const wholePath = ({ session, path }: TreeLocation): string => absolutePath(session.chroot ?? '/', path);
+const pathWithChroot = ({ session, path }: TreeLocation): string => absolutePath(session.chroot ?? '/', path);
 
 /**
  * Whether two locations, one of which is within the other, are in the same ensemble. Compares a node that both sessions
  * can see: in the same ensemble it has the same creation zxid and time, whatever the connection strings are. Rejects
  * with `denied` if that node may not be read, and with `refused` if it does not exist.
  */
-async function isOneEnsemble(from: TreeLocation, to: TreeLocation): Promise<boolean> {
+async function isSameEnsemble(from: TreeLocation, to: TreeLocation): Promise<boolean> {
   if (from.session === to.session) return true;
   // Copying a tree onto itself is harmless: it changes nothing.
-  if (wholePath(from) === wholePath(to)) return false;
-  const landmark = await findLandmark(from, to);
+  if (pathWithChroot(from) === pathWithChroot(to)) return false;
+  const commonNode = await findCommonNode(from, to);
   // There is nothing to copy, and no node to compare.
-  if (landmark === undefined) return true;
-  const look = async ({ session }: TreeLocation): Promise<Stat | null> => {
-    const path = relativePath(session.chroot ?? '/', landmark);
+  if (commonNode === undefined) return true;
+  const statCommonNode = async ({ session }: TreeLocation): Promise<Stat | null> => {
+    const path = relativePath(session.chroot ?? '/', commonNode);
     await session.sync(path);
     return session.exists(path);
   };
-  const [here, there] = await Promise.all([look(from), look(to)]);
-  if (!here && !there && (await from.session.exists(from.path))) throw notComparable(landmark, from, to);
-  return here !== null && here.czxid === there?.czxid && here.ctime === there.ctime;
+  const [sourceStat, targetStat] = await Promise.all([statCommonNode(from), statCommonNode(to)]);
+  if (!sourceStat && !targetStat && (await from.session.exists(from.path)))
+    throw notComparableError(commonNode, from, to);
+  return sourceStat !== null && sourceStat.czxid === targetStat?.czxid && sourceStat.ctime === targetStat.ctime;
 }
 
 /**
  * Returns the deepest node on the path to both locations that both sessions can see. If that is "/", whose creation
  * data is the same in every ensemble, returns any node below it.
  */
-async function findLandmark(from: TreeLocation, to: TreeLocation): Promise<string | undefined> {
-  const source = wholePath(from);
-  const target = wholePath(to);
+async function findCommonNode(from: TreeLocation, to: TreeLocation): Promise<string | undefined> {
+  const source = pathWithChroot(from);
+  const target = pathWithChroot(to);
   const outer = isWithin(source, target) ? source : target;
   // All three are on one path from the root, so the longest is the deepest.
-  const ways = [outer, from.session.chroot ?? '/', to.session.chroot ?? '/'];
-  const deepest = ways.reduce((longest, path) => (path.length > longest.length ? path : longest));
+  const paths = [outer, from.session.chroot ?? '/', to.session.chroot ?? '/'];
+  const deepest = paths.reduce((longest, path) => (path.length > longest.length ? path : longest));
   if (deepest !== '/') return deepest;
   const { children } = await from.session.children('/');
   return children.map((name) => `/${name}`).find((path) => !isReserved(path, null));
 }
 
 /** Returns the error for a chroot that does not exist yet, so that the ensembles cannot be compared. */
-function notComparable(chroot: string, from: TreeLocation, to: TreeLocation): ZkdError {
-  const why = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside it`;
-  return new ZkdError('refused', `Znode "${wholePath(from)}" cannot be copied: ${why}`, {
+function notComparableError(chroot: string, from: TreeLocation, to: TreeLocation): ZkdError {
+  const reason = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside it`;
+  return new ZkdError('refused', `Znode "${pathWithChroot(from)}" cannot be copied: ${reason}`, {
     details: { from: from.path, to: to.path, override: null },
     suggestions: [`Create "${chroot}" first, in the target ensemble`],
   });
 }
 
-function refusal(message: string, from: TreeLocation, to: TreeLocation): ZkdError {
+function copyRefusedError(message: string, from: TreeLocation, to: TreeLocation): ZkdError {
   return new ZkdError('refused', message, { details: { from: from.path, to: to.path, override: null } });
 }

@@ -12,7 +12,7 @@ import {
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { AT_ONCE, BYTES_AT_ONCE } from '../tree/batch-limits.js';
+import { MAX_BATCH_NODES, MAX_BATCH_BYTES } from '../tree/batch-limits.js';
 import { concernsNodeOnly } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { compare } from '../../runtime/compare.js';
@@ -64,21 +64,21 @@ interface CounterOptions {
 }
 
 /** Maximum number of listed parents for each outcome. */
-const LISTED = 1000;
+const MAX_LISTED_PARENTS = 1000;
 /** Maximum number of children that one transaction creates and deletes. */
-const MAX_PAIRS = 1000;
+const MAX_PAIRS_PER_TRANSACTION = 1000;
 /** A request size that every server accepts. */
-const SMALL_REQUEST = 1024;
+const SMALL_REQUEST_BYTES = 1024;
 /** The ACL of the temporary child. Servers from 3.9.2 on do not notify recursive watchers of unreadable znodes. */
-const UNREADABLE: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
+const UNREADABLE_ACL: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
 /** Matches a sequence number with a leading zero. Higher numbers are more likely to be Unix times. */
-const NUMBERED = /(?<!\d)0\d{9}$/;
-const LOST_REPLIES = 5;
-const RESTRICTED_PARENT = 'Its ACL does not let you create children';
+const SEQUENCE_SUFFIX = /(?<!\d)0\d{9}$/;
+const MAX_LOST_REPLIES = 5;
+const RESTRICTED_PARENT_MESSAGE = 'Its ACL does not let you create children';
 
 /** Returns the lowest counter that the parent of a znode with this name can have had; 0 if the name has no number. */
-export function numberAfter(path: string): number {
-  const number = NUMBERED.exec(path.slice(-11))?.[0];
+export function impliedCounterOf(path: string): number {
+  const number = SEQUENCE_SUFFIX.exec(path.slice(-11))?.[0];
   return number === undefined ? 0 : Number(number) + 1;
 }
 
@@ -96,14 +96,14 @@ export class Counters {
   }
 
   get report(): CounterReport {
-    return { ...this.#counts, parents: this.#listed.toSorted((one, other) => compare(one.path, other.path)) };
+    return { ...this.#counts, parents: this.#listed.toSorted((a, b) => compare(a.path, b.path)) };
   }
 
   /** Raises the parent's counter if it is too low and the options allow that, and adds the outcome to the report. */
   async finish(parent: WrittenParent): Promise<void> {
     const { path, expected, origin, createdChildren } = parent;
     const { scope, limit, dryRun } = this.#options;
-    const found = await this.#find(parent);
+    const found = await this.#readCounter(parent);
     if (found === undefined) return;
     const isInScope = scope === 'all' || (scope === 'created' && origin !== 'existing');
     const wasUsed = origin === 'created' && found > createdChildren;
@@ -112,7 +112,7 @@ export class Counters {
     const isOverLimit = expected - found > limit;
     if (isOverLimit || (!isInScope && found < expected)) {
       if (isOverLimit) this.#add({ ...counter, outcome: 'overLimit' });
-      else if (parent.isRestricted) this.#add({ ...counter, outcome: 'skipped', error: RESTRICTED_PARENT });
+      else if (parent.isRestricted) this.#add({ ...counter, outcome: 'skipped', error: RESTRICTED_PARENT_MESSAGE });
       else this.#add({ ...counter, outcome: 'skipped' });
       return;
     }
@@ -127,11 +127,11 @@ export class Counters {
 
   #add(counter: LowCounter): void {
     this.#counts[counter.outcome] += 1;
-    if (this.#counts[counter.outcome] <= LISTED) this.#listed.push(counter);
+    if (this.#counts[counter.outcome] <= MAX_LISTED_PARENTS) this.#listed.push(counter);
   }
 
   /** Returns the parent's counter, or its predicted value in a dry run. Returns undefined if it cannot be known. */
-  async #find({ path, origin, createdChildren }: WrittenParent): Promise<number | undefined> {
+  async #readCounter({ path, origin, createdChildren }: WrittenParent): Promise<number | undefined> {
     const { dryRun } = this.#options;
     if (dryRun && origin === 'created') return createdChildren;
     const stat = await readStat(this.#session, path);
@@ -143,9 +143,9 @@ export class Counters {
   /** Raises the counter to `expected`. Returns false if another client may have created children meanwhile. */
   async #raise(path: string, found: number, expected: number): Promise<boolean> {
     const child = joinPath(path, COUNTER_CHILD_NAME);
-    const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE };
+    const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE_ACL };
     const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
-    const maxPairs = await this.#pairsAtOnce(pair, expected - found);
+    const maxPairs = await this.#pairsPerTransaction(pair, expected - found);
     let isUndisturbed = true;
     let lostReplies = 0;
     for (let current = found; current < expected;) {
@@ -154,7 +154,7 @@ export class Counters {
         await this.#transact(Array.from({ length: count }, () => pair).flat());
       } catch (error) {
         lostReplies += 1;
-        if (!mayBeDone(error) || !hasReason(error, 'connection-lost') || lostReplies > LOST_REPLIES) throw error;
+        if (!mayBeDone(error) || !hasReason(error, 'connection-lost') || lostReplies > MAX_LOST_REPLIES) throw error;
       }
       const stat = await this.#session.exists(path);
       if (stat === null) break;
@@ -170,15 +170,15 @@ export class Counters {
       this.#options.signal?.throwIfAborted();
       return this.#session.transact(steps);
     };
-    return steps.length <= 2 * AT_ONCE ? send() : this.#largeTransactions.run(send);
+    return steps.length <= 2 * MAX_BATCH_NODES ? send() : this.#largeTransactions.run(send);
   }
 
   /** Returns how many pairs of a create and a delete fit into a request that the servers accept. */
-  async #pairsAtOnce(pair: readonly TransactionStep[], missing: number): Promise<number> {
+  async #pairsPerTransaction(pair: readonly TransactionStep[], missing: number): Promise<number> {
     const pairBytes = pair.reduce((sum, step) => sum + stepSize(step, this.#session.chroot ?? ''), 0);
-    if (missing * pairBytes <= SMALL_REQUEST) return missing;
-    let bytes = BYTES_AT_ONCE;
-    while (bytes > SMALL_REQUEST && !(await this.#session.acceptsRequestSize(bytes))) bytes /= 2;
-    return Math.max(1, Math.min(MAX_PAIRS, Math.floor(bytes / pairBytes)));
+    if (missing * pairBytes <= SMALL_REQUEST_BYTES) return missing;
+    let bytes = MAX_BATCH_BYTES;
+    while (bytes > SMALL_REQUEST_BYTES && !(await this.#session.acceptsRequestSize(bytes))) bytes /= 2;
+    return Math.max(1, Math.min(MAX_PAIRS_PER_TRANSACTION, Math.floor(bytes / pairBytes)));
   }
 }

@@ -12,7 +12,7 @@ import type { TreeRecord } from './record-format.js';
 import { isTemporaryAcl } from './temporary-acl.js';
 
 /** The desired state of a node. */
-export type Wanted = Pick<TreeRecord, 'ttlMs'> & {
+export type DesiredNode = Pick<TreeRecord, 'ttlMs'> & {
   readonly kind: NodeKind;
   readonly data: Buffer;
   readonly acl: readonly AclEntry[];
@@ -34,17 +34,17 @@ export interface NodeAccess {
  * Thrown if it is unknown whether a create was executed or completed. Only then does an existing node count as created
  * by this run.
  */
-export class CreateUnknown extends ZkdError {}
+export class CreateOutcomeUnknownError extends ZkdError {}
 
 /** Creates the node, and returns false if it already exists. */
-export async function isCreated(
+export async function tryCreate(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
+  desired: DesiredNode,
   access: NodeAccess,
 ): Promise<boolean> {
   const attempt = (): Promise<boolean> =>
-    withInitialAcl(wanted, access, (acl) => create(session, path, { ...wanted, acl }));
+    withInitialAcl(desired, access, (acl) => create(session, path, { ...desired, acl }));
   try {
     return await attempt();
   } catch (error) {
@@ -58,7 +58,7 @@ export async function isCreated(
 
 /** Calls `writeAcl` with the initial ACL. If the servers reject a temporary one, it uses the final ACL instead. */
 export async function withInitialAcl<T>(
-  wanted: Wanted,
+  desired: DesiredNode,
   access: NodeAccess,
   writeAcl: (acl: readonly AclEntry[]) => Promise<T>,
 ): Promise<T> {
@@ -68,11 +68,15 @@ export async function withInitialAcl<T>(
   } catch (error) {
     // Servers without the scheme `digest` reject every temporary ACL.
     if (!isTemporaryAcl(acl) || !hasReason(error, 'invalid-acl')) throw error;
-    return writeAcl(wanted.acl);
+    return writeAcl(desired.acl);
   }
 }
 
-async function create(session: ZooKeeperSession, path: string, { data, acl, kind, ttlMs }: Wanted): Promise<boolean> {
+async function create(
+  session: ZooKeeperSession,
+  path: string,
+  { data, acl, kind, ttlMs }: DesiredNode,
+): Promise<boolean> {
   try {
     // An ephemeral node would disappear with this session.
     const mode: CreateMode = kind === 'ephemeral' ? 'persistent' : kind;
@@ -81,7 +85,7 @@ async function create(session: ZooKeeperSession, path: string, { data, acl, kind
   } catch (error) {
     if (hasReason(error, 'node-exists')) return false;
     if (error instanceof ZkdError && (mayBeDone(error) || error.details['left'] !== undefined)) {
-      throw new CreateUnknown(error.code, error.message, {
+      throw new CreateOutcomeUnknownError(error.code, error.message, {
         cause: error,
         suggestions: error.suggestions,
         details: error.details,

@@ -15,13 +15,13 @@ export async function createParent(
   { raisesCounters, ...options }: CreateParentOptions,
 ): Promise<NodeAction> {
   const { path, acl, nextSequence = 0 } = parent;
-  const wanted = { data: Buffer.alloc(0), acl, kind: 'persistent', ttlMs: null } as const;
+  const desired = { data: Buffer.alloc(0), acl, kind: 'persistent', ttlMs: null } as const;
   const branch = branches.enter(path, parent);
   // The parent gets exactly one child, so a counter of 1 needs no additional work.
   const work = raisesCounters && nextSequence > 1 ? 'counter' : 'children';
   const access = branches.accessFor(branch, acl, work, 'above');
   try {
-    const action = await writeTreeNode(session, path, wanted, { ...options, access, overwrite: false });
+    const action = await writeTreeNode(session, path, desired, { ...options, access, overwrite: false });
     branches.settle(branch, action);
     return action;
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Finds the differences between two trees. */
-import { deniedFailure, Failures } from '../tree/failures.js';
-import { pair } from './pair.js';
+import { accessDeniedError, Failures } from '../tree/failures.js';
+import { pairByPath } from './pair.js';
 import { isDenied } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 import { differingFields, type Field } from './same-node.js';
@@ -25,7 +25,7 @@ export async function* diffTrees(
   second: AsyncGenerator<TreeRecord, void, undefined>,
 ): AsyncGenerator<Difference, void, undefined> {
   const comparison = new TreeComparison();
-  for await (const { path, left, right } of pair(first, second)) {
+  for await (const { path, left, right } of pairByPath(first, second)) {
     const difference = comparison.compare(path, left, right);
     if (difference) yield difference;
   }
@@ -38,17 +38,17 @@ export class TreeComparison {
   #compared = 0;
   #different = 0;
   /** The last unreadable node of each tree. The nodes below it are unknown. */
-  readonly #unseen: { left?: string; right?: string } = {};
+  readonly #lastUnreadable: { left?: string; right?: string } = {};
 
   /** Returns how the two records of a path differ, if they do. Call it in tree order. */
   compare(path: string, left: TreeRecord | undefined, right: TreeRecord | undefined): Difference | undefined {
     if (!left && !right) return undefined;
-    if (left?.data === null) this.#unseen.left = path;
-    if (right?.data === null) this.#unseen.right = path;
+    if (left?.data === null) this.#lastUnreadable.left = path;
+    if (right?.data === null) this.#lastUnreadable.right = path;
     if ((!left && this.#isUnknown('left', path)) || (!right && this.#isUnknown('right', path))) return undefined;
     this.#compared += 1;
     if ((left && isDenied(left)) || (right && isDenied(right)))
-      this.#failures.add(path, deniedFailure('reading data and ACL', path));
+      this.#failures.add(path, accessDeniedError('reading data and ACL', path));
     const fields = left && right ? differingFields(left, right) : [];
     if (left && right && fields.length === 0) return undefined;
     this.#different += 1;
@@ -63,7 +63,7 @@ export class TreeComparison {
   }
 
   #isUnknown(side: 'left' | 'right', path: string): boolean {
-    const unseen = this.#unseen[side];
-    return unseen !== undefined && isWithin(unseen, path);
+    const unreadable = this.#lastUnreadable[side];
+    return unreadable !== undefined && isWithin(unreadable, path);
   }
 }

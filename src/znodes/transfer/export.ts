@@ -1,7 +1,7 @@
 /** Exports a tree as a stream of text lines, so that memory use does not grow with the tree. */
 import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { deniedFailure, Failures } from '../tree/failures.js';
+import { accessDeniedError, Failures } from '../tree/failures.js';
 import { isDenied, readTree } from './read-tree.js';
 import { formatEnd, formatHeader, formatRecord } from './record-format.js';
 import { absolutePath } from '../tree/tree-path.js';
@@ -32,7 +32,7 @@ export interface ExportResult extends ExportProgress {
   readonly newestZxid: string | null;
 }
 
-const CHUNK = 64 * 1024;
+const CHUNK_LENGTH = 64 * 1024;
 
 /**
  * Writes a tree in the format of `record-format.ts`, a few lines at a time, and waits for each write. Nodes that cannot
@@ -56,20 +56,23 @@ export async function exportTree(
   pending = `${formatHeader({ root, exportedAt: new Date().toISOString(), firstZxid, ephemerals })}\n`;
   for (; record.done !== true; record = await records.next()) {
     const { path, data, stat } = record.value;
-    const full = absolutePath(root, path);
+    const fullPath = absolutePath(root, path);
     if (isDenied(record.value))
-      failures.add(full, deniedFailure(data === null ? 'reading the data' : 'reading all of the ACL', full));
+      failures.add(
+        fullPath,
+        accessDeniedError(data === null ? 'reading the data' : 'reading all of the ACL', fullPath),
+      );
     if (stat) newest = max(newest, max(BigInt(stat.mzxid), BigInt(stat.czxid)));
     nodes += 1;
     bytes += data?.length ?? 0;
     pending += `${formatRecord(record.value)}\n`;
     onProgress?.({ nodes, bytes });
-    if (pending.length < CHUNK) continue;
+    if (pending.length < CHUNK_LENGTH) continue;
     await write(pending);
     pending = '';
   }
   // Nodes may come and go during the walk, but without its root the export would be meaningless.
-  if (!(await session.exists(root))) throw rootRemoved(root);
+  if (!(await session.exists(root))) throw rootRemovedError(root);
   const newestZxid = nodes > 0 ? `0x${newest.toString(16)}` : null;
   const lastZxid = await readZxid();
   await write(`${pending}${formatEnd({ nodes, denied: failures.count, newestZxid, lastZxid })}\n`);
@@ -77,10 +80,10 @@ export async function exportTree(
   return { root, nodes, bytes, firstZxid, lastZxid, newestZxid };
 }
 
-function rootRemoved(root: string): ZkdError {
+function rootRemovedError(root: string): ZkdError {
   return new ZkdError('not-found', `Znode "${root}" was removed while it was exported`, {
     details: { reason: 'no-node', path: root },
   });
 }
 
-const max = (one: bigint, other: bigint): bigint => (one > other ? one : other);
+const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);

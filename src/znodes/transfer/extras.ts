@@ -8,7 +8,7 @@ import { IndexedSpool } from '../spool/indexed-spool.js';
 import { readRevision, writeRevision } from '../spool/revision-codec.js';
 import { Scratch } from '../spool/scratch.js';
 import type { Codec } from '../spool/spool.js';
-import { deniedFailure, type Failures } from '../tree/failures.js';
+import { accessDeniedError, type Failures } from '../tree/failures.js';
 import { createRemovalGuard, type PlannedRemovals } from '../tree/removal-guard.js';
 import { removeTrees } from '../tree/removal.js';
 import type { Revision } from '../tree/revision.js';
@@ -38,7 +38,7 @@ const EXTRA_CODEC: Codec<Extra> = {
   read: (reader) => ({ path: reader.string(), revision: readRevision(reader) }),
 };
 
-const ROOTS_AT_ONCE = 1000;
+const ROOTS_PER_BATCH = 1000;
 
 export class Extras {
   readonly #persistent: IndexedSpool<Extra>;
@@ -99,7 +99,7 @@ export class Extras {
 
   /** Reports the znodes that pruning would remove, and adds those for which it would fail to `failures`. */
   async preview(failures: Failures, { signal, onRemoved }: PruneOptions): Promise<void> {
-    for (const path of this.#unreadable) failures.add(path, deniedFailure('the check before the removal', path));
+    for (const path of this.#unreadable) failures.add(path, accessDeniedError('the check before the removal', path));
     for await (const { path } of this.#persistent) {
       signal?.throwIfAborted();
       if (!this.isBlocked(path)) onRemoved(path);
@@ -115,7 +115,7 @@ export class Extras {
       this.#ephemeralParents.clear();
     }
     // A plan excludes the parents of ephemeral znodes, so they stay even if those znodes have disappeared since.
-    for await (const roots of inBatches(this.#readRoots({ skipsBlocked: checksRevisions }), ROOTS_AT_ONCE)) {
+    for await (const roots of inBatches(this.#readRoots({ skipsBlocked: checksRevisions }), ROOTS_PER_BATCH)) {
       const onEphemeral = (path: string): void =>
         this.#keepEphemeral(roots.find((root) => isWithin(root, path)) ?? path, path);
       const guard = createRemovalGuard(session, failures, { planned, onEphemeral });

@@ -21,7 +21,7 @@ export function importerKeyFile(): string {
  * Gives a session without credentials the identity of earlier runs, if there is one. Returns whether the session has
  * that identity.
  */
-export async function regainImporterIdentity(session: ZooKeeperSession): Promise<boolean> {
+export async function resumeImporterIdentity(session: ZooKeeperSession): Promise<boolean> {
   if (!authenticated.has(session) && !session.hasCredentials) {
     const key = await readKey();
     if (key !== undefined && !authenticated.has(session))
@@ -33,9 +33,9 @@ export async function regainImporterIdentity(session: ZooKeeperSession): Promise
 
 /** Makes sure that the session has an identity. Returns false if it has no credentials, and no key can be stored. */
 export async function ensureIdentity(session: ZooKeeperSession): Promise<boolean> {
-  if (session.hasCredentials || (await regainImporterIdentity(session))) return true;
+  if (session.hasCredentials || (await resumeImporterIdentity(session))) return true;
   await storeKey().catch(ignoreError('Another process may have stored its key first, and that key is used'));
-  return regainImporterIdentity(session);
+  return resumeImporterIdentity(session);
 }
 
 async function readKey(): Promise<string | undefined> {
@@ -48,12 +48,12 @@ async function readKey(): Promise<string | undefined> {
 /** Stores a new key atomically. It fails instead of replacing an existing key. */
 async function storeKey(): Promise<void> {
   const file = importerKeyFile();
-  const part = `${file}.${randomBytes(6).toString('hex')}.part`;
+  const temporaryFile = `${file}.${randomBytes(6).toString('hex')}.part`;
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   try {
-    await writeFile(part, `${randomBytes(24).toString('hex')}\n`, { mode: 0o600, flag: 'wx', flush: true });
-    await link(part, file);
+    await writeFile(temporaryFile, `${randomBytes(24).toString('hex')}\n`, { mode: 0o600, flag: 'wx', flush: true });
+    await link(temporaryFile, file);
   } finally {
-    await rm(part, { force: true });
+    await rm(temporaryFile, { force: true });
   }
 }

@@ -4,7 +4,7 @@
  */
 import { parentPath } from '../../zookeeper/index.js';
 import { isWithin } from '../tree/tree-path.js';
-import { numberAfter } from './counters.js';
+import { impliedCounterOf } from './counters.js';
 import { allowsEverybody, type ParentWork } from './temporary-acl.js';
 import type { PlannedRecord } from './write-tree-options.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -40,7 +40,7 @@ export async function* lookAhead(
   try {
     for await (const record of records) {
       window.add(record);
-      while (window.hasDecided) yield window.take();
+      while (window.hasReadyRecord) yield window.take();
     }
   } catch (error) {
     while (!window.isEmpty) yield window.take();
@@ -66,7 +66,7 @@ class RecordWindow {
   }
 
   /** Whether the first record is ready, because more records cannot change its work or there is no room for them. */
-  get hasDecided(): boolean {
+  get hasReadyRecord(): boolean {
     const [first] = this.#entries;
     if (!first) return false;
     if (first.isComplete || this.#entries.length > MAX_RECORDS) return true;
@@ -75,15 +75,15 @@ class RecordWindow {
   }
 
   add(record: PlannedRecord): void {
-    let above = this.#branch.at(-1);
-    while (above && !isWithin(above.record.path, record.path)) {
-      above.isComplete = true;
+    let ancestor = this.#branch.at(-1);
+    while (ancestor && !isWithin(ancestor.record.path, record.path)) {
+      ancestor.isComplete = true;
       this.#branch.pop();
-      above = this.#branch.at(-1);
+      ancestor = this.#branch.at(-1);
     }
-    if (above?.record.path === parentPath(record.path)) {
-      if (record.kind !== 'ephemeral' || this.#options.ephemerals) above.children += 1;
-      above.nextSequence = Math.max(above.nextSequence, numberAfter(record.path));
+    if (ancestor?.record.path === parentPath(record.path)) {
+      if (record.kind !== 'ephemeral' || this.#options.ephemerals) ancestor.children += 1;
+      ancestor.nextSequence = Math.max(ancestor.nextSequence, impliedCounterOf(record.path));
     }
     const entry = { record, children: 0, nextSequence: record.nextSequence ?? 0, isComplete: false };
     this.#branch.push(entry);

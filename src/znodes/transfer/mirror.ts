@@ -4,10 +4,10 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
 import type { Extras } from './extras.js';
-import { pair } from './pair.js';
+import { pairByPath } from './pair.js';
 import type { TreeRecord } from './record-format.js';
 
-interface Mirror {
+interface MirrorContext {
   readonly session: ZooKeeperSession;
   readonly target: string;
   readonly extras: Extras;
@@ -17,14 +17,14 @@ interface Mirror {
 /** Yields the records, and adds the other znodes of the target to `extras`. */
 export async function* collectExtras<T extends TreeRecord>(
   records: AsyncGenerator<T, void, undefined>,
-  mirror: Mirror,
+  mirror: MirrorContext,
 ): AsyncGenerator<T, void, undefined> {
-  let unseen: string | undefined;
-  for await (const { path, left, right } of pair(records, readExisting(mirror))) {
+  let lastUnreadable: string | undefined;
+  for await (const { path, left, right } of pairByPath(records, readExisting(mirror))) {
     // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
-    if (left?.data === null) unseen = path;
+    if (left?.data === null) lastUnreadable = path;
     if (left) yield left;
-    else if (right && (unseen === undefined || !isWithin(unseen, path)))
+    else if (right && (lastUnreadable === undefined || !isWithin(lastUnreadable, path)))
       mirror.extras.add(absolutePath(mirror.target, path), right.kind);
   }
 }
@@ -33,7 +33,7 @@ async function* readExisting({
   session,
   target,
   signal,
-}: Mirror): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
+}: MirrorContext): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
   const skip = (path: string): boolean => isReserved(path, session.chroot);
   try {
     for await (const { path, stat } of walk(session, target, { skip, ...(signal && { signal }) }))

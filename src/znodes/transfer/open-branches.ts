@@ -5,7 +5,7 @@
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
-import { numberAfter, type Counters, type WrittenParent } from './counters.js';
+import { impliedCounterOf, type Counters, type WrittenParent } from './counters.js';
 import type { NodeAccess } from './create-node.js';
 import { readAcl, type ParentAccess } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
@@ -27,7 +27,7 @@ export class Branch {
   createdChildren = 0;
   hasFailedChild = false;
   /** The number of pending events: its own write, the end of its records, and one for each branch below it. */
-  waitsFor = 2;
+  pendingCount = 2;
   unlocked: Promise<boolean> | undefined;
 
   constructor(
@@ -44,7 +44,7 @@ export class Branch {
   }
 
   /** Records whether the ACL that the znode is about to get is temporary, and returns that ACL. */
-  noteAcl(acl: readonly AclEntry[]): readonly AclEntry[] {
+  trackAcl(acl: readonly AclEntry[]): readonly AclEntry[] {
     this.isTemporary ||= isTemporaryAcl(acl);
     return acl;
   }
@@ -63,7 +63,7 @@ export class Branch {
   }
 }
 
-interface BranchTools {
+interface BranchContext {
   readonly session: ZooKeeperSession;
   readonly access: ParentAccess;
   readonly counters: Counters;
@@ -74,7 +74,7 @@ interface BranchTools {
 }
 
 export class OpenBranches {
-  readonly #tools: BranchTools;
+  readonly #context: BranchContext;
   readonly #open = new Set<Branch>();
   /** The branch of the last record. */
   #last: Branch | undefined;
@@ -83,20 +83,20 @@ export class OpenBranches {
   /** Finished branches that keep their temporary ACLs. */
   readonly #leftTemporary: string[] = [];
 
-  constructor(tools: BranchTools) {
-    this.#tools = tools;
+  constructor(context: BranchContext) {
+    this.#context = context;
   }
 
   /** The znodes that may still have a temporary ACL. */
   get unfinished(): string[] {
     const open = [...this.#open].filter(({ isTemporary }) => isTemporary).map(({ path }) => path);
-    return this.#tools.dryRun ? [] : [...this.#leftTemporary, ...open].sort();
+    return this.#context.dryRun ? [] : [...this.#leftTemporary, ...open].sort();
   }
 
   /** Opens the branch of a record. Call it in tree order, and call {@link settle} for each branch that it returns. */
   enter(path: string, source: Branch['source']): Branch {
     while (this.#last && !isWithin(this.#last.path, path)) this.#leave(this.#last);
-    const nextSequence = numberAfter(path);
+    const nextSequence = impliedCounterOf(path);
     const parent = nextSequence > 0 ? parentPath(path) : null;
     // The parent has no record, but the number shows what its counter must be.
     if (parent !== null && this.#last?.path !== parent) this.settle(this.#push(parent, {}), 'kept');
@@ -123,7 +123,7 @@ export class OpenBranches {
   /** Returns the callbacks that manage temporary ACLs while the branch's znode is written. `acl` is its final ACL. */
   accessFor(branch: Branch, acl: readonly AclEntry[], work: ParentWork | undefined, position: Position): NodeAccess {
     return {
-      initialAcl: async () => branch.noteAcl(await this.#tools.access.initialAcl(branch.path, acl, work, position)),
+      initialAcl: async () => branch.trackAcl(await this.#context.access.initialAcl(branch.path, acl, work, position)),
       onUnfinished: () => {
         branch.isTemporary = true;
         branch.isResumed = true;
@@ -134,10 +134,10 @@ export class OpenBranches {
 
   /** Gives an existing parent a temporary ACL, unless it must stay unchanged. Returns whether that succeeded. */
   async #unlock(parent: Branch | undefined): Promise<boolean> {
-    if (this.#tools.ignoreAcl) return false;
+    if (this.#context.ignoreAcl) return false;
     if (parent?.outcome !== 'unchanged' && parent?.outcome !== 'changed') return false;
     parent.isTemporary = true;
-    parent.unlocked ??= this.#tools.access.unlock(parent.path);
+    parent.unlocked ??= this.#context.access.unlock(parent.path);
     return parent.unlocked;
   }
 
@@ -151,13 +151,13 @@ export class OpenBranches {
   }
 
   async finish(branch: Branch): Promise<void> {
-    const { counters, failures, dryRun } = this.#tools;
+    const { counters, failures, dryRun } = this.#context;
     const { path, origin, createdChildren } = branch;
     try {
       const expected = branch.nextSequence;
       const isRestricted = branch.isTemporary;
       if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });
-      if (branch.isTemporary && !dryRun) await this.#lock(branch);
+      if (branch.isTemporary && !dryRun) await this.#setFinalAcl(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       failures.add(path, error);
@@ -167,8 +167,8 @@ export class OpenBranches {
   }
 
   /** Sets the final ACL, unless a later run needs the temporary one for the children that have failed. */
-  async #lock({ path, hasFailedChild, above }: Branch): Promise<void> {
-    const { session, access } = this.#tools;
+  async #setFinalAcl({ path, hasFailedChild, above }: Branch): Promise<void> {
+    const { session, access } = this.#context;
     const acl = hasFailedChild ? (await readAcl(session, path))?.acl : undefined;
     const isNeeded = acl !== undefined && isTemporaryAcl(acl) && !(await access.allowsChildren(path, finalAclOf(acl)));
     if (!isNeeded) return access.lock(path);
@@ -178,7 +178,7 @@ export class OpenBranches {
   }
 
   #push(path: string, source: Branch['source']): Branch {
-    if (this.#last) this.#last.waitsFor += 1;
+    if (this.#last) this.#last.pendingCount += 1;
     this.#last = new Branch(path, this.#last, source);
     this.#open.add(this.#last);
     return this.#last;
@@ -190,8 +190,8 @@ export class OpenBranches {
   }
 
   #release(branch: Branch): void {
-    branch.waitsFor -= 1;
-    if (branch.waitsFor > 0) return;
+    branch.pendingCount -= 1;
+    if (branch.pendingCount > 0) return;
     if (branch.isTemporary || branch.mayHaveLowCounter) this.#ready.push(branch);
     else this.#forget(branch);
   }

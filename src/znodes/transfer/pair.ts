@@ -9,7 +9,7 @@ export type Pair<L, R> =
 type NextNode = IteratorResult<{ readonly path: string }, void>;
 
 /** Yields each path of either tree once, in order. Closes both trees when the reader stops. */
-export async function* pair<L extends { readonly path: string }, R extends { readonly path: string }>(
+export async function* pairByPath<L extends { readonly path: string }, R extends { readonly path: string }>(
   lefts: AsyncGenerator<L, void, undefined>,
   rights: AsyncGenerator<R, void, undefined>,
 ): AsyncGenerator<Pair<L, R>, void, undefined> {

@@ -13,7 +13,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { isSessionOver } from '../tree/batch-limits.js';
-import { ensureIdentity, regainImporterIdentity } from './importer-key.js';
+import { ensureIdentity, resumeImporterIdentity } from './importer-key.js';
 import {
   allowsEverybody,
   finalAclOf,
@@ -23,13 +23,13 @@ import {
   type ParentWork,
   type Position,
 } from './temporary-acl.js';
-import { noIdentity } from './write-tree-errors.js';
+import { noIdentityError } from './write-tree-errors.js';
 
 type Acl = readonly AclEntry[];
 
 /** The maximum number of ACLs whose probe results are cached. */
-const REMEMBERED = 10_000;
-const ATTEMPTS = 3;
+const MAX_CACHED_PROBES = 10_000;
+const MAX_ATTEMPTS = 3;
 
 export class ParentAccess {
   readonly #session: ZooKeeperSession;
@@ -46,24 +46,24 @@ export class ParentAccess {
     const isSufficient = work === 'children' && this.#knownPermission(acl);
     if (isSufficient === undefined) return undefined;
     if (isSufficient) return acl;
-    return this.#session.hasCredentials || !needsWriterEntry(acl) ? this.#temporary(acl) : undefined;
+    return this.#session.hasCredentials || !needsWriterEntry(acl) ? this.#toTemporaryAcl(acl) : undefined;
   }
 
   /** Returns the ACL that a znode must have until the work below it is done. Its own parent must exist. */
   async initialAcl(path: string, acl: Acl, work: ParentWork | undefined, position: Position): Promise<Acl> {
     if (work === undefined) return acl;
     if (work === 'children' && (await this.allowsChildren(path, acl))) return acl;
-    if (!needsWriterEntry(acl) || (await ensureIdentity(this.#session))) return this.#temporary(acl, position);
+    if (!needsWriterEntry(acl) || (await ensureIdentity(this.#session))) return this.#toTemporaryAcl(acl, position);
     if (await this.allowsChildren(path, acl)) return acl;
-    throw noIdentity(path);
+    throw noIdentityError(path);
   }
 
   /** Whether the session is known to be able to create children if the znode has this ACL. */
   async allowsChildren(path: string, acl: Acl): Promise<boolean> {
     const result = this.#knownPermission(acl) ?? (await this.#probe(path, acl));
     if (result === undefined) return false;
-    if (this.#probes.size >= REMEMBERED) this.#probes.clear();
-    this.#probes.set(textOf(acl), result);
+    if (this.#probes.size >= MAX_CACHED_PROBES) this.#probes.clear();
+    this.#probes.set(cacheKeyOf(acl), result);
     return result;
   }
 
@@ -74,7 +74,7 @@ export class ParentAccess {
     if (!this.#session.hasCredentials && !allowsEverybody(found.acl, 'admin')) return false;
     if (!(await ensureIdentity(this.#session))) return false;
     try {
-      await this.#session.setAcl(path, this.#temporary(found.acl), { version: found.stat.aversion });
+      await this.#session.setAcl(path, this.#toTemporaryAcl(found.acl), { version: found.stat.aversion });
       return true;
     } catch (error) {
       if (hasReason(error, 'no-auth', 'no-node', 'bad-version', 'invalid-acl')) return false;
@@ -92,17 +92,17 @@ export class ParentAccess {
         await this.#session.setAcl(path, finalAclOf(found.acl), { version: found.stat.aversion });
         return;
       } catch (error) {
-        if (attempt === ATTEMPTS || !hasReason(error, 'bad-version', 'no-node', 'connection-lost')) throw error;
+        if (attempt === MAX_ATTEMPTS || !hasReason(error, 'bad-version', 'no-node', 'connection-lost')) throw error;
       }
     }
   }
 
-  #temporary(acl: Acl, position?: Position): Acl {
+  #toTemporaryAcl(acl: Acl, position?: Position): Acl {
     return temporaryAclOf(acl, position, this.#session.isSuperUser);
   }
 
   #knownPermission(acl: Acl): boolean | undefined {
-    return this.#session.isSuperUser || allowsEverybody(acl, 'create') || this.#probes.get(textOf(acl));
+    return this.#session.isSuperUser || allowsEverybody(acl, 'create') || this.#probes.get(cacheKeyOf(acl));
   }
 
   /**
@@ -138,8 +138,8 @@ export async function readAcl(session: ZooKeeperSession, path: string): Promise<
   const first = await read();
   const isHidden =
     first === 'denied' || (first !== undefined && isTemporaryAcl(first.acl) && !isUnmaskedAcl(first.acl));
-  const found = isHidden && (await regainImporterIdentity(session)) ? await read() : first;
+  const found = isHidden && (await resumeImporterIdentity(session)) ? await read() : first;
   return found === 'denied' ? undefined : found;
 }
 
-const textOf = (acl: Acl): string => acl.map(formatAclEntry).join();
+const cacheKeyOf = (acl: Acl): string => acl.map(formatAclEntry).join();

@@ -2,7 +2,7 @@
  * Sorts any number of items into tree order, and combines those with the same path. It is an external merge
  * sort: whenever the items in memory reach the limit, they are stored as a sorted run.
  */
-import { pair } from './pair.js';
+import { pairByPath } from './pair.js';
 import { sortKeyOf } from '../tree/tree-path.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool, type Codec } from '../spool/spool.js';
@@ -23,8 +23,8 @@ const MAX_RUNS = 64;
 
 export class PathSorter<Item extends { readonly path: string }> {
   /** The items in memory, by the sort keys of their paths. */
-  readonly #held = new Map<string, Item>();
-  #heldBytes = 0;
+  readonly #inMemory = new Map<string, Item>();
+  #bytesInMemory = 0;
   /** The sorted runs that have been stored, the oldest first. */
   #runs: Spool<Item>[] = [];
 
@@ -35,16 +35,16 @@ export class PathSorter<Item extends { readonly path: string }> {
 
   add(item: Item): void {
     const key = sortKeyOf(item.path);
-    const earlier = this.#held.get(key);
+    const earlier = this.#inMemory.get(key);
     const combined = earlier ? this.rules.combine(earlier, item) : item;
-    if (earlier) this.#heldBytes -= this.rules.sizeOf(earlier);
+    if (earlier) this.#bytesInMemory -= this.rules.sizeOf(earlier);
     if (this.#runs.length === 0 && this.rules.isVoid(combined)) {
-      this.#held.delete(key);
+      this.#inMemory.delete(key);
       return;
     }
-    this.#held.set(key, combined);
-    this.#heldBytes += this.rules.sizeOf(combined);
-    if (this.#heldBytes > this.scratch.memoryBytes) this.#storeRun();
+    this.#inMemory.set(key, combined);
+    this.#bytesInMemory += this.rules.sizeOf(combined);
+    if (this.#bytesInMemory > this.scratch.memoryBytes) this.#storeRun();
   }
 
   /** Whether {@link finish} has to read and write all items once more. */
@@ -61,11 +61,11 @@ export class PathSorter<Item extends { readonly path: string }> {
 
   #storeRun(): void {
     const run = new Spool(this.scratch, this.rules);
-    for (const key of [...this.#held.keys()].sort()) run.add(this.#held.get(key) as Item);
+    for (const key of [...this.#inMemory.keys()].sort()) run.add(this.#inMemory.get(key) as Item);
     run.flush();
     this.#runs.push(run);
-    this.#held.clear();
-    this.#heldBytes = 0;
+    this.#inMemory.clear();
+    this.#bytesInMemory = 0;
   }
 
   async #reduceRuns(signal: AbortSignal): Promise<void> {
@@ -95,7 +95,7 @@ export class PathSorter<Item extends { readonly path: string }> {
   }
 
   async *#mergeTwo(earlier: Items<Item>, later: Items<Item>): Items<Item> {
-    for await (const { left, right } of pair(earlier, later)) {
+    for await (const { left, right } of pairByPath(earlier, later)) {
       const item = left && right ? this.rules.combine(left, right) : (left ?? right);
       if (item) yield item;
     }

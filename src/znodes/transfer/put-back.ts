@@ -4,11 +4,11 @@ import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
-import { compareWithPast, plain, type ComparedNode, type PastTree } from './compare-past.js';
+import { compareWithPast, asPersistent, type ComparedNode, type PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
-import { regainImporterIdentity } from './importer-key.js';
-import { pair } from './pair.js';
+import { resumeImporterIdentity } from './importer-key.js';
+import { pairByPath } from './pair.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
@@ -59,9 +59,9 @@ export async function planRevert(
   { prune, scratch, signal, onProgress }: PlanOptions,
 ): Promise<RevertPlan> {
   // Without this identity, the znodes that an interrupted run has not finished may be unreadable.
-  await regainImporterIdentity(session);
+  await resumeImporterIdentity(session);
   const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
-  const plan = new Plan(scratch, prune);
+  const plan = new PlanBuilder(scratch, prune);
   let nodes = 0;
   for await (const node of compare()) {
     plan.add(node);
@@ -107,7 +107,7 @@ interface Drift {
   pastCount: number;
 }
 
-class Plan {
+class PlanBuilder {
   readonly different: Spool<Difference>;
   /** The znodes to write, and the past ephemeral ones, which the writer only counts. */
   readonly records: Spool<PlannedRecord>;
@@ -135,9 +135,9 @@ class Plan {
     if (past?.kind === 'ephemeral') {
       this.records.add(past);
     } else if (past && difference) {
-      this.records.add({ planned: revision, ...(revision ? plain(past) : past) });
+      this.records.add({ planned: revision, ...(revision ? asPersistent(past) : past) });
       this.writeCount += 1;
-      if (!current) this.#noteMissing(path, past);
+      if (!current) this.#countMissing(path, past);
     } else if (past) {
       this.unchangedCount += 1;
       if (current && hasLowerCounter(current, past)) {
@@ -149,7 +149,7 @@ class Plan {
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
   }
 
-  #noteMissing(path: string, { nextSequence = 0 }: TreeRecord): void {
+  #countMissing(path: string, { nextSequence = 0 }: TreeRecord): void {
     this.counterGap += nextSequence;
     if (this.#lastMissingRoot !== undefined && isWithin(this.#lastMissingRoot, path)) this.counterGap -= 1;
     else this.#lastMissingRoot = path;
@@ -165,7 +165,10 @@ class Plan {
   /** Finds the differences of a later comparison that the plan does not have. */
   async findDrift(comparison: AsyncGenerator<ComparedNode, void, undefined>): Promise<Drift> {
     const drift: Drift = { paths: [], count: 0, pastCount: 0 };
-    for await (const { path, left: known, right: node } of pair(this.different[Symbol.asyncIterator](), comparison)) {
+    for await (const { path, left: known, right: node } of pairByPath(
+      this.different[Symbol.asyncIterator](),
+      comparison,
+    )) {
       const difference = known ? undefined : node.difference;
       if (!difference || !(await this.#isDrift(difference))) continue;
       if (drift.paths.length < MAX_DRIFT_PATHS) drift.paths.push(path);

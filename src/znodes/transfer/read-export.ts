@@ -1,7 +1,7 @@
 /** Reads an export from a file or a pipe as a stream, so that memory use does not grow with the file. */
 import { detectUtf16 } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
-import { formatError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
+import { invalidExportError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
 import { MIB } from '../../runtime/bytes.js';
 
@@ -15,16 +15,16 @@ export interface TreeExport {
 }
 
 /** The maximum length of a line: several times that of the largest possible node with every byte escaped. */
-const LONGEST_LINE = 32 * MIB;
+const MAX_LINE_LENGTH = 32 * MIB;
 
 /** Reads the header. Rejects with `usage` if the input is not an export, or has a version that this zkd cannot read. */
 export async function readExport(chunks: AsyncIterable<Uint8Array | string>): Promise<TreeExport> {
-  const lines = linesOf(chunks);
+  const lines = splitLines(chunks);
   const first = await lines.next();
-  if (first.done === true) throw formatError('The export is empty', 1);
+  if (first.done === true) throw invalidExportError('The export is empty', 1);
   const line = parseLine(first.value.text, 1);
-  if (line.type !== 'header') throw formatError('The export does not start with its header', 1);
-  return { header: line, records: recordsOf(lines) };
+  if (line.type !== 'header') throw invalidExportError('The export does not start with its header', 1);
+  return { header: line, records: parseRecords(lines) };
 }
 
 interface Line {
@@ -32,45 +32,50 @@ interface Line {
   readonly number: number;
 }
 
-async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGenerator<TreeRecord, void, undefined> {
+async function* parseRecords(
+  lines: AsyncGenerator<Line, void, undefined>,
+): AsyncGenerator<TreeRecord, void, undefined> {
   let count = 0;
-  let last = '';
+  let lastPath = '';
   for await (const { text, number } of lines) {
     const line = parseLine(text, number);
-    if (line.type === 'header') throw formatError(`Line ${number} of the export is a second header`, number);
+    if (line.type === 'header') throw invalidExportError(`Line ${number} of the export is a second header`, number);
     if (line.type === 'end') {
       if (line.nodes !== count)
-        throw formatError(`The export has ${count} nodes, not ${line.nodes} as its last line states`, number);
-      const more = await lines.next();
-      if (more.done !== true)
-        throw formatError(`Line ${more.value.number} of the export comes after its end`, more.value.number);
+        throw invalidExportError(`The export has ${count} nodes, not ${line.nodes} as its last line states`, number);
+      const nextLine = await lines.next();
+      if (nextLine.done !== true)
+        throw invalidExportError(
+          `Line ${nextLine.value.number} of the export comes after its end`,
+          nextLine.value.number,
+        );
       return;
     }
     const { path } = line.record;
     const parent = parentPath(path);
     // A node comes directly after its parent or the parent's other descendants.
-    if (count > 0 && parent !== null && !isWithin(parent, last))
-      throw formatError(
+    if (count > 0 && parent !== null && !isWithin(parent, lastPath))
+      throw invalidExportError(
         `Line ${number} of the export is ${path}, but its parent ${parent} does not come before it`,
         number,
       );
-    if (count > 0 && comparePaths(last, path) >= 0)
-      throw formatError(`Line ${number} of the export is out of order: ${path}`, number);
+    if (count > 0 && comparePaths(lastPath, path) >= 0)
+      throw invalidExportError(`Line ${number} of the export is out of order: ${path}`, number);
     count += 1;
-    last = path;
+    lastPath = path;
     yield line.record;
   }
-  throw formatError(`The export is truncated: its last line is missing (${count} nodes read)`, count + 1);
+  throw invalidExportError(`The export is truncated: its last line is missing (${count} nodes read)`, count + 1);
 }
 
 /** Yields the non-empty lines. It splits at the line endings of any system, which are escaped inside JSON strings. */
-async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
+async function* splitLines(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
   let number = 0;
   for await (const chunk of chunks) {
-    decoder ??= decoderFor(chunk);
-    let text = textOf(chunk, decoder, number + 1);
+    decoder ??= createDecoder(chunk);
+    let text = decodeChunk(chunk, decoder, number + 1);
     // A trailing carriage return may be the first half of a Windows line ending.
     if (rest.endsWith('\r')) {
       rest = rest.slice(0, -1);
@@ -79,8 +84,8 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
     const pieces = text.split(/\n|\r(?=[^\n])/);
     pieces[0] = `${rest}${pieces[0] ?? ''}`;
     rest = pieces.pop() ?? '';
-    if (rest.length > LONGEST_LINE)
-      throw formatError(`Line ${number + pieces.length + 1} of the export is too long`, number + 1);
+    if (rest.length > MAX_LINE_LENGTH)
+      throw invalidExportError(`Line ${number + pieces.length + 1} of the export is too long`, number + 1);
     for (const line of pieces) {
       number += 1;
       if (line.trim() !== '') yield { text: line, number };
@@ -89,18 +94,18 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
   if (rest.trim() !== '') yield { text: rest, number: number + 1 };
 }
 
-function decoderFor(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {
+function createDecoder(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {
   if (typeof chunk === 'string') return new TextDecoder('utf-8', { fatal: true });
   const isGzip = chunk[0] === 0x1f && chunk[1] === 0x8b;
-  if (isGzip) throw formatError('The export is compressed: decompress it with gunzip', 1);
+  if (isGzip) throw invalidExportError('The export is compressed: decompress it with gunzip', 1);
   return new TextDecoder(detectUtf16(chunk) ?? 'utf-8', { fatal: true });
 }
 
-function textOf(chunk: Uint8Array | string, decoder: InstanceType<typeof TextDecoder>, line: number): string {
+function decodeChunk(chunk: Uint8Array | string, decoder: InstanceType<typeof TextDecoder>, line: number): string {
   if (typeof chunk === 'string') return chunk;
   try {
     return decoder.decode(chunk, { stream: true });
   } catch {
-    throw formatError(`The export is neither UTF-8 nor UTF-16, at line ${line} or after it`, line);
+    throw invalidExportError(`The export is neither UTF-8 nor UTF-16, at line ${line} or after it`, line);
   }
 }

@@ -25,8 +25,8 @@ export async function* readTree(
   for await (const { path, stat, data, acl } of walk(session, root, walkOptions)) {
     if (stat?.kind === 'ephemeral' && !ephemerals) continue;
     const { kind, ttlMs } = stat ?? { kind: null, ttlMs: null };
-    const wholeAcl = acl && isUnmaskedAcl(acl) ? acl : null;
-    const record = { path: relativePath(root, path), data, acl: wholeAcl, kind, ttlMs, stat };
+    const unmaskedAcl = acl && isUnmaskedAcl(acl) ? acl : null;
+    const record = { path: relativePath(root, path), data, acl: unmaskedAcl, kind, ttlMs, stat };
     const nextSequence = stat ? nextSequenceOf(stat) : 0;
     yield nextSequence === 0 ? record : { ...record, nextSequence };
   }

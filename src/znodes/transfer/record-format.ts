@@ -75,42 +75,42 @@ export function formatEnd({ nodes, denied, newestZxid, lastZxid }: TreeEnd): str
   return formatJson({ end: true, nodes, denied, newestZxid, lastZxid });
 }
 
-const LIST = 'starts a list: use one document per line, as "jq -c .[]" prints them';
+const LIST_PROBLEM = 'starts a list: use one document per line, as "jq -c .[]" prints them';
 
 /** Parses a line. Throws `usage` with the number of the line and what is wrong with it. */
 export function parseLine(text: string, lineNumber: number): TreeLine {
-  const fail = (what: string): never => {
-    throw formatError(`Line ${lineNumber} of the export ${what}`, lineNumber);
+  const fail = (problem: string): never => {
+    throw invalidExportError(`Line ${lineNumber} of the export ${problem}`, lineNumber);
   };
   let line: unknown;
   try {
     line = JSON.parse(text);
   } catch {
-    if (/^\s*\[/.test(text)) return fail(LIST);
+    if (/^\s*\[/.test(text)) return fail(LIST_PROBLEM);
     if (/^\s*{\s*$/.test(text)) return fail('starts a record that spans several lines: use "jq -c ."');
     return fail('is not JSON');
   }
-  if (!isObject(line)) return fail(Array.isArray(line) ? LIST : 'is not a JSON object');
+  if (!isObject(line)) return fail(Array.isArray(line) ? LIST_PROBLEM : 'is not a JSON object');
   if (lineNumber === 1) return parseHeader(line, fail);
   if (line['end'] === true) return parseEnd(line, fail);
   return { type: 'node', record: parseRecord(line, fail) };
 }
 
-export function formatError(message: string, line: number): ZkdError {
+export function invalidExportError(message: string, line: number): ZkdError {
   return new ZkdError('usage', message, { details: { reason: 'invalid-export', line } });
 }
 
-type Fail = (what: string) => never;
+type Fail = (problem: string) => never;
 type Fields = Readonly<Record<string, unknown>>;
 
 const KINDS: readonly unknown[] = ['persistent', 'ephemeral', 'container', 'ttl'] satisfies NodeKind[];
 const PERMISSIONS: readonly unknown[] = ['read', 'write', 'create', 'delete', 'admin'];
-const HEX = /^0x[0-9a-f]+$/;
+const HEX_PATTERN = /^0x[0-9a-f]+$/;
 
 const isObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
-const isZxid = (value: unknown): value is string => typeof value === 'string' && HEX.test(value);
+const isZxid = (value: unknown): value is string => typeof value === 'string' && HEX_PATTERN.test(value);
 const isZxidOrNull = (value: unknown): value is string | null => value === null || isZxid(value);
 
 function parseHeader(line: Fields, fail: Fail): TreeLine {
@@ -128,7 +128,7 @@ function parseHeader(line: Fields, fail: Fail): TreeLine {
     typeof ephemerals !== 'boolean'
   )
     return fail('is an incomplete header');
-  return { type: 'header', root: validPath(root, fail), exportedAt, firstZxid, ephemerals };
+  return { type: 'header', root: parsePath(root, fail), exportedAt, firstZxid, ephemerals };
 }
 
 function parseEnd({ nodes, denied, newestZxid, lastZxid }: Fields, fail: Fail): TreeLine {
@@ -140,25 +140,25 @@ function parseEnd({ nodes, denied, newestZxid, lastZxid }: Fields, fail: Fail): 
 function parseRecord(line: Fields, fail: Fail): TreeRecord {
   const { path, data, acl, kind, ttlMs, stat, nextSequence = 0 } = line;
   if (typeof path !== 'string') return fail('has no path');
-  const isUnseen = data === null && kind === null && stat === null;
-  if (!isUnseen && !KINDS.includes(kind)) return fail(`has an invalid "kind": ${JSON.stringify(kind)}`);
+  const isUnreadable = data === null && kind === null && stat === null;
+  if (!isUnreadable && !KINDS.includes(kind)) return fail(`has an invalid "kind": ${JSON.stringify(kind)}`);
   const hasValidTtl = typeof ttlMs === 'number' ? kind === 'ttl' && isTtl(ttlMs) : kind !== 'ttl';
   if (!hasValidTtl) return fail('has no valid "ttlMs"');
   if (!isCount(nextSequence) || nextSequence >= 2 ** 31) return fail('has an invalid "nextSequence"');
   return {
-    path: validPath(path, fail),
+    path: parsePath(path, fail),
     data: parseData(line, fail),
     acl: acl === null ? null : parseAcl(acl, fail),
     kind: kind as NodeKind | null,
     ttlMs: typeof ttlMs === 'number' ? ttlMs : null,
-    stat: isUnseen ? null : parseStat(stat, fail),
+    stat: isUnreadable ? null : parseStat(stat, fail),
     ...(nextSequence > 0 && { nextSequence }),
   };
 }
 
 const isTtl = (value: number): boolean => Number.isInteger(value) && value >= 1 && value < 2 ** 31;
 
-function validPath(path: string, fail: Fail): string {
+function parsePath(path: string, fail: Fail): string {
   try {
     return checkPath(path);
   } catch {
@@ -181,8 +181,8 @@ function parseAcl(acl: unknown, fail: Fail): readonly AclEntry[] {
   return acl.map((entry: unknown) => {
     if (!isObject(entry)) return fail('has an invalid "acl"');
     const { scheme, id, permissions } = entry;
-    const isWhole = typeof scheme === 'string' && typeof id === 'string' && Array.isArray(permissions);
-    if (!isWhole || !permissions.every((permission) => PERMISSIONS.includes(permission)))
+    const isComplete = typeof scheme === 'string' && typeof id === 'string' && Array.isArray(permissions);
+    if (!isComplete || !permissions.every((permission) => PERMISSIONS.includes(permission)))
       return fail('has an invalid "acl"');
     return { scheme, id, permissions: permissions as AclEntry['permissions'] };
   });
@@ -191,12 +191,12 @@ function parseAcl(acl: unknown, fail: Fail): readonly AclEntry[] {
 function parseStat(stat: unknown, fail: Fail): RecordStat {
   if (!isObject(stat)) return fail('has no "stat"');
   const { czxid, mzxid, version, aversion, mtime, ephemeralOwner } = stat;
-  const isWhole =
+  const isComplete =
     isZxid(czxid) &&
     isZxid(mzxid) &&
     Number.isInteger(version) &&
     Number.isInteger(aversion) &&
     typeof mtime === 'string';
-  if (!isWhole || !isZxidOrNull(ephemeralOwner)) return fail('has an incomplete "stat"');
+  if (!isComplete || !isZxidOrNull(ephemeralOwner)) return fail('has an incomplete "stat"');
   return { czxid, mzxid, version: version as number, aversion: aversion as number, mtime, ephemeralOwner };
 }

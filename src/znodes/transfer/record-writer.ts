@@ -8,17 +8,17 @@ import { isReserved } from '../tree/tree-path.js';
 import type { AnnotatedRecord } from './look-ahead.js';
 import type { Branch, BranchOutcome, OpenBranches } from './open-branches.js';
 import type { ParentAccess } from './parent-access.js';
-import { reserved, unreadFailure } from './write-tree-errors.js';
+import { reservedPathError, unreadableSourceError } from './write-tree-errors.js';
 import { writeTreeNode, type NodeAction } from './write-tree-node.js';
 import type { WriteTreeOptions } from './write-tree-options.js';
 
-export interface Written {
+export interface RecordResult {
   readonly outcome: BranchOutcome;
   /** Whether the node's children can be written. */
-  readonly isThere: boolean;
+  readonly exists: boolean;
 }
 
-interface RecordTools {
+interface RecordContext {
   readonly session: ZooKeeperSession;
   readonly access: ParentAccess;
   readonly branches: OpenBranches;
@@ -28,13 +28,13 @@ interface RecordTools {
 
 export class RecordWriter {
   /** Whether the last written node already existed. If so, the next one probably exists, too. */
-  wasThere = false;
-  readonly #tools: RecordTools;
+  didLastNodeExist = false;
+  readonly #context: RecordContext;
   readonly #options: WriteTreeOptions;
   readonly #blocked = new Set<string>();
 
-  constructor(tools: RecordTools, options: WriteTreeOptions) {
-    this.#tools = tools;
+  constructor(context: RecordContext, options: WriteTreeOptions) {
+    this.#context = context;
     this.#options = options;
   }
 
@@ -48,20 +48,20 @@ export class RecordWriter {
   }
 
   /** Writes the record's node, and adds it to the failures if it cannot be written. */
-  async write(branch: Branch, record: AnnotatedRecord, mayBeOurs: boolean): Promise<Written> {
+  async write(branch: Branch, record: AnnotatedRecord, mayHaveCreated: boolean): Promise<RecordResult> {
     const { path } = branch;
-    const { session, access, branches, failures, count } = this.#tools;
+    const { session, access, branches, failures, count } = this.#context;
     const { data, acl, kind, ttlMs, planned, work } = record;
     const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
     try {
-      if (isReserved(path, session.chroot)) throw reserved(path);
-      if (!data || !acl || !kind) throw unreadFailure(path, { data, kind });
+      if (isReserved(path, session.chroot)) throw reservedPathError(path);
+      if (!data || !acl || !kind) throw unreadableSourceError(path, { data, kind });
       if (dryRun && planned === null) {
         // The plan has just found that the node is missing.
         count(path, 'created');
-        return { outcome: 'created', isThere: true };
+        return { outcome: 'created', exists: true };
       }
-      const wanted = {
+      const desired = {
         data,
         acl,
         isAclKept: ignoreAcl,
@@ -69,29 +69,29 @@ export class RecordWriter {
         ttlMs,
       };
       // Read first if the initial ACL would take a probe or an identity, because an existing node needs neither.
-      const isExpected = this.wasThere || access.knownInitialAcl(acl, work) === undefined;
-      const written = await writeTreeNode(session, path, wanted, {
+      const isExpected = this.didLastNodeExist || access.knownInitialAcl(acl, work) === undefined;
+      const writeAction = await writeTreeNode(session, path, desired, {
         access: branches.accessFor(branch, acl, work, 'within'),
         overwrite: mode !== 'create',
         dryRun,
         isExpected,
-        mayBeOurs,
+        mayHaveCreated,
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
       // A resumed node counts as changed, because it loses its temporary ACL entries.
-      const action = written === 'unchanged' && branch.isResumed ? 'changed' : written;
-      this.wasThere = action !== 'created';
+      const action = writeAction === 'unchanged' && branch.isResumed ? 'changed' : writeAction;
+      this.didLastNodeExist = action !== 'created';
       count(path, action);
-      return { outcome: action, isThere: true };
+      return { outcome: action, exists: true };
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       failures.add(path, error);
       // The node exists, so the plan for its children can still be applied.
-      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', isThere: true };
+      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', exists: true };
       this.#blocked.add(path);
       const isMissing = data && acl && kind && (await readStat(session, path)) === null;
-      return { outcome: isMissing ? 'failed' : 'omitted', isThere: false };
+      return { outcome: isMissing ? 'failed' : 'omitted', exists: false };
     }
   }
 }

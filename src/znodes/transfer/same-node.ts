@@ -9,29 +9,29 @@ export type Field = 'data' | 'acl' | 'kind';
  * belongs to the kind.
  */
 export function differingFields(
-  one: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,
-  other: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,
+  a: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,
+  b: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,
 ): readonly Field[] {
   const fields: Field[] = [];
-  if (one.data && other.data && !isSameData(one.data, other.data)) fields.push('data');
-  if (one.acl && other.acl && !isSameAcl(one.acl, other.acl)) fields.push('acl');
-  if (one.kind && other.kind && (one.kind !== other.kind || one.ttlMs !== other.ttlMs)) fields.push('kind');
+  if (a.data && b.data && !isSameData(a.data, b.data)) fields.push('data');
+  if (a.acl && b.acl && !isSameAcl(a.acl, b.acl)) fields.push('acl');
+  if (a.kind && b.kind && (a.kind !== b.kind || a.ttlMs !== b.ttlMs)) fields.push('kind');
   return fields;
 }
 
-function isSameData(one: Buffer, other: Buffer): boolean {
-  if (!one.equals(other)) return false;
-  if (one === EMPTY_OR_NULL || other === EMPTY_OR_NULL) return true;
-  return (one === NULL_DATA) === (other === NULL_DATA);
+function isSameData(a: Buffer, b: Buffer): boolean {
+  if (!a.equals(b)) return false;
+  if (a === EMPTY_OR_NULL || b === EMPTY_OR_NULL) return true;
+  return (a === NULL_DATA) === (b === NULL_DATA);
 }
 
 /** Whether two ACLs are equal, regardless of the order of their entries and permissions. */
-function isSameAcl(one: readonly AclEntry[], other: readonly AclEntry[]): boolean {
-  if (one.length !== other.length) return false;
-  const left = one.map(textOf).sort();
-  const right = other.map(textOf).sort();
+function isSameAcl(a: readonly AclEntry[], b: readonly AclEntry[]): boolean {
+  if (a.length !== b.length) return false;
+  const left = a.map(canonicalTextOf).sort();
+  const right = b.map(canonicalTextOf).sort();
   return left.every((text, index) => text === right[index]);
 }
 
-const textOf = ({ scheme, id, permissions }: AclEntry): string =>
+const canonicalTextOf = ({ scheme, id, permissions }: AclEntry): string =>
   `${scheme}:${id}:${[...permissions].sort().join(',')}`;

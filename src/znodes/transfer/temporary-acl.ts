@@ -12,9 +12,9 @@ export type Position = 'within' | 'above';
 
 const MARKER_USERS: Readonly<Record<Position, string>> = { within: 'zkd-unfinished', above: 'zkd-unfinished-parent' };
 /** The hash in the marker. It grants nothing, because no password is known to have this hash. */
-const NO_HASH = `${'A'.repeat(27)}=`;
+const UNUSABLE_HASH = `${'A'.repeat(27)}=`;
 /** The entry for the writer. The servers replace it with the identities of the session. */
-const WRITER: AclEntry = { scheme: 'auth', id: '', permissions: OPEN_ACL[0]?.permissions ?? [] };
+const WRITER_ENTRY: AclEntry = { scheme: 'auth', id: '', permissions: OPEN_ACL[0]?.permissions ?? [] };
 
 /** Whether an entry is the marker. It ignores the hash, which servers hide from clients without `admin` permission. */
 const isMarkerOf = ({ scheme, id }: AclEntry, position: Position): boolean =>
@@ -39,13 +39,17 @@ export function temporaryAclOf(
   position: Position = 'within',
   isSuperUser = false,
 ): readonly AclEntry[] {
-  const marker: AclEntry = { scheme: 'digest', id: `${MARKER_USERS[position]}:${NO_HASH}`, permissions: ['read'] };
-  return needsWriterEntry(acl) && !isSuperUser ? [...acl, marker, WRITER] : [...acl, marker];
+  const marker: AclEntry = {
+    scheme: 'digest',
+    id: `${MARKER_USERS[position]}:${UNUSABLE_HASH}`,
+    permissions: ['read'],
+  };
+  return needsWriterEntry(acl) && !isSuperUser ? [...acl, marker, WRITER_ENTRY] : [...acl, marker];
 }
 
 /** Whether the writer needs an entry of its own to finish a parent with this ACL. */
 export function needsWriterEntry(acl: readonly AclEntry[]): boolean {
-  return !WRITER.permissions.every((permission) => allowsEverybody(acl, permission));
+  return !WRITER_ENTRY.permissions.every((permission) => allowsEverybody(acl, permission));
 }
 
 export function allowsEverybody(acl: readonly AclEntry[], permission: Permission): boolean {

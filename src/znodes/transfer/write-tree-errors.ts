@@ -6,21 +6,21 @@ import type { TreeRecord } from './record-format.js';
 import type { WriteCounts } from './write-counts.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
-export function reserved(path: string): ZkdError {
+export function reservedPathError(path: string): ZkdError {
   return new ZkdError('refused', `Cannot write to "${path}": ZooKeeper keeps its own data there`, {
     details: { path, override: null },
   });
 }
 
-export function parentFailure(path: string): ZkdError {
+export function parentFailedError(path: string): ZkdError {
   return new ZkdError('conflict', `Znode "${path}" cannot be written: its parent could not be written`, {
     details: { reason: 'no-node', path },
   });
 }
 
-export function noIdentity(path: string): ZkdError {
-  const why = `its ACL forbids creating children, and a key for a temporary entry cannot be stored in ${importerKeyFile()}`;
-  return new ZkdError('denied', `Znode "${path}" cannot be written: ${why}`, {
+export function noIdentityError(path: string): ZkdError {
+  const reason = `its ACL forbids creating children, and a key for a temporary entry cannot be stored in ${importerKeyFile()}`;
+  return new ZkdError('denied', `Znode "${path}" cannot be written: ${reason}`, {
     suggestions: ['Set ZKD_AUTH=digest:user:password, or set XDG_STATE_HOME to a writable folder'],
     details: { reason: 'no-auth', path },
   });
@@ -30,12 +30,12 @@ export function noIdentity(path: string): ZkdError {
  * Returns the error for a source node that could not be read completely. A user who may only read does not see all of
  * an ACL.
  */
-export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'data' | 'kind'>): ZkdError {
+export function unreadableSourceError(path: string, { data, kind }: Pick<TreeRecord, 'data' | 'kind'>): ZkdError {
   const isAclOnly = data !== null && kind !== null;
-  const what = isAclOnly ? 'all of the ACL' : 'the data';
+  const unreadablePart = isAclOnly ? 'all of the ACL' : 'the data';
   return new ZkdError(
     'denied',
-    `Znode "${path}" cannot be written: access control denies reading ${what} of its source`,
+    `Znode "${path}" cannot be written: access control denies reading ${unreadablePart} of its source`,
     {
       suggestions: isAclOnly ? ['Run the same command with --ignore-acl'] : [],
       details: { reason: 'no-auth', path },
@@ -46,14 +46,14 @@ export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'da
 /** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
 export function withWrittenCount(
   error: unknown,
-  done: WriteCounts & { readonly target: string },
+  counts: WriteCounts & { readonly target: string },
   isDryRun: boolean,
 ): unknown {
   if (!(error instanceof ZkdError)) return error;
-  const written = done.created + done.changed;
-  const message = `${error.message}. ${formatCount(written, 'node was', 'nodes were')} written before the failure`;
-  const details = { ...error.details, ...done };
-  if (hasReason(error, 'invalid-export') && written > 0 && !isDryRun) {
+  const writtenCount = counts.created + counts.changed;
+  const message = `${error.message}. ${formatCount(writtenCount, 'node was', 'nodes were')} written before the failure`;
+  const details = { ...error.details, ...counts };
+  if (hasReason(error, 'invalid-export') && writtenCount > 0 && !isDryRun) {
     const suggestions = ['Check the whole file first, with --dry-run'];
     return new ZkdError('usage', message, { cause: error, suggestions, details });
   }

@@ -5,10 +5,16 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { isOpenAcl, isWorldReadable, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { deniedFailure } from '../tree/failures.js';
+import { accessDeniedError } from '../tree/failures.js';
 import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
-import { CreateUnknown, isCreated, withInitialAcl, type NodeAccess, type Wanted } from './create-node.js';
-import { regainImporterIdentity } from './importer-key.js';
+import {
+  CreateOutcomeUnknownError,
+  tryCreate,
+  withInitialAcl,
+  type NodeAccess,
+  type DesiredNode,
+} from './create-node.js';
+import { resumeImporterIdentity } from './importer-key.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
@@ -24,7 +30,7 @@ export interface WriteTreeNodeOptions {
   /** Whether the node probably exists. Then it is read first, which is faster than a create that fails. */
   readonly isExpected?: boolean;
   /** Whether an earlier attempt with an unknown outcome may have created the node. */
-  readonly mayBeOurs?: boolean;
+  readonly mayHaveCreated?: boolean;
   /** The revision in the plan, or null if the node did not exist then. A node in any other state is skipped. */
   readonly planned?: Revision | null | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -32,7 +38,7 @@ export interface WriteTreeNodeOptions {
 }
 
 /** Delay before each retry. */
-const PAUSES_MS: readonly number[] = [50, 200, 500, 1000, 2000];
+const RETRY_DELAYS_MS: readonly number[] = [50, 200, 500, 1000, 2000];
 
 /**
  * Creates the node, or changes it to the desired state. Rejects with `conflict` if it has another kind, because that
@@ -42,65 +48,66 @@ const PAUSES_MS: readonly number[] = [50, 200, 500, 1000, 2000];
 export async function writeTreeNode(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
+  desired: DesiredNode,
   options: WriteTreeNodeOptions,
 ): Promise<NodeAction> {
   const { signal, clock = systemClock } = options;
-  let { mayBeOurs = false } = options;
+  let { mayHaveCreated = false } = options;
   const startedAt = clock.now();
-  for (let round = 0; ; round += 1) {
+  for (let attempt = 0; ; attempt += 1) {
     signal?.throwIfAborted();
     try {
-      const action = await tryOnce(session, path, wanted, options);
-      if (mayBeOurs && (action === 'unchanged' || action === 'recreated')) return 'created';
+      const action = await tryOnce(session, path, desired, options);
+      if (mayHaveCreated && (action === 'unchanged' || action === 'recreated')) return 'created';
       return action === 'recreated' ? 'changed' : action;
     } catch (error) {
-      const pauseMs = PAUSES_MS[round];
-      const isLate = clock.now() - startedAt >= session.timeoutMs;
-      if (pauseMs === undefined || isLate || !isWorthAnotherTry(error)) throw error;
-      mayBeOurs ||= error instanceof CreateUnknown;
-      await clock.sleep(pauseMs, signal);
+      const delayMs = RETRY_DELAYS_MS[attempt];
+      const hasTimedOut = clock.now() - startedAt >= session.timeoutMs;
+      if (delayMs === undefined || hasTimedOut || !isRetryable(error)) throw error;
+      mayHaveCreated ||= error instanceof CreateOutcomeUnknownError;
+      await clock.sleep(delayMs, signal);
     }
   }
 }
 
-const isWorthAnotherTry = (error: unknown): boolean =>
+const isRetryable = (error: unknown): boolean =>
   !(error instanceof StalePlanError) && hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
 
 /** The result of one attempt. A `recreated` node was left unfinished by an interrupted run or an earlier attempt. */
-type Tried = NodeAction | 'recreated';
+type AttemptResult = NodeAction | 'recreated';
 
 async function tryOnce(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
+  desired: DesiredNode,
   options: WriteTreeNodeOptions,
-): Promise<Tried> {
+): Promise<AttemptResult> {
   const { access, dryRun, isExpected = false, planned } = options;
   const isRoot = path === '/' && session.chroot === null;
   const mayCreate = !dryRun && !isRoot && !planned;
-  if (mayCreate && !isExpected && (await isCreated(session, path, wanted, access))) return 'created';
-  const found = await readAsImporter(session, path);
-  if (!found) {
+  if (mayCreate && !isExpected && (await tryCreate(session, path, desired, access))) return 'created';
+  const existing = await readAsImporter(session, path);
+  if (!existing) {
     if (planned) throw new StalePlanError(path, 'deleted');
     if (dryRun) return 'created';
-    if (mayCreate && isExpected && (await isCreated(session, path, wanted, access))) return 'created';
-    throw vanished(path);
+    if (mayCreate && isExpected && (await tryCreate(session, path, desired, access))) return 'created';
+    throw vanishedError(path);
   }
-  if (found === 'denied') return writeUnseen(session, path, wanted, options);
-  if (found.isTemporary) access.onUnfinished();
-  const fields = fieldsToWrite(found, wanted);
+  if (existing === 'denied') return writeUnreadable(session, path, desired, options);
+  if (existing.isTemporary) access.onUnfinished();
+  const fields = fieldsToWrite(existing, desired);
   if (fields.length === 0) return 'unchanged';
   // A field that already has the desired value is not a conflict, because an earlier attempt may have written it.
   checkPlan(path, options, {
-    czxid: found.stat.czxid,
-    version: planned && !fields.includes('data') ? planned.version : found.stat.version,
-    aversion: planned && !fields.includes('acl') ? planned.aversion : found.aversion,
+    czxid: existing.stat.czxid,
+    version: planned && !fields.includes('data') ? planned.version : existing.stat.version,
+    aversion: planned && !fields.includes('acl') ? planned.aversion : existing.aversion,
   });
-  if (isLeftHalf(found, wanted)) return dryRun ? 'changed' : recreate(session, path, wanted, found.stat, access);
+  if (wasLeftUnfinished(existing, desired))
+    return dryRun ? 'changed' : recreate(session, path, desired, existing.stat, access);
   if (!options.overwrite) return 'kept';
-  if (fields.includes('kind')) throw otherKind(path, found, wanted);
-  if (!dryRun) await write(session, path, wanted, found, access);
+  if (fields.includes('kind')) throw kindMismatchError(path, existing, desired);
+  if (!dryRun) await write(session, path, desired, existing, access);
   return 'changed';
 }
 
@@ -111,36 +118,36 @@ function checkPlan(path: string, { planned }: WriteTreeNodeOptions, current: Rev
 }
 
 /** Handles an existing node that may not be read. It counts as different, because it cannot be compared. */
-async function writeUnseen(
+async function writeUnreadable(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
+  desired: DesiredNode,
   options: WriteTreeNodeOptions,
-): Promise<Tried> {
+): Promise<AttemptResult> {
   const stat = await session.exists(path);
-  if (!stat) throw vanished(path);
+  if (!stat) throw vanishedError(path);
   checkPlan(path, options, stat);
-  const isLeft = isLeftClosed(stat, wanted);
-  if (!options.overwrite && !isLeft) return 'kept';
-  if (options.overwrite && isLeft)
-    return options.dryRun ? 'changed' : recreate(session, path, wanted, stat, options.access);
-  throw deniedFailure(isLeft ? 'the check for an unfinished write' : 'reading', path);
+  const isLeftUnfinished = wasLeftClosed(stat, desired);
+  if (!options.overwrite && !isLeftUnfinished) return 'kept';
+  if (options.overwrite && isLeftUnfinished)
+    return options.dryRun ? 'changed' : recreate(session, path, desired, stat, options.access);
+  throw accessDeniedError(isLeftUnfinished ? 'the check for an unfinished write' : 'reading', path);
 }
 
 /** Deletes the node and creates it again, but only if it has not been written since it was read. */
 async function recreate(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
+  desired: DesiredNode,
   { version }: Stat,
   access: NodeAccess,
-): Promise<Tried> {
+): Promise<AttemptResult> {
   await session.delete(path, { version });
-  if (await isCreated(session, path, wanted, access)) return 'recreated';
-  throw vanished(path);
+  if (await tryCreate(session, path, desired, access)) return 'recreated';
+  throw vanishedError(path);
 }
 
-interface Found extends Wanted {
+interface ExistingNode extends DesiredNode {
   readonly stat: Stat;
   readonly aversion: number;
   /** Whether its ACL has temporary entries, which `acl` does not include. */
@@ -148,13 +155,13 @@ interface Found extends Wanted {
 }
 
 /** Reads a node, and retries with the importer's identity if an interrupted run may have left it unfinished. */
-async function readAsImporter(session: ZooKeeperSession, path: string): Promise<Found | 'denied' | undefined> {
-  const found = await read(session, path);
-  const mayBeLeft = found === 'denied' || found?.isTemporary === true;
-  return mayBeLeft && (await regainImporterIdentity(session)) ? read(session, path) : found;
+async function readAsImporter(session: ZooKeeperSession, path: string): Promise<ExistingNode | 'denied' | undefined> {
+  const existing = await read(session, path);
+  const mayBeUnfinished = existing === 'denied' || existing?.isTemporary === true;
+  return mayBeUnfinished && (await resumeImporterIdentity(session)) ? read(session, path) : existing;
 }
 
-async function read(session: ZooKeeperSession, path: string): Promise<Found | 'denied' | undefined> {
+async function read(session: ZooKeeperSession, path: string): Promise<ExistingNode | 'denied' | undefined> {
   try {
     const { data, stat } = await session.get(path);
     const { acl, stat: aclStat } = await session.getAcl(path);
@@ -173,28 +180,28 @@ async function read(session: ZooKeeperSession, path: string): Promise<Found | 'd
  * its creator, filled, and given its ACL last. So an unfinished node is either untouched and open, or closed to others
  * and empty or filled.
  */
-function isLeftHalf({ stat, acl, data }: Found, wanted: Wanted): boolean {
+function wasLeftUnfinished({ stat, acl, data }: ExistingNode, desired: DesiredNode): boolean {
   const isUntouched = stat.version === 0 && stat.dataLength === 0 && stat.aversion === 0;
-  if (isUntouched && isOpenAcl(acl)) return isUnfinished(stat, wanted);
+  if (isUntouched && isOpenAcl(acl)) return mayBeUnfinishedCopy(stat, desired);
   const isClosed = acl.every(({ scheme, permissions }) => scheme === 'digest' && permissions.length === 5);
-  return isClosed && isLeftClosed(stat, wanted) && (stat.version === 0 || data.equals(wanted.data));
+  return isClosed && wasLeftClosed(stat, desired) && (stat.version === 0 || data.equals(desired.data));
 }
 
 /**
  * Whether a closed node was left unfinished, by its stat alone, which works without read permission: the ACL was
  * changed once, and the node is empty or has the full length.
  */
-function isLeftClosed(stat: Stat, wanted: Wanted): boolean {
-  const isFilled = stat.version === 1 && stat.dataLength === wanted.data.length;
+function wasLeftClosed(stat: Stat, desired: DesiredNode): boolean {
+  const isFilled = stat.version === 1 && stat.dataLength === desired.data.length;
   const isEmpty = stat.version === 0 && stat.dataLength === 0;
-  return isUnfinished(stat, wanted) && stat.aversion === 1 && (isFilled || isEmpty);
+  return mayBeUnfinishedCopy(stat, desired) && stat.aversion === 1 && (isFilled || isEmpty);
 }
 
-const fieldsToWrite = (found: Found, wanted: Wanted): Field[] =>
-  differingFields(found, wanted).filter((field) => field !== 'acl' || wanted.isAclKept !== true);
+const fieldsToWrite = (existing: ExistingNode, desired: DesiredNode): Field[] =>
+  differingFields(existing, desired).filter((field) => field !== 'acl' || desired.isAclKept !== true);
 
-function isUnfinished({ kind, numChildren }: Stat, wanted: Wanted): boolean {
-  return kind === wanted.kind && numChildren === 0 && wanted.data.length > 0 && !isOpenAcl(wanted.acl);
+function mayBeUnfinishedCopy({ kind, numChildren }: Stat, desired: DesiredNode): boolean {
+  return kind === desired.kind && numChildren === 0 && desired.data.length > 0 && !isOpenAcl(desired.acl);
 }
 
 /**
@@ -204,33 +211,33 @@ function isUnfinished({ kind, numChildren }: Stat, wanted: Wanted): boolean {
 async function write(
   session: ZooKeeperSession,
   path: string,
-  wanted: Wanted,
-  found: Found,
+  desired: DesiredNode,
+  existing: ExistingNode,
   access: NodeAccess,
 ): Promise<void> {
-  const fields = fieldsToWrite(found, wanted);
+  const fields = fieldsToWrite(existing, desired);
   const writeData = async (): Promise<void> => {
-    if (fields.includes('data')) await session.set(path, wanted.data, { version: found.stat.version });
+    if (fields.includes('data')) await session.set(path, desired.data, { version: existing.stat.version });
   };
-  const isPublic = isWorldReadable(wanted.acl);
+  const isPublic = isWorldReadable(desired.acl);
   // The new ACL may take away this session's permission to write.
   if (isPublic) await writeData();
   if (fields.includes('acl'))
-    await withInitialAcl(wanted, access, (acl) => session.setAcl(path, acl, { version: found.aversion }));
+    await withInitialAcl(desired, access, (acl) => session.setAcl(path, acl, { version: existing.aversion }));
   if (!isPublic) await writeData();
 }
 
-function vanished(path: string): ZkdError {
+function vanishedError(path: string): ZkdError {
   return new ZkdError('conflict', `Another client keeps creating and removing znode "${path}"`, {
     details: { reason: 'vanished', path },
   });
 }
 
-function otherKind(path: string, found: Wanted, wanted: Wanted): ZkdError {
-  const words = ({ kind, ttlMs }: Wanted): string => (ttlMs === null ? kind : `${kind} (${ttlMs} ms)`);
+function kindMismatchError(path: string, existing: DesiredNode, desired: DesiredNode): ZkdError {
+  const describeKind = ({ kind, ttlMs }: DesiredNode): string => (ttlMs === null ? kind : `${kind} (${ttlMs} ms)`);
   return new ZkdError(
     'conflict',
-    `Znode "${path}" is ${words(found)}, not ${words(wanted)}: to change its kind, remove it first`,
+    `Znode "${path}" is ${describeKind(existing)}, not ${describeKind(desired)}: to change its kind, remove it first`,
     {
       details: { reason: 'other-kind', path },
     },

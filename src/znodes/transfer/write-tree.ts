@@ -14,11 +14,11 @@ import { collectExtras } from './mirror.js';
 import { OpenBranches, type Branch } from './open-branches.js';
 import { ParentAccess } from './parent-access.js';
 import { findMissingParents, type MissingParent } from './parents.js';
-import { RecordWriter, type Written } from './record-writer.js';
+import { RecordWriter, type RecordResult } from './record-writer.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
-import { parentFailure, reserved, withWrittenCount } from './write-tree-errors.js';
+import { parentFailedError, reservedPathError, withWrittenCount } from './write-tree-errors.js';
 import type { NodeAction } from './write-tree-node.js';
-import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
+import { MAX_BATCH_NODES, MAX_BATCH_BYTES, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
@@ -38,12 +38,12 @@ export async function writeTree(
   records: AsyncGenerator<PlannedRecord, void, undefined>,
   options: WriteTreeOptions,
 ): Promise<WriteTreeResult> {
-  if (isReserved(target, session.chroot)) throw reserved(target);
+  if (isReserved(target, session.chroot)) throw reservedPathError(target);
   const writer = new TreeWriter(session, target, options);
   try {
     await writer.run(records);
   } catch (error) {
-    throw writer.whyStopped(error);
+    throw writer.explainFailure(error);
   } finally {
     writer.reportUnfinished();
     await records.return();
@@ -52,7 +52,7 @@ export async function writeTree(
 }
 
 /** A node that is being written or will be. */
-interface Begun {
+interface PendingNode {
   readonly path: string;
   /** The parent's path, or null for `/`. */
   readonly parent: string | null;
@@ -60,7 +60,7 @@ interface Begun {
   readonly branch: Branch;
   readonly step: TransactionStep | undefined;
   /** Notifies the children whether the node exists, so that they can be written. */
-  readonly settle: (isThere: boolean) => void;
+  readonly settle: (exists: boolean) => void;
   readonly fail: (error: unknown) => void;
 }
 
@@ -70,12 +70,12 @@ class TreeWriter {
   readonly #options: WriteTreeOptions;
   readonly #pool: WorkPool;
   readonly #failures = new Failures();
-  readonly #done = { created: 0, changed: 0, unchanged: 0, kept: 0, removed: 0, leftOut: 0 };
+  readonly #counts = { created: 0, changed: 0, unchanged: 0, kept: 0, removed: 0, leftOut: 0 };
   /** Nodes being written. Each promise resolves with whether the node's children can be written. */
-  readonly #open = new Map<string, Promise<boolean>>();
+  readonly #pending = new Map<string, Promise<boolean>>();
   /** Nodes for the next transaction. */
-  #together: Begun[] = [];
-  #bytesTogether = 0;
+  #batch: PendingNode[] = [];
+  #batchBytes = 0;
   /** Resolves when the parents of the target exist. */
   #parentsReady: Promise<void> | undefined;
   #hasParentFailed = false;
@@ -92,7 +92,7 @@ class TreeWriter {
     this.#target = target;
     this.#options = options;
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
-    this.#done.unchanged = options.plan?.unchanged ?? 0;
+    this.#counts.unchanged = options.plan?.unchanged ?? 0;
     this.#extras = options.plan?.extras ?? new Extras();
     const {
       dryRun = false,
@@ -104,9 +104,9 @@ class TreeWriter {
     this.#counterScope = options.counters ?? (options.plan ? 'created' : 'none');
     this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal, onCounter });
     this.#access = new ParentAccess(session);
-    const tools = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
-    this.#branches = new OpenBranches({ ...tools, dryRun, ignoreAcl });
-    this.#writer = new RecordWriter({ ...tools, branches: this.#branches, count: this.#count.bind(this) }, options);
+    const context = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
+    this.#branches = new OpenBranches({ ...context, dryRun, ignoreAcl });
+    this.#writer = new RecordWriter({ ...context, branches: this.#branches, count: this.#count.bind(this) }, options);
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
@@ -134,11 +134,11 @@ class TreeWriter {
   }
 
   finish(): WriteTreeResult {
-    const { created, changed, unchanged, kept, removed } = this.#done;
+    const { created, changed, unchanged, kept, removed } = this.#counts;
     const count = created + changed + unchanged + kept + removed;
     const result = {
       target: this.#target,
-      ...this.#done,
+      ...this.#counts,
       parents: this.#createdParents,
       counters: this.#counters.report,
       ...this.#extras.kept,
@@ -147,14 +147,14 @@ class TreeWriter {
     return result;
   }
 
-  whyStopped(error: unknown): unknown {
-    return withWrittenCount(error, { target: this.#target, ...this.#done }, this.#options.dryRun ?? false);
+  explainFailure(error: unknown): unknown {
+    return withWrittenCount(error, { target: this.#target, ...this.#counts }, this.#options.dryRun ?? false);
   }
 
   /** Starts the write of each record. If a record cannot be read, those before it are still written. */
-  async #writeRecords(given: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
+  async #writeRecords(source: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     const { ephemerals = false, mode, plan, signal } = this.#options;
-    const records = lookAhead(given, { raisesCounters: this.#counterScope !== 'none', ephemerals });
+    const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals });
     const mirror = { session: this.#session, target: this.#target, extras: this.#extras, signal };
     const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {
@@ -163,7 +163,7 @@ class TreeWriter {
         this.#parentsReady ??= this.#createParents();
         await this.#parentsReady;
       }
-      for await (const record of toWrite) await this.#begin(record);
+      for await (const record of toWrite) await this.#schedule(record);
     } finally {
       await this.#flush();
     }
@@ -180,11 +180,11 @@ class TreeWriter {
     return record.acl && isTemporaryAcl(record.acl) ? { ...record, acl: finalAclOf(record.acl) } : record;
   }
 
-  async #begin(given: AnnotatedRecord): Promise<void> {
-    const record = this.#withTargetAcl(given);
+  async #schedule(sourceRecord: AnnotatedRecord): Promise<void> {
+    const record = this.#withTargetAcl(sourceRecord);
     const path = absolutePath(this.#target, record.path);
     if (record.kind === 'ephemeral' && this.#options.ephemerals !== true) {
-      this.#done.leftOut += 1;
+      this.#counts.leftOut += 1;
       // The omitted node's sequence number still shows what its parent's counter must be.
       if (this.#parentsReady) this.#branches.settle(this.#branches.enter(path, record), 'omitted');
       return;
@@ -197,29 +197,29 @@ class TreeWriter {
       this.#branches.settle(this.#branches.enter(path, record), 'unchanged');
       return;
     }
-    const begun = this.#enter(path, record);
-    if (!begun.step) {
+    const pending = this.#enter(path, record);
+    if (!pending.step) {
       await this.#flush();
-      await this.#pool.add(() => this.#writeEach([begun]));
+      await this.#pool.add(() => this.#writeEach([pending]));
       // Wait for the node, or the transactions with its children would overtake it and fail.
-      if (record.work && !this.#writer.wasThere) await this.#open.get(path);
+      if (record.work && !this.#writer.didLastNodeExist) await this.#pending.get(path);
       return;
     }
-    this.#together.push(begun);
-    this.#bytesTogether += record.data?.length ?? 0;
-    if (this.#together.length >= AT_ONCE || this.#bytesTogether >= BYTES_AT_ONCE) await this.#flush();
+    this.#batch.push(pending);
+    this.#batchBytes += record.data?.length ?? 0;
+    if (this.#batch.length >= MAX_BATCH_NODES || this.#batchBytes >= MAX_BATCH_BYTES) await this.#flush();
   }
 
-  #enter(path: string, record: AnnotatedRecord): Begun {
-    let settle: Begun['settle'] = () => undefined;
-    let fail: Begun['fail'] = () => undefined;
-    const isThere = new Promise<boolean>((resolve, reject) => {
+  #enter(path: string, record: AnnotatedRecord): PendingNode {
+    let settle: PendingNode['settle'] = () => undefined;
+    let fail: PendingNode['fail'] = () => undefined;
+    const exists = new Promise<boolean>((resolve, reject) => {
       settle = resolve;
       fail = reject;
     });
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
-    void markHandled(isThere);
-    this.#open.set(path, isThere);
+    void markHandled(exists);
+    this.#pending.set(path, exists);
     const branch = this.#branches.enter(path, record);
     return { path, parent: parentPath(path), record, branch, step: this.#stepFor(branch, record), settle, fail };
   }
@@ -232,71 +232,74 @@ class TreeWriter {
     const { path } = branch;
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
     const { dryRun = false } = this.#options;
-    const mayExist = Boolean(planned) || this.#writer.wasThere || path === '/' || this.#isReserved(path);
+    const mayExist = Boolean(planned) || this.#writer.didLastNodeExist || path === '/' || this.#isReserved(path);
     if (mayExist || dryRun || this.#hasParentFailed) return undefined;
     if (!isPlain || !data || !acl) return undefined;
     const initialAcl = this.#access.knownInitialAcl(acl, work);
-    return initialAcl && { kind: 'create', path, data, acl: branch.noteAcl(initialAcl) };
+    return initialAcl && { kind: 'create', path, data, acl: branch.trackAcl(initialAcl) };
   }
 
   /** Sends the current batch. It need not wait for the parents, because servers run a session's requests in order. */
   async #flush(): Promise<void> {
-    const nodes = this.#together;
+    const nodes = this.#batch;
     if (nodes.length === 0) return;
-    this.#together = [];
-    this.#bytesTogether = 0;
-    await this.#pool.add(() => (nodes.length === 1 ? this.#writeEach(nodes) : this.#createTogether(nodes)));
+    this.#batch = [];
+    this.#batchBytes = 0;
+    await this.#pool.add(() => (nodes.length === 1 ? this.#writeEach(nodes) : this.#createBatch(nodes)));
   }
 
-  async #createTogether(nodes: readonly Begun[]): Promise<void> {
+  async #createBatch(nodes: readonly PendingNode[]): Promise<void> {
     try {
       await this.#session.transact(nodes.flatMap(({ step }) => step ?? []));
     } catch (error) {
-      if (isSessionOver(error)) throw this.#giveUp(nodes, error);
+      if (isSessionOver(error)) throw this.#failAll(nodes, error);
       await this.#writeEach(nodes, mayBeDone(error));
       return;
     }
     for (const node of nodes) {
       this.#count(node.path, 'created');
-      this.#close(node, { outcome: 'created', isThere: true });
+      this.#complete(node, { outcome: 'created', exists: true });
     }
   }
 
   /** Writes the nodes one after another. */
-  async #writeEach(nodes: readonly Begun[], mayBeOurs = false): Promise<void> {
+  async #writeEach(nodes: readonly PendingNode[], mayHaveCreated = false): Promise<void> {
     for (const [index, node] of nodes.entries()) {
       try {
-        this.#close(node, await this.#writeBelowParent(node, mayBeOurs));
+        this.#complete(node, await this.#writeBelowParent(node, mayHaveCreated));
       } catch (error) {
-        throw this.#giveUp(nodes.slice(index), error);
+        throw this.#failAll(nodes.slice(index), error);
       }
     }
   }
 
-  #giveUp(nodes: readonly Begun[], error: unknown): unknown {
+  #failAll(nodes: readonly PendingNode[], error: unknown): unknown {
     for (const { path, fail } of nodes) {
       fail(error);
-      this.#open.delete(path);
+      this.#pending.delete(path);
     }
     return error;
   }
 
-  #close({ path, branch, settle }: Begun, { outcome, isThere }: Written): void {
+  #complete({ path, branch, settle }: PendingNode, { outcome, exists }: RecordResult): void {
     this.#branches.settle(branch, outcome);
-    settle(isThere);
-    this.#open.delete(path);
+    settle(exists);
+    this.#pending.delete(path);
   }
 
-  async #writeBelowParent({ parent, path, record, branch }: Begun, mayBeOurs: boolean): Promise<Written> {
-    const isParentThere = parent === null || ((await this.#open.get(parent)) ?? !this.#writer.isBlocked(parent));
-    if (isParentThere) return this.#writer.write(branch, record, mayBeOurs);
-    this.#failures.add(path, parentFailure(path));
+  async #writeBelowParent(
+    { parent, path, record, branch }: PendingNode,
+    mayHaveCreated: boolean,
+  ): Promise<RecordResult> {
+    const parentExists = parent === null || ((await this.#pending.get(parent)) ?? !this.#writer.isBlocked(parent));
+    if (parentExists) return this.#writer.write(branch, record, mayHaveCreated);
+    this.#failures.add(path, parentFailedError(path));
     this.#writer.block(path);
-    return { outcome: 'failed', isThere: false };
+    return { outcome: 'failed', exists: false };
   }
 
   #count(path: string, action: NodeAction | 'removed'): void {
-    this.#done[action] += 1;
+    this.#counts[action] += 1;
     this.#options.onNode?.(path, action);
   }
 

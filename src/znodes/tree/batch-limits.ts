@@ -5,9 +5,9 @@
 import { hasReason, ZkdError } from '../../errors.js';
 
 /** The maximum number of nodes in a transaction. Larger transactions are not faster, and delay other clients. */
-export const AT_ONCE = 20;
+export const MAX_BATCH_NODES = 20;
 /** Maximum number of data bytes in a transaction, below what servers accept in a request. */
-export const BYTES_AT_ONCE = 128 * 1024;
+export const MAX_BATCH_BYTES = 128 * 1024;
 
 /** Whether the error ends the session or the run, so that writing the nodes individually would fail as well. */
 export function isSessionOver(error: unknown): boolean {

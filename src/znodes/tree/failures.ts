@@ -9,9 +9,9 @@ export interface NodeFailure {
 }
 
 /** Maximum number of failures that are listed; the others are only counted. */
-const LISTED = 1000;
+const MAX_LISTED_FAILURES = 1000;
 /** Maximum number of paths in the message about an outdated plan. */
-const NAMED = 20;
+const MAX_PATHS_IN_MESSAGE = 20;
 
 /**
  * Whether the error concerns only this node, so that the others can be processed. False if the session or the run is
@@ -21,15 +21,15 @@ export function concernsNodeOnly(error: unknown): error is ZkdError {
   return (
     error instanceof ZkdError &&
     typeof error.details['path'] === 'string' &&
-    !BEYOND_THE_NODE.has(String(error.details.reason))
+    !SESSION_FAILURE_REASONS.has(String(error.details.reason))
   );
 }
 
-const BEYOND_THE_NODE = new Set(['connection-lost', 'timeout', 'session-expired', 'closed', 'auth-failed']);
+const SESSION_FAILURE_REASONS = new Set(['connection-lost', 'timeout', 'session-expired', 'closed', 'auth-failed']);
 
-/** Returns the error for a denied operation. `what` completes "Access control denies ... of znode". */
-export function deniedFailure(what: string, path: string): ZkdError {
-  return new ZkdError('denied', `Access control denies ${what} of znode "${path}"`, {
+/** Returns the error for a denied operation. `operation` completes "Access control denies ... of znode". */
+export function accessDeniedError(operation: string, path: string): ZkdError {
+  return new ZkdError('denied', `Access control denies ${operation} of znode "${path}"`, {
     details: { reason: 'no-auth', path },
   });
 }
@@ -48,19 +48,19 @@ export class Failures {
     if (this.#count === 0) this.#first = error;
     this.#count += 1;
     this.#isPlanStale ||= error instanceof StalePlanError;
-    if (this.#listed.length < LISTED) this.#listed.push({ path, message: error.message });
+    if (this.#listed.length < MAX_LISTED_FAILURES) this.#listed.push({ path, message: error.message });
   }
 
   /**
-   * Throws `partial` (exit 9) if there were failures, or the failure itself if it was the only one and nothing else was
-   * `done`. `what` completes "3 znodes could not be ..."; `details` describe what was done.
+   * Throws `partial` (exit 9) if there were failures, or the failure itself if it was the only one and `doneCount` is
+   * zero. `operation` completes "3 znodes could not be ..."; `details` describe what was done.
    */
-  throwIfAny(what: string, done: number, details: Readonly<Record<string, unknown>>): void {
+  throwIfAny(operation: string, doneCount: number, details: Readonly<Record<string, unknown>>): void {
     if (this.#count === 0) return;
     // An outdated plan always has the same exit code and details, however many znodes it had.
-    if (this.#count === 1 && done === 0 && this.#first && !this.#isPlanStale) throw this.#first;
-    const more = this.#describePaths();
-    throw new ZkdError('partial', `${formatCount(this.#count, 'znode')} could not be ${what}${more}`, {
+    if (this.#count === 1 && doneCount === 0 && this.#first && !this.#isPlanStale) throw this.#first;
+    const pathList = this.#describePaths();
+    throw new ZkdError('partial', `${formatCount(this.#count, 'znode')} could not be ${operation}${pathList}`, {
       cause: this.#first,
       suggestions: this.#first?.suggestions ?? [],
       details: {
@@ -73,9 +73,9 @@ export class Failures {
 
   /** Names the failed paths. A command that has prompted prints no JSON, so the message must list skipped znodes. */
   #describePaths(): string {
-    const paths = this.#listed.slice(0, NAMED).map(({ path }) => path);
+    const paths = this.#listed.slice(0, MAX_PATHS_IN_MESSAGE).map(({ path }) => path);
     if (this.#count > 1 && !this.#isPlanStale) return `; the first is ${paths[0] ?? ''}`;
-    const rest = this.#count > NAMED ? `, and ${this.#count - NAMED} more` : '';
+    const rest = this.#count > MAX_PATHS_IN_MESSAGE ? `, and ${this.#count - MAX_PATHS_IN_MESSAGE} more` : '';
     return `: ${paths.join(', ')}${rest}`;
   }
 }

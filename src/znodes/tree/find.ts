@@ -3,12 +3,12 @@ import { ZkdError } from '../../errors.js';
 import type { NodeKind, Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { nodeName } from '../../zookeeper/index.js';
 import { decompress } from '../compressed.js';
-import { deniedFailure, Failures } from './failures.js';
+import { accessDeniedError, Failures } from './failures.js';
 import { walk, type WalkedNode } from './walk.js';
 
-type Bounds = readonly [least: number | undefined, most: number | undefined];
+type Bounds = readonly [min: number | undefined, max: number | undefined];
 
-const fits = (value: number, bounds?: Bounds): boolean =>
+const isWithinBounds = (value: number, bounds?: Bounds): boolean =>
   value >= (bounds?.[0] ?? 0) && value <= (bounds?.[1] ?? Infinity);
 
 /** The conditions of a search. A node must match all of them. */
@@ -43,15 +43,16 @@ export async function* findNodes(
   { signal }: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<FoundNode, void, undefined> {
   const failures = new Failures();
-  const name = query.name && stateless(query.name);
-  const data = query.data && stateless(query.data);
+  const name = query.name && withoutStatefulFlags(query.name);
+  const data = query.data && withoutStatefulFlags(query.data);
   const limits = { ...(query.depth !== undefined && { depth: query.depth }), ...(signal && { signal }) };
-  let looked = 0;
+  let visitedCount = 0;
   for await (const node of walk(session, root, { withData: data !== undefined, ...limits })) {
     const { path, stat } = node;
-    looked += 1;
-    if (node.isDenied) failures.add(path, deniedFailure('reading data and children', path));
-    if (!stat || !fits(stat.dataLength, query.size) || !fits(stat.numChildren, query.children)) continue;
+    visitedCount += 1;
+    if (node.isDenied) failures.add(path, accessDeniedError('reading data and children', path));
+    if (!stat || !isWithinBounds(stat.dataLength, query.size) || !isWithinBounds(stat.numChildren, query.children))
+      continue;
     if (query.kind !== undefined && stat.kind !== query.kind) continue;
     if (query.owner !== undefined && stat.ephemeralOwner !== query.owner) continue;
     if (name && !name.test(nodeName(path))) continue;
@@ -64,7 +65,7 @@ export async function* findNodes(
     }
     yield { path, stat };
   }
-  failures.throwIfAny('read completely', looked, { looked });
+  failures.throwIfAny('read completely', visitedCount, { looked: visitedCount });
 }
 
 function matchesData({ path, data }: WalkedNode, pattern: RegExp): boolean {
@@ -73,6 +74,6 @@ function matchesData({ path, data }: WalkedNode, pattern: RegExp): boolean {
 }
 
 /** Removes the flags `g` and `y`, with which a search continues where the last match ended. */
-function stateless({ source, flags }: RegExp): RegExp {
+function withoutStatefulFlags({ source, flags }: RegExp): RegExp {
   return new RegExp(source, flags.replaceAll(/[gy]/g, ''));
 }

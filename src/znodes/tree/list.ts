@@ -19,15 +19,15 @@ export interface NodeList {
 }
 
 /** Maximum number of concurrent requests. */
-const WIDTH = 64;
+const STAT_CONCURRENCY = 64;
 
 /** Returns the children with their stats, sorted by name. Omits nodes that disappear meanwhile. */
 export async function listChildren(session: ZooKeeperSession, path: string): Promise<NodeList> {
   const { children } = await session.children(path);
   const nodes: ListedNode[] = [];
   const denied: string[] = [];
-  for (let at = 0; at < children.length; at += WIDTH) {
-    const names = children.slice(at, at + WIDTH);
+  for (let offset = 0; offset < children.length; offset += STAT_CONCURRENCY) {
+    const names = children.slice(offset, offset + STAT_CONCURRENCY);
     const stats = await Promise.all(names.map((name) => readStat(session, joinPath(path, name))));
     for (const [index, name] of names.entries()) {
       const stat = stats[index];

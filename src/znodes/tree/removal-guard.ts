@@ -4,7 +4,7 @@
  */
 import { hasReason } from '../../errors.js';
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
-import { deniedFailure, type Failures } from './failures.js';
+import { accessDeniedError, type Failures } from './failures.js';
 import { findChange, StalePlanError, type Revision } from './revision.js';
 
 /** The znodes that a plan removes. */
@@ -16,9 +16,9 @@ export interface PlannedRemovals {
 type PlannedRevision = Revision | null | undefined;
 
 /** The guard's decision: `keep` the znode with its children and parents, it is `gone`, or delete it at this version. */
-export type Clearance = 'keep' | 'gone' | { readonly version?: number };
+export type GuardDecision = 'keep' | 'gone' | { readonly version?: number };
 
-export type RemovalGuard = (path: string) => Promise<Clearance>;
+export type RemovalGuard = (path: string) => Promise<GuardDecision>;
 
 export interface RemovalRules {
   /** If set, only these znodes are removed, and only if they are unchanged. All others count as failures. */
@@ -40,7 +40,7 @@ export function createRemovalGuard(
     if (stat === null) return 'gone';
     if (stat === 'denied') {
       if (!onEphemeral && revision === null) return {};
-      failures.add(path, deniedFailure('the check before the removal', path));
+      failures.add(path, accessDeniedError('the check before the removal', path));
       return 'keep';
     }
     if (onEphemeral && stat.kind === 'ephemeral') {

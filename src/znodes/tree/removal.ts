@@ -5,9 +5,9 @@
  */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { concernsNodeOnly, deniedFailure, type Failures } from './failures.js';
-import { AT_ONCE, isSessionOver } from './batch-limits.js';
-import type { Clearance, RemovalGuard } from './removal-guard.js';
+import { concernsNodeOnly, accessDeniedError, type Failures } from './failures.js';
+import { MAX_BATCH_NODES, isSessionOver } from './batch-limits.js';
+import type { GuardDecision, RemovalGuard } from './removal-guard.js';
 import { StalePlanError } from './revision.js';
 import { CONCURRENCY } from './walk.js';
 
@@ -39,21 +39,21 @@ interface Level {
   readonly path: string;
   readonly parent: Level | undefined;
   names: readonly string[];
-  at: number;
+  nextIndex: number;
   /** Number of children that are being removed, or whose own children are. */
-  open: number;
+  pendingChildren: number;
   /** Whether a child could not be removed. Then this node cannot be removed either, and only the child is reported. */
   isBlocked: boolean;
   /** How often new children were found after all known ones had been removed. */
   rounds: number;
   /** Whether the previous child had children of its own; the next one probably has, too. */
-  hasInnerChildren: boolean;
+  expectsGrandchildren: boolean;
 }
 
 /** Limits the rounds for a node that cannot be removed: another client keeps creating children in it. */
-const MOST_ROUNDS = 20;
+const MAX_ROUNDS = 20;
 
-interface Single {
+interface Candidate {
   readonly path: string;
   readonly level: Level;
   /** Whether a transaction with an unknown outcome may have removed it. */
@@ -61,7 +61,7 @@ interface Single {
 }
 
 /** A node that the guard allows to be deleted, with the version that it must still have. */
-type Cleared = Single & { readonly version?: number };
+type ApprovedNode = Candidate & { readonly version?: number };
 
 class Removal {
   readonly #session: ZooKeeperSession;
@@ -72,8 +72,8 @@ class Removal {
   /** Levels with children that have not been started yet; the deepest is the last. */
   readonly #levels: Level[] = [];
   /** Nodes whose batch failed, and which must be removed individually. */
-  readonly #singles: Single[] = [];
-  #underWay = 0;
+  readonly #retries: Candidate[] = [];
+  #inFlight = 0;
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
   #isOver = false;
 
@@ -86,14 +86,14 @@ class Removal {
   }
 
   async run(roots: readonly string[]): Promise<void> {
-    const onAbort = (): void => this.#end(this.#signal?.reason);
+    const onAbort = (): void => this.#abort(this.#signal?.reason);
     this.#signal?.throwIfAborted();
     this.#signal?.addEventListener('abort', onAbort);
     try {
       await new Promise<void>((resolve, reject) => {
         this.#settle = { resolve, reject };
-        this.#open('', undefined, roots);
-        this.#goOn();
+        this.#openLevel('', undefined, roots);
+        this.#fillPipeline();
       });
     } finally {
       this.#isOver = true;
@@ -101,119 +101,131 @@ class Removal {
     }
   }
 
-  #goOn(): void {
-    while (!this.#isOver && this.#underWay < CONCURRENCY) {
-      const single = this.#singles.pop();
+  #fillPipeline(): void {
+    while (!this.#isOver && this.#inFlight < CONCURRENCY) {
+      const retry = this.#retries.pop();
       const level = this.#levels.at(-1);
-      if (single) this.#start(() => this.#removeOne(single));
-      else if (level) this.#begin(level);
+      if (retry) this.#start(() => this.#removeOne(retry));
+      else if (level) this.#startNextBatch(level);
       else return;
     }
   }
 
-  #begin(level: Level): void {
-    const count = level.hasInnerChildren || !level.parent ? 1 : AT_ONCE;
-    const names = level.names.slice(level.at, level.at + count);
-    level.at += names.length;
-    level.open += names.length;
-    if (level.at >= level.names.length) this.#levels.pop();
-    const singles = names.map((name) => ({
+  #startNextBatch(level: Level): void {
+    const count = level.expectsGrandchildren || !level.parent ? 1 : MAX_BATCH_NODES;
+    const names = level.names.slice(level.nextIndex, level.nextIndex + count);
+    level.nextIndex += names.length;
+    level.pendingChildren += names.length;
+    if (level.nextIndex >= level.names.length) this.#levels.pop();
+    const candidates = names.map((name) => ({
       path: level.parent ? joinPath(level.path, name) : name,
       level,
       mayBeGone: false,
     }));
-    const [only] = singles;
-    if (only) this.#start(() => (singles.length === 1 ? this.#removeOne(only) : this.#removeTogether(level, singles)));
+    const [first] = candidates;
+    if (first)
+      this.#start(() => (candidates.length === 1 ? this.#removeOne(first) : this.#removeBatch(level, candidates)));
   }
 
   /** Returns the nodes that the guard allows to be deleted, and marks the others as finished. */
-  async #clear(nodes: readonly Single[]): Promise<readonly Cleared[]> {
+  async #approve(nodes: readonly Candidate[]): Promise<readonly ApprovedNode[]> {
     const guard = this.#guard;
     if (!guard) return nodes;
-    const cleared = await Promise.all(nodes.map(async (node) => this.#admit(node, await guard(node.path))));
-    return this.#isOver ? [] : cleared.flat();
+    const approved = await Promise.all(nodes.map(async (node) => this.#applyDecision(node, await guard(node.path))));
+    return this.#isOver ? [] : approved.flat();
   }
 
-  #admit(node: Single, clearance: Clearance): Cleared[] {
-    if (typeof clearance === 'object') return [{ ...node, ...clearance }];
-    if (clearance === 'gone' && node.mayBeGone) this.#onRemoved(node.path);
-    this.#closed(node.level, clearance === 'keep');
+  #applyDecision(node: Candidate, decision: GuardDecision): ApprovedNode[] {
+    if (typeof decision === 'object') return [{ ...node, ...decision }];
+    if (decision === 'gone' && node.mayBeGone) this.#onRemoved(node.path);
+    this.#finishChild(node.level, decision === 'keep');
     return [];
   }
 
-  async #removeTogether(level: Level, candidates: readonly Single[]): Promise<void> {
-    const nodes = await this.#clear(candidates);
+  async #removeBatch(level: Level, candidates: readonly Candidate[]): Promise<void> {
+    const nodes = await this.#approve(candidates);
     if (nodes.length === 0) return;
     try {
-      await this.#session.transact(nodes.map(({ path, version }) => ({ kind: 'delete', path, ...ifVersion(version) })));
+      await this.#session.transact(
+        nodes.map(({ path, version }) => ({ kind: 'delete', path, ...versionOption(version) })),
+      );
     } catch (error) {
       if (isSessionOver(error)) throw error;
-      if (hasReason(error, 'not-empty')) level.hasInnerChildren = true;
+      if (hasReason(error, 'not-empty')) level.expectsGrandchildren = true;
       const mayBeGone = mayBeDone(error);
-      this.#singles.push(...nodes.map((node) => ({ ...node, mayBeGone })));
+      this.#retries.push(...nodes.map((node) => ({ ...node, mayBeGone })));
       return;
     }
     for (const { path } of nodes) {
       this.#onRemoved(path);
-      this.#closed(level, false);
+      this.#finishChild(level, false);
     }
   }
 
-  async #removeOne(candidate: Single): Promise<void> {
-    const [node] = await this.#clear([candidate]);
+  async #removeOne(candidate: Candidate): Promise<void> {
+    const [node] = await this.#approve([candidate]);
     if (!node) return;
-    if (node.level.hasInnerChildren) await this.#list(node.path, node.level);
+    if (node.level.expectsGrandchildren) await this.#list(node.path, node.level);
     else await this.#removeLeaf(node);
   }
 
   #start(work: () => Promise<void>): void {
     if (this.#isOver) return;
-    this.#underWay += 1;
+    this.#inFlight += 1;
     work().then(
       () => {
-        this.#underWay -= 1;
-        this.#goOn();
+        this.#inFlight -= 1;
+        this.#fillPipeline();
       },
-      (error: unknown) => this.#end(error),
+      (error: unknown) => this.#abort(error),
     );
   }
 
-  #end(error: unknown): void {
+  #abort(error: unknown): void {
     this.#isOver = true;
     this.#settle?.reject(error);
   }
 
-  async #removeLeaf(node: Cleared): Promise<void> {
+  async #removeLeaf(node: ApprovedNode): Promise<void> {
     const { path, level: parent } = node;
     const outcome = await this.#delete(node);
     if (outcome === 'not-empty') {
-      parent.hasInnerChildren = true;
+      parent.expectsGrandchildren = true;
       await this.#list(path, parent);
     } else {
-      this.#closed(parent, outcome === 'denied');
+      this.#finishChild(parent, outcome === 'denied');
     }
   }
 
   async #list(path: string, parent: Level): Promise<void> {
     const listed = await this.#childrenOf(path);
     const names = listed === 'denied' ? [] : listed;
-    if (names.length === 0) parent.hasInnerChildren = false;
-    this.#open(path, parent, names);
+    if (names.length === 0) parent.expectsGrandchildren = false;
+    this.#openLevel(path, parent, names);
   }
 
-  #open(path: string, parent: Level | undefined, names: readonly string[]): void {
-    const level: Level = { path, parent, names, at: 0, open: 0, isBlocked: false, rounds: 0, hasInnerChildren: false };
+  #openLevel(path: string, parent: Level | undefined, names: readonly string[]): void {
+    const level: Level = {
+      path,
+      parent,
+      names,
+      nextIndex: 0,
+      pendingChildren: 0,
+      isBlocked: false,
+      rounds: 0,
+      expectsGrandchildren: false,
+    };
     if (names.length > 0) this.#levels.push(level);
     else this.#start(() => this.#finish(level));
   }
 
   /** Records that a child was removed or could not be removed, and finishes the level after its last child. */
-  #closed(level: Level, isBlocked: boolean): void {
-    level.open -= 1;
+  #finishChild(level: Level, isBlocked: boolean): void {
+    level.pendingChildren -= 1;
     level.isBlocked ||= isBlocked;
-    if (level.open > 0 || level.at < level.names.length) return;
+    if (level.pendingChildren > 0 || level.nextIndex < level.names.length) return;
     if (!level.parent) this.#settle?.resolve();
-    else if (level.isBlocked) this.#closed(level.parent, true);
+    else if (level.isBlocked) this.#finishChild(level.parent, true);
     else this.#start(() => this.#finish(level));
   }
 
@@ -221,23 +233,26 @@ class Removal {
   async #finish(level: Level): Promise<void> {
     const { path, parent } = level;
     if (!parent) return;
-    const [node] = await this.#clear([{ path, level: parent, mayBeGone: false }]);
+    const [node] = await this.#approve([{ path, level: parent, mayBeGone: false }]);
     if (!node) return;
     const outcome = await this.#delete(node);
     if (outcome !== 'not-empty') {
-      this.#closed(parent, outcome === 'denied');
+      this.#finishChild(parent, outcome === 'denied');
       return;
     }
     const names = await this.#childrenOf(path);
     level.rounds += 1;
-    if (names === 'denied' || level.rounds > MOST_ROUNDS) {
-      this.#failures.add(path, names === 'denied' ? deniedFailure('listing the children', path) : neverEmpty(path));
-      this.#closed(parent, true);
+    if (names === 'denied' || level.rounds > MAX_ROUNDS) {
+      this.#failures.add(
+        path,
+        names === 'denied' ? accessDeniedError('listing the children', path) : neverEmptyError(path),
+      );
+      this.#finishChild(parent, true);
     } else if (names.length === 0) {
       await this.#finish(level);
     } else {
       level.names = names;
-      level.at = 0;
+      level.nextIndex = 0;
       this.#levels.push(level);
     }
   }
@@ -252,9 +267,9 @@ class Removal {
     }
   }
 
-  async #delete({ path, version, mayBeGone }: Cleared): Promise<'removed' | 'not-empty' | 'denied'> {
+  async #delete({ path, version, mayBeGone }: ApprovedNode): Promise<'removed' | 'not-empty' | 'denied'> {
     try {
-      await this.#session.delete(path, ifVersion(version));
+      await this.#session.delete(path, versionOption(version));
     } catch (error) {
       if (hasReason(error, 'not-empty')) return 'not-empty';
       if (!hasReason(error, 'no-node')) {
@@ -269,9 +284,9 @@ class Removal {
   }
 }
 
-const ifVersion = (version: number | undefined): { version?: number } => (version === undefined ? {} : { version });
+const versionOption = (version: number | undefined): { version?: number } => (version === undefined ? {} : { version });
 
-function neverEmpty(path: string): ZkdError {
+function neverEmptyError(path: string): ZkdError {
   return new ZkdError('conflict', `Znode "${path}" cannot be removed: another client keeps creating children in it`, {
     details: { reason: 'not-empty', path },
   });

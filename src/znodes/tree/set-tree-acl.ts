@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { AclEntry, ZooKeeperSession } from '../../zookeeper/index.js';
-import { concernsNodeOnly, deniedFailure, Failures } from './failures.js';
+import { concernsNodeOnly, accessDeniedError, Failures } from './failures.js';
 import { StalePlanError } from './revision.js';
 import { isReserved } from './tree-path.js';
 import { CONCURRENCY, walk } from './walk.js';
@@ -48,7 +48,7 @@ export async function setTreeAcl(
       await session.setAcl(path, acl, checksVersions && version !== undefined ? { version } : {});
       changed += 1;
       onProgress(changed);
-      if (isDenied) failures.add(path, deniedFailure('listing the children', path));
+      if (isDenied) failures.add(path, accessDeniedError('listing the children', path));
     } catch (error) {
       if (hasReason(error, 'no-node')) return;
       if (!concernsNodeOnly(error) || hasReason(error, 'invalid-acl')) throw error;

@@ -29,13 +29,13 @@ export function isReserved(path: string, chroot: string | null): boolean {
 }
 
 /** Compares two paths in tree order, the order of a walk: parents before children, and names by code point. */
-export function comparePaths(one: string, other: string): number {
-  const a = one === '/' ? '' : one;
-  const b = other === '/' ? '' : other;
+export function comparePaths(first: string, second: string): number {
+  const a = first === '/' ? '' : first;
+  const b = second === '/' ? '' : second;
   const length = Math.min(a.length, b.length);
-  for (let at = 0; at < length; at += 1) {
-    const left = a.charCodeAt(at);
-    const right = b.charCodeAt(at);
+  for (let index = 0; index < length; index += 1) {
+    const left = a.charCodeAt(index);
+    const right = b.charCodeAt(index);
     if (left !== right) return rank(left) - rank(right);
   }
   return a.length - b.length;

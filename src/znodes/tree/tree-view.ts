@@ -49,19 +49,19 @@ export async function viewTree(
   const walkOptions = { ...limits, ...(signal && { signal }) };
   const denied: string[] = [];
   /** The path from the root to the node read last. */
-  const open: Drawn[] = [];
+  const ancestors: MutableViewNode[] = [];
   let nodes = 0;
   let leftOut = 0;
   const close = (): void => {
-    const node = open.pop();
+    const node = ancestors.pop();
     // A child created after the count was read may be in the list of names.
     if (node) node.leftOut = Math.max(0, node.numChildren - node.children.length);
     leftOut += node?.leftOut ?? 0;
   };
-  let top: Drawn | undefined;
+  let rootNode: MutableViewNode | undefined;
   for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
-    while (open.length > level) close();
-    const { kind, ephemeralOwner, ttlMs, dataLength, numChildren } = stat ?? UNKNOWN;
+    while (ancestors.length > level) close();
+    const { kind, ephemeralOwner, ttlMs, dataLength, numChildren } = stat ?? UNREADABLE_STAT;
     const node = {
       path,
       name: nodeName(path),
@@ -74,18 +74,27 @@ export async function viewTree(
       leftOut: 0,
       isDenied,
     };
-    open.at(-1)?.children.push(node);
-    open.push(node);
-    top ??= node;
+    ancestors.at(-1)?.children.push(node);
+    ancestors.push(node);
+    rootNode ??= node;
     nodes += 1;
     if (isDenied) denied.push(path);
   }
-  while (open.length > 0) close();
-  if (!top) throw new Error(`The walk of ${root} ended without its root`);
-  return { root: top, nodes, leftOut, denied };
+  while (ancestors.length > 0) close();
+  if (!rootNode) throw new Error(`The walk of ${root} ended without its root`);
+  return { root: rootNode, nodes, leftOut, denied };
 }
 
 /** The values that are shown for a node that may not be read. */
-const UNKNOWN = { kind: 'persistent' as const, ephemeralOwner: null, ttlMs: null, dataLength: 0, numChildren: 0 };
+const UNREADABLE_STAT = {
+  kind: 'persistent' as const,
+  ephemeralOwner: null,
+  ttlMs: null,
+  dataLength: 0,
+  numChildren: 0,
+};
 
-type Drawn = Omit<TreeViewNode, 'children' | 'leftOut'> & { readonly children: Drawn[]; leftOut: number };
+type MutableViewNode = Omit<TreeViewNode, 'children' | 'leftOut'> & {
+  readonly children: MutableViewNode[];
+  leftOut: number;
+};

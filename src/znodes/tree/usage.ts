@@ -37,61 +37,61 @@ export async function measureUsage(
   { depth = 1, signal }: UsageOptions = {},
 ): Promise<Usage> {
   const denied: string[] = [];
-  const entries: Counted[] = [];
+  const entries: MutableUsageEntry[] = [];
   /** The listed nodes that contain the node read last. */
-  const open: Counted[] = [];
+  const ancestors: MutableUsageEntry[] = [];
   for await (const { path, depth: level, stat, isDenied } of walk(session, root, signal ? { signal } : {})) {
-    open.length = Math.min(open.length, level);
+    ancestors.length = Math.min(ancestors.length, level);
     if (level <= depth) {
       const entry = { path, nodes: 0, ephemerals: 0, bytes: 0 };
       entries.push(entry);
-      open.push(entry);
+      ancestors.push(entry);
     }
-    for (const entry of open) {
+    for (const entry of ancestors) {
       entry.nodes += 1;
       entry.ephemerals += stat?.kind === 'ephemeral' ? 1 : 0;
       entry.bytes += stat?.dataLength ?? 0;
     }
     if (isDenied) denied.push(path);
   }
-  const [top = { path: root, nodes: 0, ephemerals: 0, bytes: 0 }, ...below] = entries;
+  const [rootEntry = { path: root, nodes: 0, ephemerals: 0, bytes: 0 }, ...below] = entries;
   below.sort((a, b) => b.bytes - a.bytes || b.nodes - a.nodes);
-  return { root: top, entries: below, denied };
+  return { root: rootEntry, entries: below, denied };
 }
 
-type Counted = { -readonly [Field in keyof UsageEntry]: UsageEntry[Field] };
+type MutableUsageEntry = { -readonly [Field in keyof UsageEntry]: UsageEntry[Field] };
 
 /** The maximum number of subtrees that the server counts. It scans all its znodes for each: a second per million. */
-const MOST_COUNTS = 8;
+const MAX_SERVER_COUNTS = 8;
 
 /** Returns the usage sorted by the number of nodes. If there are few subtrees, the server counts them one at a time. */
 export async function countUsage(session: ZooKeeperSession, root: string, options: UsageOptions): Promise<Usage> {
-  const usage = (await askCounts(session, root, options)) ?? (await measureUsage(session, root, options));
-  return { ...usage, entries: usage.entries.toSorted((one, other) => other.nodes - one.nodes) };
+  const usage = (await countOnServer(session, root, options)) ?? (await measureUsage(session, root, options));
+  return { ...usage, entries: usage.entries.toSorted((a, b) => b.nodes - a.nodes) };
 }
 
-async function askCounts(
+async function countOnServer(
   session: ZooKeeperSession,
   root: string,
   { depth = 1, signal }: UsageOptions,
 ): Promise<Usage | undefined> {
   const counts = new Map<string, number>();
   const count = (path: string | null, nodes: number): void => {
-    for (let at = path; at !== null && isWithin(root, at); at = parentPath(at))
-      counts.set(at, (counts.get(at) ?? 0) + nodes);
+    for (let ancestor = path; ancestor !== null && isWithin(root, ancestor); ancestor = parentPath(ancestor))
+      counts.set(ancestor, (counts.get(ancestor) ?? 0) + nodes);
   };
   const subtrees: string[] = [];
   const walkOptions = { depth, ...(signal && { signal }) };
   for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
     count(path, 1);
     if (level === depth && stat?.numChildren !== 0) subtrees.push(path);
-    if (isDenied || subtrees.length > MOST_COUNTS) return undefined;
+    if (isDenied || subtrees.length > MAX_SERVER_COUNTS) return undefined;
   }
   for (const path of subtrees) {
     const below = await session.countBelow(path);
     if (below === null) return undefined;
     count(path, below);
   }
-  const [top, ...entries] = Array.from(counts, ([path, nodes]) => ({ path, nodes, ephemerals: -1, bytes: -1 }));
-  return top && { root: top, entries, denied: [] };
+  const [rootEntry, ...entries] = Array.from(counts, ([path, nodes]) => ({ path, nodes, ephemerals: -1, bytes: -1 }));
+  return rootEntry && { root: rootEntry, entries, denied: [] };
 }

@@ -38,10 +38,10 @@ export interface WalkedNode {
 
 /** The number of concurrent requests for bulk work. A higher number was not faster with ZooKeeper 3.8 and 3.9. */
 export const CONCURRENCY = 64;
-const NODES_AHEAD = 512;
-const BYTES_AHEAD = 32 * MIB;
-const SMALL_BYTES = 4096;
-const NAMES_AHEAD = 65_536;
+const MAX_NODES_AHEAD = 512;
+const MAX_BYTES_AHEAD = 32 * MIB;
+const SMALL_NODE_BYTES = 4096;
+const MAX_NAMES_AHEAD = 65_536;
 
 /**
  * Yields every node of a tree, the root first. Omits nodes that disappear meanwhile. A node that may not be read has
@@ -83,32 +83,32 @@ interface Range extends Links {
   readonly parent: string;
   readonly depth: number;
   readonly names: readonly string[];
-  at: number;
+  nextIndex: number;
   /** Whether the parent has not been yielded yet. */
   isAhead: boolean;
 }
 
-interface End extends Links {
+interface Sentinel extends Links {
   readonly kind: 'end';
 }
 
-type Item = Entry | Range | End;
+type Item = Entry | Range | Sentinel;
 
 /** Reads ahead of a walk. It keeps a linked list, in tree order, of the nodes and ranges of names not yet yielded. */
 class ReadAhead {
   readonly #session: ZooKeeperSession;
   readonly #root: string;
   readonly #options: WalkOptions;
-  readonly #end: End = newEnd();
+  readonly #sentinel: Sentinel = createSentinel();
   readonly #onAbort = (): void => this.#notifier.notify();
-  #underWay = 0;
+  #inFlight = 0;
   #nodesAhead = 0;
   #bytesAhead = 0;
   #namesAhead = 0;
   /** A moving average of the nodes' sizes. It starts high, so that it takes a few hundred small nodes to lower it. */
-  #usualBytes = MIB;
+  #averageBytes = MIB;
   #failure: { readonly error: unknown } | undefined;
-  #isOver = false;
+  #isStopped = false;
   readonly #notifier = new Notifier();
 
   constructor(session: ZooKeeperSession, root: string, options: WalkOptions) {
@@ -116,15 +116,15 @@ class ReadAhead {
     this.#root = root;
     this.#options = options;
     options.signal?.addEventListener('abort', this.#onAbort);
-    this.#begin(root, 0, this.#end);
+    this.#startRead(root, 0, this.#sentinel);
   }
 
   async next(): Promise<WalkedNode | undefined> {
     for (;;) {
       this.#options.signal?.throwIfAborted();
       if (this.#failure) throw this.#failure.error;
-      this.#readOn();
-      const first = this.#end.next;
+      this.#startRequests();
+      const first = this.#sentinel.next;
       if (first.kind === 'end') return undefined;
       if (first.kind === 'entry' && (first.state === 'ready' || first.state === 'gone')) {
         const node = this.#take(first);
@@ -136,7 +136,7 @@ class ReadAhead {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#options.signal?.removeEventListener('abort', this.#onAbort);
   }
 
@@ -146,7 +146,7 @@ class ReadAhead {
     this.#bytesAhead -= entry.node?.data?.length ?? 0;
     if (entry.range) {
       entry.range.isAhead = false;
-      this.#namesAhead -= entry.range.names.length - entry.range.at;
+      this.#namesAhead -= entry.range.names.length - entry.range.nextIndex;
     }
     return entry.state === 'ready' ? entry.node : undefined;
   }
@@ -155,30 +155,30 @@ class ReadAhead {
    * Starts requests in tree order, within the limits. The first item may always start; otherwise the walk could get
    * stuck. It waits until half of the previous requests have completed, because requests cost less in batches.
    */
-  #readOn(): void {
+  #startRequests(): void {
     const limit = this.#options.concurrency ?? CONCURRENCY;
-    if (this.#underWay > limit / 2) return;
-    for (let item = this.#end.next; item.kind !== 'end' && this.#underWay < limit; item = item.next) {
+    if (this.#inFlight > limit / 2) return;
+    for (let item = this.#sentinel.next; item.kind !== 'end' && this.#inFlight < limit; item = item.next) {
       const isFirst = item.previous.kind === 'end';
       if (item.kind === 'entry') {
         if (item.state !== 'to-list') continue;
-        const hasSpace = this.#namesAhead + (item.node?.stat?.numChildren ?? 0) <= NAMES_AHEAD;
-        if (isFirst || hasSpace) this.#run(1, this.#list(item));
+        const hasSpace = this.#namesAhead + (item.node?.stat?.numChildren ?? 0) <= MAX_NAMES_AHEAD;
+        if (isFirst || hasSpace) this.#track(1, this.#list(item));
         continue;
       }
-      const most = isFirst ? NODES_AHEAD + limit : NODES_AHEAD;
-      while (item.at < item.names.length && this.#underWay < limit && this.#nodesAhead < most) {
-        if (this.#bytesAhead > BYTES_AHEAD && this.#end.next !== item) return;
-        const name = item.names[item.at] ?? '';
-        item.at += 1;
+      const maxNodes = isFirst ? MAX_NODES_AHEAD + limit : MAX_NODES_AHEAD;
+      while (item.nextIndex < item.names.length && this.#inFlight < limit && this.#nodesAhead < maxNodes) {
+        if (this.#bytesAhead > MAX_BYTES_AHEAD && this.#sentinel.next !== item) return;
+        const name = item.names[item.nextIndex] ?? '';
+        item.nextIndex += 1;
         if (item.isAhead) this.#namesAhead -= 1;
-        this.#begin(joinPath(item.parent, name), item.depth, item);
+        this.#startRead(joinPath(item.parent, name), item.depth, item);
       }
-      if (item.at === item.names.length) unlink(item);
+      if (item.nextIndex === item.names.length) unlink(item);
     }
   }
 
-  #begin(path: string, depth: number, before: Item): void {
+  #startRead(path: string, depth: number, before: Item): void {
     const entry: Entry = {
       kind: 'entry',
       path,
@@ -191,18 +191,18 @@ class ReadAhead {
     };
     insertBefore(before, entry);
     this.#nodesAhead += 1;
-    this.#run(this.#options.withAcl === true ? 2 : 1, this.#read(entry));
+    this.#track(this.#options.withAcl === true ? 2 : 1, this.#read(entry));
   }
 
-  #run(requests: number, work: Promise<void>): void {
-    this.#underWay += requests;
+  #track(requests: number, work: Promise<void>): void {
+    this.#inFlight += requests;
     work
       .catch((error: unknown) => {
         this.#failure ??= { error };
       })
       .finally(() => {
-        this.#underWay -= requests;
-        if (!this.#isOver && !this.#failure && this.#options.signal?.aborted !== true) this.#readOn();
+        this.#inFlight -= requests;
+        if (!this.#isStopped && !this.#failure && this.#options.signal?.aborted !== true) this.#startRequests();
         this.#notifier.notify();
       });
   }
@@ -234,13 +234,14 @@ class ReadAhead {
 
   /** Returns the stat. While nodes are small it reads their data, which is faster because reads are sent in batches. */
   async #statByRead(path: string): Promise<{ readonly data: null; readonly stat: Stat }> {
-    const unlessDenied = (error: unknown) => {
+    const statIfDenied = (error: unknown) => {
       if (!hasReason(error, 'no-auth')) throw error;
       return this.#statOnly(path);
     };
-    const request = this.#usualBytes < SMALL_BYTES ? this.#session.get(path).catch(unlessDenied) : this.#statOnly(path);
+    const request =
+      this.#averageBytes < SMALL_NODE_BYTES ? this.#session.get(path).catch(statIfDenied) : this.#statOnly(path);
     const { stat } = await request;
-    this.#usualBytes += (stat.dataLength - this.#usualBytes) / 64;
+    this.#averageBytes += (stat.dataLength - this.#averageBytes) / 64;
     return { data: null, stat };
   }
 
@@ -255,7 +256,7 @@ class ReadAhead {
     entry.state = 'listing';
     const { path, depth } = entry;
     // The names arrive in one response, and stay in memory until the last child has been read.
-    if ((entry.node?.stat?.numChildren ?? 0) > NAMES_AHEAD) await limitHeapGrowth();
+    if ((entry.node?.stat?.numChildren ?? 0) > MAX_NAMES_AHEAD) await limitHeapGrowth();
     const listed = await this.#unlessGone(path, () => this.#session.children(path));
     if (listed === 'gone') {
       entry.state = 'gone';
@@ -272,7 +273,7 @@ class ReadAhead {
         parent: path,
         depth: depth + 1,
         names,
-        at: 0,
+        nextIndex: 0,
         isAhead: true,
         previous: entry,
         next: entry.next,
@@ -297,8 +298,8 @@ class ReadAhead {
   }
 }
 
-function newEnd(): End {
-  const end = { kind: 'end' } as End;
+function createSentinel(): Sentinel {
+  const end = { kind: 'end' } as Sentinel;
   end.previous = end;
   end.next = end;
   return end;

@@ -9,7 +9,7 @@ import type { WatchSession } from './watch-session.js';
 
 export class OneTimeWatches {
   readonly #request: WatchRequest;
-  readonly #own: WatchSession;
+  readonly #watchSession: WatchSession;
   readonly #reported: ReportedNodes;
   /** Paths whose children are being followed. */
   readonly #listed = new Set<string>();
@@ -19,9 +19,9 @@ export class OneTimeWatches {
   #pending = 0;
   #onArmed: () => void = () => undefined;
 
-  constructor(request: WatchRequest, own: WatchSession, reported: ReportedNodes) {
+  constructor(request: WatchRequest, watchSession: WatchSession, reported: ReportedNodes) {
     this.#request = request;
-    this.#own = own;
+    this.#watchSession = watchSession;
     this.#reported = reported;
   }
 
@@ -31,13 +31,13 @@ export class OneTimeWatches {
    */
   async run(isStart: boolean, onArmed: () => void): Promise<void> {
     const { path, fromStart = false } = this.#request;
-    this.#reported.beginPass();
+    this.#reported.startPass();
     this.#onArmed = () => {
       this.#reported.endPass();
       onArmed();
     };
     this.#pending += 1;
-    await this.#own.attempt(() => this.#followNode(path, !isStart || fromStart));
+    await this.#watchSession.runInBackground(() => this.#followNode(path, !isStart || fromStart));
   }
 
   #finishRead(): void {
@@ -48,12 +48,12 @@ export class OneTimeWatches {
   }
 
   /** Reads a node, and again each time its watch fires. */
-  async #followNode(path: string, isNews: boolean): Promise<void> {
-    for (let isFirst = true; !this.#own.isOver; isFirst = false) {
-      const watch = await this.#look(path, isNews || !isFirst);
+  async #followNode(path: string, shouldReport: boolean): Promise<void> {
+    for (let isFirst = true; !this.#watchSession.isStopped; isFirst = false) {
+      const watch = await this.#readNode(path, shouldReport || !isFirst);
       if (isFirst) this.#finishRead();
       if (!watch) return;
-      await this.#own.fired(watch);
+      await this.#watchSession.waitUntilFired(watch);
     }
   }
 
@@ -62,54 +62,54 @@ export class OneTimeWatches {
    * parent's children notices when it is back. This is a separate method so that the data can be freed while the caller
    * waits.
    */
-  async #look(path: string, isNews: boolean): Promise<Watch | undefined> {
+  async #readNode(path: string, shouldReport: boolean): Promise<Watch | undefined> {
     const isExpected = path !== this.#request.path;
-    const found = await this.#own.ask(path, (session) => session.watchNode(path, { isExpected }));
+    const found = await this.#watchSession.send(path, (session) => session.watchNode(path, { isExpected }));
     if (found === 'denied') return undefined;
-    this.#reported.see(path, found === 'gone' ? null : found.node, isNews);
+    this.#reported.update(path, found === 'gone' ? null : found.node, shouldReport);
     if (found === 'gone') return undefined;
-    if (found.node) this.#begin(path, isNews);
+    if (found.node) this.#startFollowingChildren(path, shouldReport);
     return found.watch;
   }
 
-  #begin(path: string, isNews: boolean): void {
+  #startFollowingChildren(path: string, shouldReport: boolean): void {
     if (this.#listed.has(path)) return;
     this.#listed.add(path);
     this.#pending += 1;
-    void this.#own.attempt(async () => {
-      await this.#followChildren(path, isNews);
+    void this.#watchSession.runInBackground(async () => {
+      await this.#followChildren(path, shouldReport);
       this.#listed.delete(path);
     });
   }
 
-  async #followChildren(path: string, isNews: boolean): Promise<void> {
-    for (let isFirst = true; !this.#own.isOver; isFirst = false) {
-      const watch = await this.#list(path, isNews || !isFirst);
+  async #followChildren(path: string, shouldReport: boolean): Promise<void> {
+    for (let isFirst = true; !this.#watchSession.isStopped; isFirst = false) {
+      const watch = await this.#list(path, shouldReport || !isFirst);
       if (isFirst) this.#finishRead();
       if (!watch) return;
-      await this.#own.fired(watch);
+      await this.#watchSession.waitUntilFired(watch);
     }
   }
 
-  async #list(path: string, isNews: boolean): Promise<Watch | undefined> {
-    const listed = await this.#own.ask(path, (session) => session.watchChildren(path));
+  async #list(path: string, shouldReport: boolean): Promise<Watch | undefined> {
+    const listed = await this.#watchSession.send(path, (session) => session.watchChildren(path));
     if (listed === 'gone' || listed === 'denied') return undefined;
-    const wasListed = this.#reported.seeChildren(path, listed.children, listed.stat.pzxid, isNews);
+    const wasListed = this.#reported.updateChildren(path, listed.children, listed.stat.pzxid, shouldReport);
     const { recursive, shouldWatch = () => true } = this.#request;
     if (!recursive) return listed.watch;
     for (const name of listed.children) {
       const child = joinPath(path, name);
-      if (shouldWatch(child)) void this.#follow(child, wasListed || isNews);
+      if (shouldWatch(child)) void this.#follow(child, wasListed || shouldReport);
     }
     return listed.watch;
   }
 
-  async #follow(path: string, isNews: boolean): Promise<void> {
+  async #follow(path: string, shouldReport: boolean): Promise<void> {
     if (this.#followed.has(path)) return;
     this.#followed.add(path);
     this.#pending += 1;
-    await this.#own.attempt(async () => {
-      await this.#followNode(path, isNews);
+    await this.#watchSession.runInBackground(async () => {
+      await this.#followNode(path, shouldReport);
       this.#followed.delete(path);
     });
   }

@@ -2,7 +2,7 @@
 import { joinPath, parentPath, type NodeData } from '../../zookeeper/index.js';
 import type { WatchContext, WatchRequest, ZnodeEvent } from './watch-request.js';
 
-interface Known {
+interface KnownNode {
   /** The creation zxid, or null if the node has not been read. Any node at this path then counts as the same one. */
   readonly czxid: string | null;
   readonly mzxid: string | null;
@@ -12,8 +12,8 @@ interface Known {
   readonly pass: number;
 }
 
-const NONE: ReadonlySet<string> = new Set();
-const UNREAD = { czxid: null, mzxid: null, children: null } as const;
+const NO_CHILDREN: ReadonlySet<string> = new Set();
+const UNREAD_NODE = { czxid: null, mzxid: null, children: null } as const;
 
 function hasSameNames(known: ReadonlySet<string>, names: readonly string[]): boolean {
   return known.size === names.length && names.every((name) => known.has(name));
@@ -25,11 +25,11 @@ export class ReportedNodes {
   onEvent: () => void = () => undefined;
   readonly #request: WatchRequest;
   readonly #context: WatchContext;
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, KnownNode>();
   /** Nodes without read permission. Each is reported once. */
   readonly #denied = new Set<string>();
   #pass = 0;
-  #since: bigint | undefined;
+  #startZxid: bigint | undefined;
 
   constructor(request: WatchRequest, context: WatchContext) {
     this.#request = request;
@@ -41,93 +41,93 @@ export class ReportedNodes {
   }
 
   /** Sets the zxid at which the watch started. Newer nodes and data cause events even when they are first read. */
-  beginAt(zxid: bigint): void {
-    this.#since = zxid;
+  startAt(zxid: bigint): void {
+    this.#startZxid = zxid;
   }
 
   /** Starts a pass over all nodes. */
-  beginPass(): void {
+  startPass(): void {
     this.#pass += 1;
   }
 
   /** Completes the pass: nodes that it did not find are gone. Reports children before their parents. */
   endPass(): void {
     const missing = [...this.#known].filter(([path, { pass }]) => pass < this.#pass && !this.isHidden(path));
-    for (const [path] of missing.sort(([a], [b]) => b.length - a.length)) this.gone(path);
+    for (const [path] of missing.sort(([a], [b]) => b.length - a.length)) this.markDeleted(path);
   }
 
   /** Records that the node existed at the start but has not been read. Its next state or deletion causes an event. */
-  assume(path: string): void {
-    if (this.#since !== undefined && !this.has(path)) this.#known.set(path, { ...UNREAD, pass: this.#pass });
+  assumeExisting(path: string): void {
+    if (this.#startZxid !== undefined && !this.has(path)) this.#known.set(path, { ...UNREAD_NODE, pass: this.#pass });
   }
 
-  /** Records the node's state, and reports what has changed. With `isNews`, an unknown node is reported as created. */
-  see(path: string, node: NodeData | null, isNews: boolean): void {
-    if (!node) return this.gone(path);
-    this.#allow(path);
-    const before = this.#known.get(path) ?? this.#atStart(node);
+  /** Records the node's state, and reports any change. With `shouldReport`, an unknown node is reported as created. */
+  update(path: string, node: NodeData | null, shouldReport: boolean): void {
+    if (!node) return this.markDeleted(path);
+    this.#clearDenial(path);
+    const before = this.#known.get(path) ?? this.#stateAtStart(node);
     const { czxid, mzxid } = node.stat;
     const isSame = before !== undefined && (before.czxid ?? czxid) === czxid;
-    if (!isSame) this.gone(path);
+    if (!isSame) this.markDeleted(path);
     this.#known.set(path, { czxid, mzxid, children: isSame ? before.children : null, pass: this.#pass });
-    const hasChanged = isSame ? before.mzxid !== mzxid : before !== undefined || isNews;
+    const hasChanged = isSame ? before.mzxid !== mzxid : before !== undefined || shouldReport;
     if (hasChanged) this.#report({ type: isSame ? 'changed' : 'created', path, zxid: mzxid, node });
   }
 
   /** Records the node's children, and reports what has changed. Returns whether they had been read before. */
-  seeChildren(path: string, names: readonly string[], zxid: string, isNews: boolean): boolean {
+  updateChildren(path: string, names: readonly string[], zxid: string, shouldReport: boolean): boolean {
     const known = this.#known.get(path);
-    if (!known) return isNews;
+    if (!known) return shouldReport;
     const before = known.children;
-    const now = names.length === 0 ? NONE : new Set(names);
+    const now = names.length === 0 ? NO_CHILDREN : new Set(names);
     known.children = now;
     if (this.#request.recursive) {
-      for (const name of before ?? []) if (!now.has(name)) this.gone(joinPath(path, name));
+      for (const name of before ?? []) if (!now.has(name)) this.markDeleted(joinPath(path, name));
     } else {
-      const hasChanged = before ? !hasSameNames(before, names) : isNews && names.length > 0;
+      const hasChanged = before ? !hasSameNames(before, names) : shouldReport && names.length > 0;
       if (hasChanged) this.#report({ type: 'children', path, zxid, children: names });
     }
     return before !== null;
   }
 
   /** Reports the deletion of a known node, after that of its children. */
-  gone(path: string): void {
-    this.#allow(path);
+  markDeleted(path: string): void {
+    this.#clearDenial(path);
     const known = this.#known.get(path);
     if (!known) return;
-    if (this.#request.recursive) for (const name of known.children ?? []) this.gone(joinPath(path, name));
+    if (this.#request.recursive) for (const name of known.children ?? []) this.markDeleted(joinPath(path, name));
     this.#known.delete(path);
     this.#report({ type: 'deleted', path, zxid: null });
   }
 
   /** Records that this session may not read the node. */
-  deny(path: string): void {
+  markDenied(path: string): void {
     if (!this.#denied.has(path)) this.#context.onDenied?.(path);
     this.#denied.add(path);
   }
 
   /** Returns the children of this node that may not be read. */
-  deniedBelow(parent: string): string[] {
+  deniedChildrenOf(parent: string): string[] {
     return [...this.#denied].filter((path) => parentPath(path) === parent);
   }
 
   /** Whether read permission is missing for this node or for one above it. */
   isHidden(path: string): boolean {
     if (this.#denied.size === 0) return false;
-    for (let above: string | null = path; above !== null; above = parentPath(above))
-      if (this.#denied.has(above)) return true;
+    for (let ancestor: string | null = path; ancestor !== null; ancestor = parentPath(ancestor))
+      if (this.#denied.has(ancestor)) return true;
     return false;
   }
 
   /** Returns what would be known if the node had been read when the watch started. */
-  #atStart({ stat }: NodeData): Known | undefined {
-    const isOlder = (zxid: string): boolean => this.#since !== undefined && BigInt(zxid) <= this.#since;
+  #stateAtStart({ stat }: NodeData): KnownNode | undefined {
+    const isOlder = (zxid: string): boolean => this.#startZxid !== undefined && BigInt(zxid) <= this.#startZxid;
     return isOlder(stat.czxid)
-      ? { ...UNREAD, mzxid: isOlder(stat.mzxid) ? stat.mzxid : null, pass: this.#pass }
+      ? { ...UNREAD_NODE, mzxid: isOlder(stat.mzxid) ? stat.mzxid : null, pass: this.#pass }
       : undefined;
   }
 
-  #allow(path: string): void {
+  #clearDenial(path: string): void {
     if (this.#denied.delete(path)) this.#context.onNoLongerDenied?.(path);
   }
 

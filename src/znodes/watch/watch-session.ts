@@ -9,7 +9,7 @@ import { Notifier } from '../../runtime/async/notifier.js';
 
 export class WatchSession {
   isConnected = true;
-  isOver = false;
+  isStopped = false;
   readonly session: ZooKeeperSession;
   readonly #path: string;
   readonly #onConnection: WatchContext['onConnection'];
@@ -33,50 +33,50 @@ export class WatchSession {
   }
 
   /** Resolves when there may be events; rejects when the session is over. */
-  async news(): Promise<void> {
+  async waitForEvents(): Promise<void> {
     const { events } = this.#reported;
     if (this.#failure === undefined && events.length === 0) await this.#notifier.next();
     if (events.length === 0 && this.#failure !== undefined) throw this.#failure;
   }
 
   stop(): void {
-    this.isOver = true;
+    this.isStopped = true;
     clearTimeout(this.#expiry);
   }
 
   /** Runs work in the background. Its failure ends the watch of this session. */
-  async attempt(work: () => Promise<void>): Promise<void> {
+  async runInBackground(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
-      if (!this.isOver) this.#fail(error as Error);
+      if (!this.isStopped) this.#fail(error as Error);
     }
   }
 
   /** Sends a request, within the limit for concurrent ones. Rejects if there is no permission to read the root. */
-  async ask<T>(path: string, request: (session: ZooKeeperSession) => Promise<T>): Promise<T | 'gone' | 'denied'> {
+  async send<T>(path: string, request: (session: ZooKeeperSession) => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
       return await this.#queue.run(() => request(this.session));
     } catch (error) {
       if (hasReason(error, 'no-node')) return 'gone';
       if (!hasReason(error, 'no-auth') || path === this.#path) throw error;
-      this.#reported.deny(path);
+      this.#reported.markDenied(path);
       return 'denied';
     }
   }
 
   /** Resolves when the watch has fired. */
-  async fired(watch: Watch): Promise<void> {
+  async waitUntilFired(watch: Watch): Promise<void> {
     for (let signal = await watch.next(); signal !== 'fired'; signal = await watch.next())
-      this.connection(signal === 'connected');
+      this.setConnected(signal === 'connected');
   }
 
   /**
    * Reports a lost or restored connection once, although every watch signals it. After the session timeout, the session
    * counts as lost.
    */
-  connection(isConnected: boolean): void {
-    if (this.isOver || isConnected === this.isConnected) return;
+  setConnected(isConnected: boolean): void {
+    if (this.isStopped || isConnected === this.isConnected) return;
     this.isConnected = isConnected;
     clearTimeout(this.#expiry);
     if (!isConnected) this.#expiry = setTimeout(() => this.#expire(), this.session.timeoutMs);

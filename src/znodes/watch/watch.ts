@@ -24,35 +24,35 @@ export function watchTree(request: WatchRequest, context: WatchContext): AsyncGe
     isStarted = true;
   };
   return keepSession(context, async function* (session, onConnection) {
-    const own = new WatchSession(session, request.path, onConnection, reported);
+    const watchSession = new WatchSession(session, request.path, onConnection, reported);
     // If a session is lost before everything is watched, the next one starts again.
-    void own.attempt(() => follow(request, own, reported, !isStarted, onArmed));
+    void watchSession.runInBackground(() => follow(request, watchSession, reported, !isStarted, onArmed));
     try {
       for (;;) {
         for (let event = events.shift(); event; event = events.shift()) yield event;
-        await unlessAborted(own.news(), context.signal);
+        await unlessAborted(watchSession.waitForEvents(), context.signal);
       }
     } finally {
-      own.stop();
+      watchSession.stop();
     }
   });
 }
 
 async function follow(
   request: WatchRequest,
-  own: WatchSession,
+  watchSession: WatchSession,
   reported: ReportedNodes,
   isStart: boolean,
   onArmed: () => void,
 ): Promise<void> {
   // A recursive watch does not report unreadable nodes. With `fromStart`, the caller needs a complete list of those.
   if (request.recursive && !request.fromStart) {
-    const tree = new TreeWatcher(request, own, reported);
-    const watch = await own.session.watchTree(request.path, (change) => tree.changed(change));
+    const tree = new TreeWatcher(request, watchSession, reported);
+    const watch = await watchSession.session.watchTree(request.path, (change) => tree.handleChange(change));
     if (watch) {
       await tree.run(watch, isStart, onArmed);
       return;
     }
   }
-  await new OneTimeWatches(request, own, reported).run(isStart, onArmed);
+  await new OneTimeWatches(request, watchSession, reported).run(isStart, onArmed);
 }

@@ -1,6 +1,6 @@
 /** Programs that queue for a lock on a server in memory. */
 import { onTestFinished } from 'vitest';
-import { acquire, type Acquired, type AcquireRequest } from '../../../src/recipes/hold/acquire.js';
+import { acquire, type AcquiredLock, type AcquireRequest } from '../../../src/recipes/hold/acquire.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 
@@ -8,7 +8,7 @@ export const LOCK = '/app/lock';
 
 export interface Asking {
   readonly session: ZooKeeperSession;
-  readonly grant: Promise<Acquired>;
+  readonly grant: Promise<AcquiredLock>;
   /** Resolves with those before it, once it has to wait. */
   readonly waits: Promise<readonly string[]>;
 }
@@ -18,7 +18,7 @@ export async function settled(): Promise<void> {
   for (let turn = 0; turn < 50; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
-export async function isWaiting(grant: Promise<Acquired>): Promise<boolean> {
+export async function isWaiting(grant: Promise<AcquiredLock>): Promise<boolean> {
   let isOver = false;
   const end = (): void => void (isOver = true);
   void grant.then(end, end);
@@ -53,7 +53,7 @@ export class Contention {
     return { session, grant, waits };
   }
 
-  async holding(given: Partial<AcquireRequest> = {}): Promise<Acquired & { readonly session: ZooKeeperSession }> {
+  async holding(given: Partial<AcquireRequest> = {}): Promise<AcquiredLock & { readonly session: ZooKeeperSession }> {
     const { session, grant } = await this.asking(given);
     return { ...(await grant), session };
   }

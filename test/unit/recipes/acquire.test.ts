@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ContenderKind } from '../../../src/recipes/hold/contender-kind.js';
-import type { Wait } from '../../../src/recipes/hold/queueing.js';
+import type { QueueWait } from '../../../src/recipes/hold/queueing.js';
 import { ZkdError } from '../../../src/errors.js';
 import { curator, kazoo } from '../../support/contender-names.js';
 import { failureOf } from '../../support/failure-of.js';
@@ -119,7 +119,7 @@ describe('a held lock', () => {
     const holder = await world.holding({ contender: { kind: 'read' } });
     const writer = await world.asking({ contender: { kind: 'write' } });
     await writer.waits;
-    const waits = await new Promise<Wait>(
+    const waits = await new Promise<QueueWait>(
       (resolve) => void world.asking({ contender: { kind: 'read' }, onWait: resolve }),
     );
     expect(waits).toEqual({ holder: holder.node, before: [expect.stringContaining('__WRIT__')] });

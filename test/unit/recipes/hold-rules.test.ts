@@ -2,20 +2,20 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { evaluateDeadline } from '../../../src/runtime/watchdog/deadline.js';
 import type { Timestamp } from '../../../src/runtime/timestamp.js';
-import { holdRules, renegotiated } from '../../../src/recipes/hold/hold-rules.js';
+import { computeHoldRules, applyNewTiming } from '../../../src/recipes/hold/hold-rules.js';
 import { failureOf } from '../../support/failure-of.js';
 
 const rules = (sessionMs: number, graceMs?: number, tickMs: number | null = 2000, hasObservers = false) =>
-  holdRules({ sessionMs, tickMs, hasObservers, graceMs, connectedAt: at(0) });
+  computeHoldRules({ sessionMs, tickMs, hasObservers, graceMs, connectedAt: at(0) });
 const at = (ms: number): Timestamp => ({ monotonicMs: ms, wallMs: ms });
 
 describe('how long a proof is good for', () => {
   it.each([
     // T, tick: h = min(T/6, 1 s); T - (tick/2 + h + 0.5 s)
-    [30_000, 2000, { proveEveryMs: 1000, renewMs: 2000, validMs: 27_500 }],
-    [6000, 2000, { proveEveryMs: 1000, validMs: 3500 }],
-    [4200, 300, { proveEveryMs: 700, validMs: 2850 }],
-    [4200, null, { proveEveryMs: 700, renewMs: 1750, validMs: 1950 }],
+    [30_000, 2000, { proofIntervalMs: 1000, renewMs: 2000, validMs: 27_500 }],
+    [6000, 2000, { proofIntervalMs: 1000, validMs: 3500 }],
+    [4200, 300, { proofIntervalMs: 700, validMs: 2850 }],
+    [4200, null, { proofIntervalMs: 700, renewMs: 1750, validMs: 1950 }],
   ])('of a session of %i ms, with ticks of %j ms', (sessionMs, tickMs, expected) => {
     expect(rules(sessionMs, undefined, tickMs)).toMatchObject(expected);
   });
@@ -50,19 +50,19 @@ describe('how long a proof is good for', () => {
       fc.property(given, (asked) => {
         let found;
         try {
-          found = holdRules(asked);
+          found = computeHoldRules(asked);
         } catch (error) {
           expect(error).toMatchObject({ code: 'usage' });
           return;
         }
-        const { validMs, graceMs, proveEveryMs, suspendAfterMs } = found;
+        const { validMs, graceMs, proofIntervalMs, suspendAfterMs } = found;
         expect(graceMs).toBe(asked.graceMs ?? graceMs);
         expect(graceMs).toBeLessThanOrEqual(asked.sessionMs / 3);
         expect(graceMs).toBeGreaterThanOrEqual(0);
-        expect(validMs - graceMs).toBeGreaterThanOrEqual(2 * proveEveryMs - 1e-9);
+        expect(validMs - graceMs).toBeGreaterThanOrEqual(2 * proofIntervalMs - 1e-9);
         expect(validMs + (asked.tickMs ?? 0) / 2).toBeLessThan(asked.sessionMs);
         // A warning comes after a proof was missed, and before the end does.
-        expect(suspendAfterMs).toBeGreaterThan(proveEveryMs);
+        expect(suspendAfterMs).toBeGreaterThan(proofIntervalMs);
         expect(suspendAfterMs).toBeLessThan(validMs - graceMs);
       }),
     );
@@ -71,7 +71,7 @@ describe('how long a proof is good for', () => {
 
 describe('what is believed after another connection, which was granted less', () => {
   const renewed = (provenAt: number, connectedAt: number, sessionMs = 10_000) =>
-    renegotiated({ rules: rules(30_000), proof: at(provenAt) }, { sessionMs, connectedAt: at(connectedAt) });
+    applyNewTiming({ rules: rules(30_000), proof: at(provenAt) }, { sessionMs, connectedAt: at(connectedAt) });
 
   it('goes by the new time in everything', () => {
     expect(renewed(0, 0).rules).toEqual(rules(10_000));

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { keepLock, type Holding, type HoldingEvents } from '../../../src/recipes/hold/holding.js';
+import { keepLock, type HeldLock, type HeldLockEvents } from '../../../src/recipes/hold/holding.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
-import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
+import { computeHoldRules } from '../../../src/recipes/hold/hold-rules.js';
 import { currentTimestamp } from '../../../src/runtime/timestamp.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
@@ -9,11 +9,11 @@ import { failureOf } from '../../support/failure-of.js';
 
 const NODE = '/lock/_c_1-lock-0000000000';
 const TERMS = { sessionMs: 10_000, tickMs: 1000, hasObservers: false, connectedAt: currentTimestamp(), graceMs: 2000 };
-const RULES = holdRules(TERMS);
+const RULES = computeHoldRules(TERMS);
 
 let server: FakeZooKeeper;
 let session: ZooKeeperSession;
-let holding: Holding | undefined;
+let holding: HeldLock | undefined;
 beforeEach(async () => {
   server = new FakeZooKeeper();
   server.put('/lock');
@@ -27,7 +27,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const begin = async (events: HoldingEvents = {}): Promise<Holding> =>
+const begin = async (events: HeldLockEvents = {}): Promise<HeldLock> =>
   (holding = await keepLock(session, NODE, { ...RULES, connectedAt: session.connectedAt }, events));
 
 /** Time passes, and what is answered meanwhile is answered. */
@@ -39,7 +39,7 @@ async function pass(ms: number): Promise<void> {
 }
 
 /** What it has come to; undefined while it holds. */
-async function lossOf({ lost }: Holding): Promise<string | undefined> {
+async function lossOf({ lost }: HeldLock): Promise<string | undefined> {
   return Promise.race([lost, new Promise<undefined>((resolve) => setImmediate(() => resolve(undefined)))]);
 }
 
@@ -48,7 +48,7 @@ describe('a holder', () => {
     const proofs: number[] = [];
     const held = await begin({ onProof: ({ wallMs }) => proofs.push(wallMs) });
     await pass(60_000);
-    expect([held.isProven(), await lossOf(held)]).toEqual([true, undefined]);
+    expect([held.isHeld(), await lossOf(held)]).toEqual([true, undefined]);
     expect(proofs.length).toBeGreaterThanOrEqual(59);
   });
 
@@ -67,7 +67,7 @@ describe('a holder', () => {
     while ((await lossOf(held)) === undefined) await pass(100);
     expect(await held.lost).toBe('unproven');
     expect(Date.now() - sentAt).toBe(RULES.validMs - RULES.graceMs);
-    expect(held.isProven()).toBe(false);
+    expect(held.isHeld()).toBe(false);
   });
 
   it('does not believe again in what it has given up', async () => {
@@ -76,7 +76,7 @@ describe('a holder', () => {
     await pass(7000);
     server.reconnect(session);
     await pass(3000);
-    expect([await lossOf(held), held.isProven()]).toEqual(['unproven', false]);
+    expect([await lossOf(held), held.isHeld()]).toEqual(['unproven', false]);
   });
 
   it('is proven again before it begins where the first proof took too long', async () => {
@@ -85,7 +85,7 @@ describe('a holder', () => {
     await pass(RULES.validMs);
     server.reconnect(session);
     const held = await beginning;
-    expect(held.isProven()).toBe(true);
+    expect(held.isHeld()).toBe(true);
     await pass(5000);
     expect(await lossOf(held)).toBeUndefined();
   });
@@ -93,14 +93,14 @@ describe('a holder', () => {
   it('is lost as soon as it says so, whatever proof comes then', async () => {
     const held = await begin();
     vi.setSystemTime(Date.now() + RULES.validMs);
-    expect(held.isProven()).toBe(false);
+    expect(held.isHeld()).toBe(false);
     expect(await lossOf(held)).toBe('unproven');
   });
 
   it('gives up at once where the machine has slept', async () => {
     const held = await begin();
     vi.setSystemTime(Date.now() + 3_600_000);
-    expect(held.isProven()).toBe(false);
+    expect(held.isHeld()).toBe(false);
     await pass(100);
     expect(await lossOf(held)).toBe('unproven');
   });
@@ -163,7 +163,7 @@ describe('a holder', () => {
   });
 
   it('goes by the shorter time that another connection was granted, and has its watchdog do so', async () => {
-    const onProof = vi.fn<NonNullable<HoldingEvents['onProof']>>();
+    const onProof = vi.fn<NonNullable<HeldLockEvents['onProof']>>();
     const held = await begin({ onProof });
     await pass(2000);
     server.disconnect(session);
@@ -171,7 +171,7 @@ describe('a holder', () => {
     server.reconnect(session, { timeoutMs: 5000 });
     const grantedAt = Date.now();
     await pass(100);
-    const now = holdRules({ ...TERMS, sessionMs: 5000, connectedAt: session.connectedAt, graceMs: undefined });
+    const now = computeHoldRules({ ...TERMS, sessionMs: 5000, connectedAt: session.connectedAt, graceMs: undefined });
     expect([held.rules, onProof.mock.lastCall?.[1]]).toEqual([now, now]);
     server.disconnect(session);
     while ((await lossOf(held)) === undefined) await pass(100);
@@ -187,7 +187,7 @@ describe('a holder', () => {
     server.reconnect(session);
     await pass(200);
     expect(held.rules).toEqual(
-      holdRules({ ...TERMS, tickMs: 2000, hasObservers: true, connectedAt: session.connectedAt }),
+      computeHoldRules({ ...TERMS, tickMs: 2000, hasObservers: true, connectedAt: session.connectedAt }),
     );
     await pass(10_000);
     expect([await lossOf(held), readTicks.mock.calls.length]).toEqual([undefined, 1]);

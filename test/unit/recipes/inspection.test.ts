@@ -3,7 +3,7 @@ import { findElections, findLocks } from '../../../src/recipes/inspect/find-lock
 import { readHolders } from '../../../src/recipes/inspect/holders.js';
 import { inspectLock } from '../../../src/recipes/inspect/inspect.js';
 import { watchHolder, type HolderEvent } from '../../../src/recipes/inspect/watch-holder.js';
-import { askToResign, inspectElection } from '../../../src/recipes/inspect/looking.js';
+import { requestResignation, inspectElection } from '../../../src/recipes/inspect/looking.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { curator, kazoo, kazooLease, others, zookeeper } from '../../support/contender-names.js';
@@ -147,7 +147,7 @@ describe('watching who holds', () => {
         signal: stop.signal,
         open,
         onConnection,
-        look,
+        readHolders: look,
         keyOf: ({ node }) => node,
       });
       for await (const event of events) tell(event);
@@ -212,15 +212,15 @@ describe('asking a leader to let go', () => {
   };
 
   it('is done when its node has gone', async () => {
-    const asking = askToResign(session, await leader(), { waitMs: 5000, signal });
+    const asking = requestResignation(session, await leader(), { waitMs: 5000, signal });
     await expect.poll(() => server.text(node), { interval: 5 }).toBe('__REVOKE__');
     server.remove(node);
     await asking;
-    await askToResign(session, { node } as Awaited<ReturnType<typeof leader>>, { waitMs: 0, signal });
+    await requestResignation(session, { node } as Awaited<ReturnType<typeof leader>>, { waitMs: 0, signal });
   });
 
   it('ends as a wait does where it does not', async () => {
-    expect(await failureOf(askToResign(session, await leader(), { waitMs: 1, signal }))).toMatchObject({
+    expect(await failureOf(requestResignation(session, await leader(), { waitMs: 1, signal }))).toMatchObject({
       code: 'timeout',
       details: { node },
     });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { groupNames, haveWrapped, readName } from '../../../src/recipes/inspect/layouts.js';
+import { groupByFamily, hasOverflowed, parseContenderName } from '../../../src/recipes/inspect/layouts.js';
 import { curator, kazoo, kazooLease, numbered, others, zookeeper } from '../../support/contender-names.js';
 
 const anyNumber = fc.oneof(fc.integer({ min: 0, max: 20 }), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }));
@@ -36,11 +36,11 @@ describe('the name of a contender', () => {
     ["Ruby's zk: exclusive", others.rubyExclusive(7), 'ruby-lock', 'exclusive'],
     ["Ruby's zk: shared", others.rubyShared(7), 'ruby-lock', 'read'],
   ])('tells its recipe, its mode and its number: %s', (_, name, family, mode) => {
-    expect(readName(name)).toEqual({ name, family, mode, number: '0000000007' });
+    expect(parseContenderName(name)).toEqual({ name, family, mode, number: '0000000007' });
   });
 
   it('of a lease of kazoo has no number', () => {
-    expect(readName(kazooLease('0'))).toMatchObject({ family: 'kazoo-lease', mode: 'lease', number: null });
+    expect(parseContenderName(kazooLease('0'))).toMatchObject({ family: 'kazoo-lease', mode: 'lease', number: null });
   });
 
   it.each([
@@ -61,7 +61,7 @@ describe('the name of a contender', () => {
     `${kazooLease('0')}__party__`,
     kazooLease('0').toUpperCase(),
   ])('is not seen in %j', (name) => {
-    expect(readName(name)).toBeUndefined();
+    expect(parseContenderName(name)).toBeUndefined();
   });
 
   it('is read whatever number the server gave', () => {
@@ -73,7 +73,7 @@ describe('the name of a contender', () => {
     ];
     fc.assert(
       fc.property(fc.constantFrom(...writers), anyNumber, (write, number) => {
-        expect(readName(write(number))?.number).toBe(numbered(number));
+        expect(parseContenderName(write(number))?.number).toBe(numbered(number));
       }),
     );
   });
@@ -99,7 +99,7 @@ describe('the order of contenders', () => {
     fc.assert(
       fc.property(numbers, (drawn) => {
         const names = drawn.filter((number) => number !== -(2 ** 31)).map((number) => write(number));
-        const [group = []] = groupNames(names).groups.values();
+        const [group = []] = groupByFamily(names).groups.values();
         expect(group.map(({ name }) => name)).toEqual(names.sort(compare));
       }),
     );
@@ -108,7 +108,7 @@ describe('the order of contenders', () => {
   it('does not depend on who they are', () => {
     const names = [curator.mutex(3, 'a'), curator.mutex(1, 'f'), curator.mutex(2, '0')];
     expect(
-      groupNames(names)
+      groupByFamily(names)
         .groups.get('curator-lock')
         ?.map(({ number }) => Number(number)),
     ).toEqual([1, 2, 3]);
@@ -117,7 +117,7 @@ describe('the order of contenders', () => {
   it('has a writer before itself as a reader, which has its number', () => {
     const names = [curator.read(4, 'a'), curator.write(4, 'b'), curator.read(5), curator.write(3)];
     const read = (listed: readonly string[]) =>
-      groupNames(listed)
+      groupByFamily(listed)
         .groups.get('curator-read-write')
         ?.map(({ name }) => name);
     expect(read(names)).toEqual([curator.write(3), curator.write(4, 'b'), curator.read(4, 'a'), curator.read(5)]);
@@ -141,7 +141,7 @@ describe('the children of a path', () => {
     const name = fc.tuple(write, anyNumber).map(([made, number]) => made(number));
     fc.assert(
       fc.property(fc.uniqueArray(name), (names) => {
-        const { groups, others: rest } = groupNames(names);
+        const { groups, others: rest } = groupByFamily(names);
         const found = [...groups.values()].flat().map((one) => one.name);
         expect([...found, ...rest].sort()).toEqual([...names].sort());
         for (const [family, group] of groups) expect(group.every((one) => one.family === family)).toBe(true);
@@ -151,7 +151,7 @@ describe('the children of a path', () => {
 
   it('have wrapped numbers where one is below zero', () => {
     const wrapped = (...numbers: number[]) =>
-      haveWrapped(numbers.flatMap((number) => readName(curator.mutex(number)) ?? []));
+      hasOverflowed(numbers.flatMap((number) => parseContenderName(curator.mutex(number)) ?? []));
     expect([wrapped(1, 2 ** 31 - 1), wrapped(2 ** 31 - 1, -(2 ** 31)), wrapped(-1)]).toEqual([false, true, true]);
   });
 });

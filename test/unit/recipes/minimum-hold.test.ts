@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { awaitMinimumHold, startMinimumHold, type MinimumHoldWait } from '../../../src/recipes/hold/minimum-hold.js';
 import { MINIMUM_HOLD_NODE } from '../../../src/recipes/inspect/minimum-hold-node.js';
 import { blockersOf } from '../../../src/recipes/hold/contender-kind.js';
-import { groupNames } from '../../../src/recipes/inspect/layouts.js';
+import { groupByFamily } from '../../../src/recipes/inspect/layouts.js';
 import { declareSelf } from '../../../src/sessions/index.js';
 import { curator } from '../../support/contender-names.js';
 import { Contention, LOCK } from '../../support/worlds/fake-contention.js';
@@ -111,7 +111,7 @@ describe('who gets a lock with a minimum hold', () => {
 it('its node is no contender, and comes after all of them for clients that sort by the number at the end', () => {
   const own = curator.mutex(5);
   expect(blockersOf('mutex', own, [MINIMUM_HOLD_NODE, own])).toEqual([]);
-  expect(groupNames([MINIMUM_HOLD_NODE])).toEqual({ groups: new Map(), others: [MINIMUM_HOLD_NODE] });
+  expect(groupByFamily([MINIMUM_HOLD_NODE])).toEqual({ groups: new Map(), others: [MINIMUM_HOLD_NODE] });
   // go-zookeeper fails where that is no number.
   expect(Number(MINIMUM_HOLD_NODE.split('-').at(-1))).toBe(2 ** 31 - 1);
 });

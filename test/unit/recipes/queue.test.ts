@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { blockersOf, type QueueKind } from '../../../src/recipes/hold/contender-kind.js';
-import { groupNames, type ContenderName } from '../../../src/recipes/inspect/layouts.js';
-import { lineUp, lineUpLeases, type QueueEntry } from '../../../src/recipes/inspect/queue.js';
+import { groupByFamily, type ContenderName } from '../../../src/recipes/inspect/layouts.js';
+import { buildQueue, buildSemaphoreQueue, type QueueEntry } from '../../../src/recipes/inspect/queue.js';
 import { curator, kazoo, kazooLease, others, zookeeper } from '../../support/contender-names.js';
 
-const lined = (...names: string[]): QueueEntry[] => [...groupNames(names).groups.values()].flatMap(lineUp);
-const order = (names: readonly string[]): ContenderName[] => [...groupNames(names).groups.values()].flat();
+const lined = (...names: string[]): QueueEntry[] => [...groupByFamily(names).groups.values()].flatMap(buildQueue);
+const order = (names: readonly string[]): ContenderName[] => [...groupByFamily(names).groups.values()].flat();
 /** Who waits for whom, by number; holders wait for nobody. */
 const asText = (entries: readonly QueueEntry[]): string =>
   entries
@@ -141,9 +141,9 @@ describe('the leases of a semaphore', () => {
   const of = (name: string, session: string): string => (sessions.set(name, session), name);
   const leased = (capacity: number | null, leases: string[], line: string[]): string =>
     asText(
-      lineUpLeases({
+      buildSemaphoreQueue({
         leases: order(leases),
-        line: order(line),
+        waiting: order(line),
         capacity,
         sessionOf: (name) => sessions.get(name) ?? null,
       }),
@@ -171,7 +171,7 @@ describe('the leases of a semaphore', () => {
     const names = [kazooLease('b'), kazooLease('a')].map(
       (name) => ({ name, family: 'kazoo-lease', mode: 'lease', number: null }) as const,
     );
-    const line = lineUpLeases({ leases: names, line: [], capacity: 3, sessionOf: () => null });
+    const line = buildSemaphoreQueue({ leases: names, waiting: [], capacity: 3, sessionOf: () => null });
     expect(line.map(({ contender, position }) => [contender.name, position])).toEqual(
       names.map(({ name }) => [name, 0]),
     );

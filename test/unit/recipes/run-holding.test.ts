@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { StartedWork } from '../../../src/recipes/hold/guarded-work.js';
-import { fencingToken, runWhileHolding, type RunWhileHolding } from '../../../src/recipes/hold/run-holding.js';
-import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
+import { fencingToken, runWhileHolding, type GuardedRunRequest } from '../../../src/recipes/hold/run-holding.js';
+import { computeHoldRules } from '../../../src/recipes/hold/hold-rules.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import {
   describeOtherUserProcesses,
@@ -26,7 +26,7 @@ afterEach(() => void vi.useRealTimers());
 
 /** Work that runs until the test ends it, and a watchdog that only listens. */
 async function running(
-  given: Partial<RunWhileHolding> & {
+  given: Partial<GuardedRunRequest> & {
     readonly endsAt?: NodeJS.Signals;
     readonly validMs?: number;
     readonly isForeign?: boolean;
@@ -54,7 +54,7 @@ async function running(
       calls.push('kill');
       if (!given.isForeign) end(KILLED);
     },
-    foreign: () => (given.isForeign ? [SUDO] : []),
+    otherUserProcesses: () => (given.isForeign ? [SUDO] : []),
     leavesProcesses: () => false,
   };
   let begin: () => void = () => undefined;
@@ -63,7 +63,7 @@ async function running(
     session: acquired.session,
     acquired,
     rules: {
-      ...holdRules({
+      ...computeHoldRules({
         sessionMs: 10_000,
         connectedAt: acquired.session.connectedAt,
         tickMs: 2000,
@@ -91,8 +91,8 @@ async function running(
     prepare: () => Promise.resolve(),
     onStart: begin,
     onSuspend: () => undefined,
-    onForeign: (processes) => void notes.push(describeOtherUserProcesses(processes)),
-    onUnheard: (signal) => void notes.push(signal),
+    onOtherUserProcesses: (processes) => void notes.push(describeOtherUserProcesses(processes)),
+    onSignalDenied: (signal) => void notes.push(signal),
     ...given,
   });
   await Promise.race([hasStarted, run]);
@@ -182,7 +182,7 @@ describe('work that runs while a lock is held', () => {
     const deliver = signalsFromNow();
     const work = await running();
     for (const signal of ['SIGINT', 'SIGHUP', 'SIGINT'] as const) deliver(signal);
-    expect(await work.run).toMatchObject({ ...KILLED, loss: null, passedSignal: 'SIGINT' });
+    expect(await work.run).toMatchObject({ ...KILLED, loss: null, forwardedSignal: 'SIGINT' });
     expect(work.calls).toEqual(['SIGINT', 'SIGHUP', 'SIGINT', 'kill']);
   });
 });
@@ -192,7 +192,7 @@ describe('work that this process may not signal', () => {
     const work = await running({ isForeign: true });
     await expect.poll(() => work.notes).toEqual(['process 7 ("sudo" as root)']);
     world.server.remove(work.acquired.node);
-    expect(await work.run).toMatchObject({ loss: 'removed', left: [SUDO] });
+    expect(await work.run).toMatchObject({ loss: 'removed', survivors: [SUDO] });
   });
 
   it('is left to itself where signals do not help, and that is told', async () => {
@@ -233,7 +233,7 @@ describe('work whose lock is over before it begins', () => {
   it('tells of a signal that came meanwhile: nobody else has heard it', async () => {
     const deliver = signalsFromNow();
     failProofs(() => deliver('SIGTERM'));
-    expect(await (await running()).run).toMatchObject({ loss: 'unproven', token: null, passedSignal: 'SIGTERM' });
+    expect(await (await running()).run).toMatchObject({ loss: 'unproven', token: null, forwardedSignal: 'SIGTERM' });
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Snapshot, ReadNode } from '../../../src/recipes/inspect/snapshot.js';
+import type { Snapshot, SnapshotNode } from '../../../src/recipes/inspect/snapshot.js';
 import { electionStateOf, lockStateOf } from '../../../src/recipes/inspect/states.js';
 import type { Stat } from '../../../src/zookeeper/index.js';
 import { curator, kazoo, kazooLease, numbered, others, zookeeper } from '../../support/contender-names.js';
@@ -14,7 +14,7 @@ interface Given {
 }
 
 /** Contenders in the order they came, a second apart. */
-function nodesOf(path: string, given: Readonly<Record<string, Given>>): ReadNode[] {
+function nodesOf(path: string, given: Readonly<Record<string, Given>>): SnapshotNode[] {
   return Object.entries(given).map(([name, { data = '', session = '0x1', czxid = '0x1' }], index) => ({
     path: `${path}/${name}`,
     name,
@@ -31,7 +31,7 @@ const snapshot = (
   node: { path: '/lock', stat: {} as Stat, data: Buffer.from(given.data ?? '') },
   children: nodesOf('/lock', children),
   semaphore: null,
-  beside: [],
+  kazooQueue: [],
   nowMs: START + 60_000,
   ...given,
 });
@@ -202,8 +202,8 @@ describe('a semaphore', () => {
       [kazooLease('b')]: { czxid: '0x9' },
       [kazooLease('c')]: { czxid: '0x1000000001' },
     };
-    const beside = nodesOf('/lock-__lock__', { [kazoo.lock(4)]: { session: '0xd' } });
-    expect(lockOf(leases, { data: '3', beside })?.state).toMatchObject({
+    const kazooQueue = nodesOf('/lock-__lock__', { [kazoo.lock(4)]: { session: '0xd' } });
+    expect(lockOf(leases, { data: '3', kazooQueue })?.state).toMatchObject({
       recipe: 'kazoo-semaphore',
       capacity: 3,
       holders: ['b', 'a', 'c'].map((who) => ({ node: `/lock/${kazooLease(who)}`, sequence: null })),

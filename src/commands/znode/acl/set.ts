@@ -80,16 +80,16 @@ With --recursive, the command counts the nodes and asks before it changes them, 
   async run(): Promise<AclSetResult> {
     const { args, flags } = await this.parse(ZnodeAclSet);
     const { path } = args;
-    const wanted = parseAcl(args.acl);
+    const newAcl = parseAcl(args.acl);
     const { version, recursive, yes } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     const result = await this.inSession(flags, async (session, signal) => {
-      checkAcl({ verb: 'set the ACL of', path }, wanted, session);
-      if (recursive) return this.#setTree(session, { path, acl: wanted, yes, signal });
-      return { stat: await this.#setNode(session, path, wanted, version) };
+      checkAcl({ verb: 'set the ACL of', path }, newAcl, session);
+      if (recursive) return this.#setTree(session, { path, acl: newAcl, yes, signal });
+      return { stat: await this.#setNode(session, path, newAcl, version) };
     });
-    return { path, acl: wanted, ...result, dryRun: this.isDryRun };
+    return { path, acl: newAcl, ...result, dryRun: this.isDryRun };
   }
 
   #setNode(session: ZooKeeperSession, path: string, acl: readonly AclEntry[], version?: number): Promise<Stat> {
@@ -103,9 +103,9 @@ With --recursive, the command counts the nodes and asks before it changes them, 
         return current.stat;
       },
       apply: async () => {
-        const written = await session.setAcl(path, acl, version === undefined ? {} : { version });
-        this.summarize(`${path}: ACL written, version ${written.aversion}`);
-        return written;
+        const newStat = await session.setAcl(path, acl, version === undefined ? {} : { version });
+        this.summarize(`${path}: ACL written, version ${newStat.aversion}`);
+        return newStat;
       },
     });
   }
