@@ -3,13 +3,13 @@ export type { ContenderKind } from './hold/contender-kind.js';
 export type { Contender, ElectionState, LockState, MinimumHold } from './inspect/contender.js';
 export { createCommandWork } from './hold/command-work.js';
 export { startMinimumHold } from './hold/minimum-hold.js';
-export { keepLock } from './hold/holding.js';
+export { keepLock } from './hold/keep-lock.js';
 export { contenderName, REVOKE_REQUEST } from './inspect/contender.js';
 export { fencingToken, type RunOutcome } from './hold/run-holding.js';
 
 /** Loads the code that finds and inspects locks and elections. */
-export const loadInspection = () => import('./inspect/looking.js');
-export { lockReportFields, type HolderContext, type LockGrant } from './hold/holder.js';
+export const loadInspection = () => import('./inspect/inspection.js');
+export { lockReportFields, type HolderContext, type LockGrant } from './hold/holder-context.js';
 export { takeLock } from './hold/take-lock.js';
 export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';

@@ -7,7 +7,7 @@ export { findNodes, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
 export { importTree } from './transfer/import.js';
 export { listChildren, listTree, type ListedNode, type TreeNode } from './tree/list.js';
-export { createNode } from './make.js';
+export { createNode } from './create.js';
 export type { NodeAction } from './transfer/write-tree-node.js';
 export type { WriteTreeMode, WriteTreeOptions, WriteTreeResult } from './transfer/write-tree-options.js';
 export type { MissingParent } from './transfer/parents.js';
@@ -32,7 +32,7 @@ export {
   type CounterReport,
   type LowCounter,
 } from './transfer/counters.js';
-export { planRevert, type RevertPlan } from './transfer/put-back.js';
+export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
 export type { PastTree } from './transfer/compare-past.js';
 export { RECORD_CODEC } from './transfer/codecs.js';
 export { PathSorter, type SortRules } from './transfer/path-sorter.js';

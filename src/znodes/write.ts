@@ -1,7 +1,7 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
-import { parentMissingError } from './make.js';
+import { parentMissingError } from './create.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';

@@ -3,7 +3,7 @@
  *
  * Locks are granted in the order of the sequence numbers, and are not re-entrant. A release wakes only one waiter. A
  * contender's node is ephemeral, so it disappears at the latest when its session expires. A lock holder has to stop
- * before that: see `holding.ts`. Contenders of different recipes in one path do not exclude each other, so `acquire`
+ * before that: see `keep-lock.ts`. Contenders of different recipes in one path do not exclude each other, so `acquire`
  * checks for other recipes before and after it joins the queue.
  */
 import { performance } from 'node:perf_hooks';
@@ -16,7 +16,7 @@ import {
   parentPath,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { checkSequenceNumber } from './check-number.js';
+import { checkSequenceNumber } from './check-sequence-number.js';
 import {
   blockersOf,
   oldestContenderOf,
@@ -26,8 +26,8 @@ import {
   type QueueKind,
 } from './contender-kind.js';
 import { rejectOtherRecipes } from './other-recipes.js';
-import { nodeRemovedError } from './holding.js';
-import { QueueClient, type QueueWait } from './queueing.js';
+import { nodeRemovedError } from './keep-lock.js';
+import { QueueClient, type QueueWait } from './queue-client.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
 /** Above this sequence number, the counter may overflow while a contender waits. */

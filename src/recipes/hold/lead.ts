@@ -11,7 +11,7 @@ import { runChild } from '../../runtime/process/run-child.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { createCommandWork } from './command-work.js';
 import type { GuardedWork } from './guarded-work.js';
-import type { HolderContext, LockGrant } from './holder.js';
+import type { HolderContext, LockGrant } from './holder-context.js';
 import { LOSS_CAUSES } from './lost-error.js';
 import type { RunOutcome } from './run-holding.js';
 import { runWithLock } from './run-with-lock.js';

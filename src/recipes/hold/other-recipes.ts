@@ -2,8 +2,8 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
-import { findOtherContenders, type OwnRecipe } from './foreign.js';
-import type { QueueClient } from './queueing.js';
+import { findOtherContenders, type OwnRecipe } from './other-contenders.js';
+import type { QueueClient } from './queue-client.js';
 import type { Recipe } from '../inspect/contender.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

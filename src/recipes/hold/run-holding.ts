@@ -11,7 +11,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { AcquiredLock } from './acquire.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import type { HoldRules } from './hold-rules.js';
-import { keepLock, type HeldLock, type HeldLockEvents } from './holding.js';
+import { keepLock, type HeldLock, type HeldLockEvents } from './keep-lock.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
 export interface GuardedRunRequest extends Pick<HeldLockEvents, 'readTicks'> {

@@ -4,7 +4,7 @@ import { detectRemoteWork } from '../../runtime/process/remote-work.js';
 import { declareSelf } from '../../sessions/index.js';
 import { endMinimumHold } from '../inspect/minimum-hold-node.js';
 import type { GuardedWork } from './guarded-work.js';
-import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
+import { lockReportFields, type HolderContext, type LockGrant } from './holder-context.js';
 import { startMinimumHold } from './minimum-hold.js';
 import { runWhileHolding, type RunOutcome, type GuardedRunRequest } from './run-holding.js';
 import { ignoreError } from '../../runtime/ignore-error.js';

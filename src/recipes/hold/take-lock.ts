@@ -11,11 +11,11 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { acquire, type AcquiredLock } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
 import { computeHoldRules } from './hold-rules.js';
-import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
+import { lockReportFields, type HolderContext, type LockGrant } from './holder-context.js';
 import { awaitMinimumHold } from './minimum-hold.js';
-import { startEnsembleCheck } from './one-ensemble.js';
+import { startEnsembleCheck } from './ensemble-check.js';
 import { findOtherPermits } from './other-permits.js';
-import type { QueueWait } from './queueing.js';
+import type { QueueWait } from './queue-client.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 const PROGRESS_INTERVAL_MS = 30_000;

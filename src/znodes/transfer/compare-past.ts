@@ -2,7 +2,7 @@
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { TreeComparison, type Difference } from './diff.js';
-import { pairByPath } from './pair.js';
+import { pairByPath } from './pair-by-path.js';
 import { readTree } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 

@@ -1,6 +1,6 @@
 /** Finds the differences between two trees. */
 import { accessDeniedError, Failures } from '../tree/failures.js';
-import { pairByPath } from './pair.js';
+import { pairByPath } from './pair-by-path.js';
 import { isDenied } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 import { differingFields, type Field } from './same-node.js';

@@ -4,7 +4,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
 import type { Extras } from './extras.js';
-import { pairByPath } from './pair.js';
+import { pairByPath } from './pair-by-path.js';
 import type { TreeRecord } from './record-format.js';
 
 interface MirrorContext {

@@ -2,7 +2,7 @@
  * Sorts any number of items into tree order, and combines those with the same path. It is an external merge
  * sort: whenever the items in memory reach the limit, they are stored as a sorted run.
  */
-import { pairByPath } from './pair.js';
+import { pairByPath } from './pair-by-path.js';
 import { sortKeyOf } from '../tree/tree-path.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool, type Codec } from '../spool/spool.js';

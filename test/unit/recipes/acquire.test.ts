@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ContenderKind } from '../../../src/recipes/hold/contender-kind.js';
-import type { QueueWait } from '../../../src/recipes/hold/queueing.js';
+import type { QueueWait } from '../../../src/recipes/hold/queue-client.js';
 import { ZkdError } from '../../../src/errors.js';
 import { curator, kazoo } from '../../support/contender-names.js';
 import { failureOf } from '../../support/failure-of.js';

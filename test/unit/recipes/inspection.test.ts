@@ -3,7 +3,7 @@ import { findElections, findLocks } from '../../../src/recipes/inspect/find-lock
 import { readHolders } from '../../../src/recipes/inspect/holders.js';
 import { inspectLock } from '../../../src/recipes/inspect/inspect.js';
 import { watchHolder, type HolderEvent } from '../../../src/recipes/inspect/watch-holder.js';
-import { requestResignation, inspectElection } from '../../../src/recipes/inspect/looking.js';
+import { requestResignation, inspectElection } from '../../../src/recipes/inspect/inspection.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { curator, kazoo, kazooLease, others, zookeeper } from '../../support/contender-names.js';

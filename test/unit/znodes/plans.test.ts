@@ -3,7 +3,7 @@ import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { Scratch } from '../../../src/znodes/spool/scratch.js';
 import { copyTree } from '../../../src/znodes/transfer/copy.js';
 import type { PastTree } from '../../../src/znodes/transfer/compare-past.js';
-import { planRevert } from '../../../src/znodes/transfer/put-back.js';
+import { planRevert } from '../../../src/znodes/transfer/revert-plan.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import type { TreeRecord } from '../../../src/znodes/transfer/record-format.js';
 import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';

@@ -12,7 +12,7 @@ import {
 import { parseContenderName } from '../inspect/layouts.js';
 import { MINIMUM_HOLD_NODE } from '../inspect/minimum-hold-node.js';
 import { findTie, sequenceOf, type QueueKind } from './contender-kind.js';
-import type { QueueClient } from './queueing.js';
+import type { QueueClient } from './queue-client.js';
 
 export interface SequenceCheck {
   readonly kind: QueueKind;

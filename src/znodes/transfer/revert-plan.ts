@@ -8,7 +8,7 @@ import { compareWithPast, asPersistent, type ComparedNode, type PastTree } from 
 import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
 import { resumeImporterIdentity } from './importer-key.js';
-import { pairByPath } from './pair.js';
+import { pairByPath } from './pair-by-path.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { keepLock, type HeldLock, type HeldLockEvents } from '../../../src/recipes/hold/holding.js';
+import { keepLock, type HeldLock, type HeldLockEvents } from '../../../src/recipes/hold/keep-lock.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import { computeHoldRules } from '../../../src/recipes/hold/hold-rules.js';
 import { currentTimestamp } from '../../../src/runtime/timestamp.js';
