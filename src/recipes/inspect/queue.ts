@@ -45,14 +45,14 @@ export function buildQueue(contenders: readonly ContenderName[]): QueueEntry[] {
  * same number may each consider themselves first. The names do not show whether there are even more holders.
  */
 export function buildQueueWithPossibleHolders(contenders: readonly ContenderName[]): QueueEntry[] {
-  const waiting = buildQueue(contenders);
+  const entries = buildQueue(contenders);
   const byArrival = hasOverflowed(contenders) ? buildQueue(contenders.toSorted(compareByArrival)) : [];
-  const first = [...waiting, ...byArrival].filter(({ position }) => position === 0);
+  const first = [...entries, ...byArrival].filter(({ position }) => position === 0);
   const heldNumbers = new Set(first.map(({ contender }) => contender.number));
   const mayHold = ({ contender }: QueueEntry): boolean => heldNumbers.has(contender.number);
   return [
-    ...waiting.filter(mayHold).map((entry) => ({ ...entry, position: 0, waitsFor: [] })),
-    ...waiting.filter((entry) => !mayHold(entry)).map((entry, index) => ({ ...entry, position: index + 1 })),
+    ...entries.filter(mayHold).map((entry) => ({ ...entry, position: 0, waitsFor: [] })),
+    ...entries.filter((entry) => !mayHold(entry)).map((entry, index) => ({ ...entry, position: index + 1 })),
   ];
 }
 
