@@ -16,7 +16,7 @@ import { LIKE_MACOS } from '../support/machines/like-macos.js';
 
 const PROGRAM = fileURLToPath(new URL('../../dist/watchdog.js', import.meta.url));
 const LONG = { validMs: 60_000, graceMs: 300 };
-/** Enough for a shell on a busy machine to end by itself. */
+/** Enough time for a shell on a busy machine to exit by itself. */
 const GRACE_MS = 4000;
 
 const started: ChildProcess[] = [];
@@ -24,7 +24,7 @@ afterEach(() => {
   for (const child of started.splice(0)) child.kill('SIGKILL');
 });
 
-/** A watchdog, spoken to by hand. */
+/** Starts a watchdog to which the test sends messages directly. */
 function watchdog(env: NodeJS.ProcessEnv = process.env) {
   const child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'pipe', 'inherit'], detached: true, env });
   started.push(child);
@@ -47,7 +47,7 @@ function watchdog(env: NodeJS.ProcessEnv = process.env) {
   };
 }
 
-/** A shell of a process tree of its own, once it has said that it runs. */
+/** Starts a shell in its own process tree, and waits for its first output. */
 async function guarded(script: string) {
   const mark = randomUUID();
   const child = spawn('sh', ['-c', script], {
@@ -67,7 +67,7 @@ const markedProcesses = (mark: string): number[] => new ProcessTree(mark).list()
 const STUBBORN = "trap '' TERM; echo on; while :; do sleep 0.05; done";
 const POLITE = "trap 'exit 9' TERM; echo on; while :; do sleep 0.05; done";
 
-/** The last signal it begins to listen to: it runs by then (proc(5)). */
+/** Whether the process has installed its last signal handler, according to proc(5). */
 function catchesAll(pid: number): boolean {
   const caught = /^SigCgt:\s*([0-9a-f]+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? '0';
   return (
@@ -76,7 +76,7 @@ function catchesAll(pid: number): boolean {
 }
 
 describe('the watchdog', () => {
-  it('tells a command to end a grace before the deadline, and kills it then', async () => {
+  it('asks a command to exit one grace period before the deadline, and kills it at the deadline', async () => {
     const [polite, stubborn] = await Promise.all([guarded(POLITE), guarded(STUBBORN)]);
     const end = async (command: typeof polite, leftMs: number): Promise<readonly [unknown, string | undefined]> => {
       const { tell, words } = watchdog();
@@ -93,12 +93,12 @@ describe('the watchdog', () => {
     ]);
   });
 
-  it('lets it run as long as proofs come, and leaves alone what is over', async () => {
+  it('lets the command run while proofs arrive, and leaves it alone after the work is over', async () => {
     const command = await guarded(STUBBORN);
     const { tell, words, child } = watchdog();
     const rules = { validMs: 60_000, graceMs: 100 };
     const first = currentTimestamp();
-    // It would be told to end in 400 ms.
+    // With this proof alone, the command would be asked to exit in 400 ms.
     const proof = { monotonicMs: first.monotonicMs - 59_500, wallMs: first.wallMs - 59_500 };
     tell(
       { kind: 'guard', target: command.target, rules, proof },
@@ -110,11 +110,11 @@ describe('the watchdog', () => {
     tell({ kind: 'over' });
     child.stdin.end();
     expect(await once(child, 'exit')).toEqual([0, null]);
-    // And whatever it has just started.
+    // The tree may also contain a process that the shell has just started.
     expect([words, markedProcesses(command.mark).includes(command.pid)]).toEqual([[], true]);
   });
 
-  it('goes by the newest proof, also where it comes late to read the ones before', async () => {
+  it('uses the newest proof, even if it reads the earlier ones late', async () => {
     const command = await guarded(POLITE);
     const { tell } = watchdog();
     const newest = currentTimestamp();
@@ -126,7 +126,7 @@ describe('the watchdog', () => {
     expect(currentTimestamp().monotonicMs - newest.monotonicMs).toBeGreaterThanOrEqual(1000);
   });
 
-  it('counts by the time that the newest proof is good for', async () => {
+  it('uses the rules of the newest proof', async () => {
     const command = await guarded(POLITE);
     const { tell } = watchdog();
     const proof = currentTimestamp();
@@ -135,7 +135,7 @@ describe('the watchdog', () => {
     expect(await command.end).toEqual([9, null]);
   });
 
-  it('ends it where zkd has ended without a word, with what has left its group', async () => {
+  it('kills the command and its detached processes if zkd exits without a message', async () => {
     const command = await guarded(`setsid sleep 60 & ${STUBBORN}`);
     const { tell, child } = watchdog();
     tell(
@@ -164,19 +164,22 @@ describe('the watchdog', () => {
     await expect.poll(() => isAlive(orphan)).toBe(false);
   });
 
-  it.each([0, GRACE_MS])('reports that ps has failed when it ends a command with a grace of %i ms', async (graceMs) => {
-    const command = await guarded(POLITE);
-    const { tell, words } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
-    tell(
-      { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
-      { kind: 'started', pid: command.pid },
-      { kind: 'end', graceMs },
-    );
-    await command.end;
-    await expect.poll(() => words).toContain('ps exited with 1');
-  });
+  it.each([0, GRACE_MS])(
+    'reports that ps has failed when it stops a command with a grace period of %i ms',
+    async (graceMs) => {
+      const command = await guarded(POLITE);
+      const { tell, words } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
+      tell(
+        { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
+        { kind: 'started', pid: command.pid },
+        { kind: 'end', graceMs },
+      );
+      await command.end;
+      await expect.poll(() => words).toContain('ps exited with 1');
+    },
+  );
 
-  it('is not ended by the signals that end a terminal', async () => {
+  it('ignores the terminating signals of a terminal', async () => {
     const command = await guarded(POLITE);
     const { tell, child } = watchdog();
     tell(

@@ -3,10 +3,10 @@ import { contend, type Blow } from '../support/stories/contention.js';
 import { IMAGE, up, useEnsembles } from '../support/story.js';
 
 const ensembles = useEnsembles();
-/** What many processes take to start where a promise says how long something lasts at most. */
+/** The allowance on each time limit for the start of many processes. */
 const TOLERANCE_MS = 5000;
 
-/** How soon the next one has its turn is a promise of times in which the ensemble is left alone. */
+/** Faults that leave the ensemble alone. Only then is the time of a hand-over guaranteed. */
 const QUIET: readonly Blow[] = ['kill the holder', 'stop the holder', 'kill the holder'];
 const LOUD: readonly Blow[] = [
   'kill the leader',
@@ -17,8 +17,8 @@ const LOUD: readonly Blow[] = [
 ];
 
 /**
- * The quiet ones, as whoever is killed right after an election says nothing about times; then all of them, again and
- * again, for so long.
+ * Yields the quiet faults first, because a kill right after an election says nothing about hand-over times. Then it
+ * repeats all faults for this many minutes.
  */
 function* blowsFor(minutes: number): Generator<Blow> {
   yield* QUIET;
@@ -27,7 +27,7 @@ function* blowsFor(minutes: number): Generator<Blow> {
     yield* ['change the session time', 'stop the holder', 'cut a follower off', 'kill the holder', 'kill the leader'];
 }
 
-it('twelve hold the lock one at a time for ten minutes, with other session times, cut followers and stopped holders', async () => {
+it('twelve contenders hold the lock one at a time for ten minutes, through changed timeouts, partitions and stopped holders', async () => {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto');
   const result = await contend({
     ensembles,
@@ -42,7 +42,7 @@ it('twelve hold the lock one at a time for ten minutes, with other session times
   expect(result.terms).toBeGreaterThan(100);
 });
 
-it('fifty that are killed and stopped for two minutes hold the lock one at a time, and in order', async () => {
+it('fifty contenders that are killed and stopped for two minutes hold the lock one at a time, and in order', async () => {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto');
   const blows = [...QUIET, ...QUIET, ...LOUD, ...LOUD];
   const result = await contend({

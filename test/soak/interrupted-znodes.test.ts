@@ -1,6 +1,4 @@
-/**
- * Long work on a real ensemble that something happens to: the leader is killed, zkd itself is killed, the quorum goes.
- */
+/** Long transfers on a real ensemble while the leader is killed, zkd is killed, or the quorum is lost. */
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +6,7 @@ import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasReason } from '../../src/errors.js';
-import { retryUntil } from '../../src/runtime/async/retry-until.js';
+import { retryUntil, waitUntil } from '../../src/runtime/async/retry-until.js';
 import { formatEnd, formatHeader, formatRecord } from '../../src/znodes/transfer/record-format.js';
 import { sendFourLetterWord, digestId, openSession, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
 import { openKazoo } from '../support/clients/foreign-clients.js';
@@ -29,8 +27,8 @@ const FOLDERS = 8;
 const IN_EACH = 200;
 
 /**
- * What a tree holds, by path as seen from its root, folder by folder: names as sequential creates leave them, every
- * fifth node with an ACL of its own.
+ * The data of the tree by relative path. The names are like those of sequential creates, and every fifth node has its
+ * own ACL.
  */
 const wanted = new Map<string, string>([['', 'root']]);
 for (let folder = 0; folder < FOLDERS; folder += 1) {
@@ -42,7 +40,10 @@ for (let folder = 0; folder < FOLDERS; folder += 1) {
 const OPEN_ACL = parseAcl('world:anyone:cdrwa');
 const CLOSED_ACL = parseAcl(`digest:${digestId('alice:secret')}:cdrwa`);
 const READ_ONLY_ACL = [...CLOSED_ACL, ...parseAcl('world:anyone:r')];
-const aclOf = (path: string) => (path.endsWith('7') ? CLOSED_ACL : path.endsWith('4') ? READ_ONLY_ACL : OPEN_ACL);
+function aclOf(path: string) {
+  if (path.endsWith('7')) return CLOSED_ACL;
+  return path.endsWith('4') ? READ_ONLY_ACL : OPEN_ACL;
+}
 const written = {
   czxid: '0x1',
   mzxid: '0x1',
@@ -84,8 +85,8 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 /**
- * Starts an import, and answers once a part of it is done. It is fed a few lines at a time, and not the last folder,
- * until `feedAll`: whatever happens to it before comes in time.
+ * Starts an import, and waits until a part of it is done. It gets a few lines at a time, and the last folder only after
+ * `feedAll`, so that a fault before that call always hits a running import.
  */
 async function partOfAnImport(target: string, ...flags: string[]) {
   const lines = (await readFile(file, 'utf8')).split('\n');
@@ -99,9 +100,8 @@ async function partOfAnImport(target: string, ...flags: string[]) {
   }
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   const child = startZkd(['znode', 'import', '-', target, ...flags], { ...only, input: Readable.from(feed()) });
-  const isSoFar = async (): Promise<true | undefined> =>
-    (await session.exists(`${target}/folder-03`)) ? true : undefined;
-  expect(await retryUntil(isSoFar, { timeoutMs: 60_000, intervalMs: 5 })).toBe(true);
+  const isPartlyDone = async (): Promise<boolean> => (await session.exists(`${target}/folder-03`)) !== null;
+  expect(await waitUntil(isPartlyDone, { timeoutMs: 60_000, intervalMs: 5 })).toBe(true);
   await session.close();
   const feedAll = (): void => {
     isFedAll = true;
@@ -109,18 +109,18 @@ async function partOfAnImport(target: string, ...flags: string[]) {
   return { child, feedAll };
 }
 
-/** Runs the import to its end, which must be a good one. */
+/** Runs the import again, and expects it to succeed. */
 async function importAgain(target: string): Promise<{ readonly created: number; readonly unchanged: number }> {
   return succeed(['znode', 'import', file, target], only);
 }
 
-/** Nothing is lost, nothing is doubled, no number has changed. */
+/** Expects that no node is lost or duplicated, and that no sequence number has changed. */
 async function expectWhole(target: string): Promise<void> {
   expect(await zkd(['znode', 'diff', `file:${file}`, target], only)).toMatchObject({ exitCode: 0, stdout: '' });
 }
 
 describe('an import', () => {
-  it('finishes when the leader is killed in the middle, and makes every node once', async () => {
+  it('finishes if the leader is killed midway, and creates every node once', async () => {
     const { leader } = (await look(cluster.name)).cluster;
     const { child, feedAll } = await partOfAnImport('/leader-killed', '--json', '--timeout', '60s');
     await docker('kill', `zkd-${cluster.name}-${leader}`);
@@ -135,7 +135,7 @@ describe('an import', () => {
     await succeed(['cluster', 'start', cluster.name]);
   });
 
-  it('goes on where it was killed itself when it is run again', async () => {
+  it('that was killed continues when it is run again', async () => {
     const { child, feedAll } = await partOfAnImport('/killed');
     child.kill('SIGKILL');
     feedAll();
@@ -149,21 +149,23 @@ describe('an import', () => {
 });
 
 /** Whether an export to this file has written something. */
-const hasBegun = async (target: string): Promise<true | undefined> =>
-  ((await stat(`${target}.part`).catch(() => undefined))?.size ?? 0) > 0 || undefined;
+async function hasBegun(target: string): Promise<boolean> {
+  const stats = await stat(`${target}.part`).catch(() => undefined);
+  return stats !== undefined && stats.size > 0;
+}
 
 describe('an export', () => {
-  it('that is killed leaves no file that looks whole, and is not in the way of the next', async () => {
+  it('that is killed leaves no file that looks complete, and does not block the next one', async () => {
     const target = join(folder, 'killed.jsonl');
     const proxy = await openServerProxy(parseConnectString(cluster.connect).servers, { freezesAfter: 150_000 });
     const { host, port } = proxy.address;
     const child = startZkd(['znode', 'export', '/killed', target, '--connect', `${host}:${port}`], only);
-    expect(await retryUntil(() => hasBegun(target), { timeoutMs: 60_000, intervalMs: 10 })).toBe(true);
+    expect(await waitUntil(() => hasBegun(target), { timeoutMs: 60_000, intervalMs: 10 })).toBe(true);
     child.kill('SIGKILL');
     expect(endOf(await child).exitCode).toBe(137);
     await proxy.close();
     expect(await readdir(folder)).toEqual(['killed.jsonl.part', 'tree.jsonl']);
-    const half = { exitCode: 2, code: 'usage', says: [/is cut off|is not JSON/] };
+    const half = { exitCode: 2, code: 'usage', says: [/is truncated|is not JSON/] };
     await expectFailure(['znode', 'diff', `file:${target}.part`, '/killed'], half, only);
     expect(await succeed(['znode', 'export', '/killed', target], only)).toMatchObject({ nodes: wanted.size });
     expect(await readdir(folder)).toEqual(['killed.jsonl', 'tree.jsonl']);
@@ -172,15 +174,15 @@ describe('an export', () => {
 
 describe('without a quorum', () => {
   const TIMEOUT_MS = 4000;
-  /** Starting node and telling it counts too, on a busy machine. */
+  /** The allowance for starting Node.js and printing the error on a busy machine. */
   const TOLERANCE_MS = 10_000;
 
-  it('every command ends in its time and says so', async () => {
+  it('every command fails within its timeout, and names the cause', async () => {
     await succeed(['cluster', 'wait', cluster.name, '--timeout', '60s']);
     const timeout = ['--timeout', `${TIMEOUT_MS}ms`, '--json'];
     const stopped = cluster.members.slice(1);
     await docker('kill', ...stopped.map(({ container }) => container));
-    // A server that has just lost the others says nothing for a while.
+    // A server that has just lost the others does not respond for a while.
     const [left] = parseConnectString(cluster.members[0]?.address ?? '').servers;
     const isAlone = () =>
       sendFourLetterWord(left ?? expect.fail('no member'), 'srvr', { timeoutMs: 500 }).then(

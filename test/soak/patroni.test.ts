@@ -52,7 +52,7 @@ async function startPatroni(name: string, connect: string) {
   return stop;
 }
 
-it('shows the primary, its replica and their sessions, the timeout that was cut, and a failover', async () => {
+it('zkd shows the Patroni primary, its replica, their sessions, the reduced timeout, and a failover', async () => {
   if (!existsSync('/usr/bin/patroni') || !existsSync('/usr/lib/postgresql'))
     await execa('apt-get', ['install', '--yes', '--no-install-recommends', 'patroni', 'python3-kazoo', 'postgresql']);
   const { connect } = await runPlainServers(ensembles, 1);

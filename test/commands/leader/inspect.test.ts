@@ -15,15 +15,16 @@ let first: ZooKeeperSession;
 let second: ZooKeeperSession;
 beforeEach(async () => {
   world = await createLockWorld();
-  [first, second] = [await world.client('worker-1'), await world.client('worker-2')];
+  first = await world.client('worker-1');
+  second = await world.client('worker-2');
   for (const path of [PATH, '/leaders/none']) world.znodes.put(path);
 });
 
-/** Kafka's own form. */
+/** The data of a controller node as Kafka writes it. */
 const KAFKA = '{"version":1,"brokerid":3,"timestamp":"1700000000000"}';
 
 describe('leader inspect', () => {
-  it('without a path shows all that ls finds, with their candidates', async () => {
+  it('shows all elections with their candidates if no path is given', async () => {
     await enqueue(first, PATH, 'latch-');
     await enqueue(second, PATH, 'latch-');
     const all = await world.run('leader:inspect', []);
@@ -33,7 +34,7 @@ describe('leader inspect', () => {
     expect((await world.json('leader:inspect', [])).document).toMatchObject({ elections: [{ path: PATH }] });
   });
 
-  it('answers the documented fields', async () => {
+  it('returns the documented JSON fields', async () => {
     const leading = await enqueue(first, PATH, 'latch-', 'id-1');
     const next = await enqueue(second, PATH, 'latch-', 'id-2');
     const contender = (node: string, { id }: ZooKeeperSession, name: string) => ({
@@ -64,7 +65,7 @@ describe('leader inspect', () => {
     });
   });
 
-  it('draws who leads and who would be next', async () => {
+  it('prints the leader and the next candidates', async () => {
     await enqueue(first, PATH, 'latch-', DECLARED);
     await enqueue(second, PATH, 'latch-', 'id-2');
     expect(withoutAges((await world.run('leader:inspect', [PATH])).stdout)).toBe(`${PATH}  curator-latch, led
@@ -73,7 +74,7 @@ describe('leader inspect', () => {
 `);
   });
 
-  it('calls a leader of a known system by its own name', async () => {
+  it('shows the name that the leader of a known system gives itself', async () => {
     await first.create('/controller', Buffer.from(KAFKA), { mode: 'ephemeral' });
     const { stdout } = await world.run('leader:inspect', ['/controller']);
     expect(stdout).toMatch(/^\/controller {2}kafka-controller, led by broker 3\n/);
@@ -86,7 +87,7 @@ describe('leader inspect', () => {
     });
   });
 
-  it('takes an ephemeral node for the leader, and an empty one for an election without', async () => {
+  it('treats an ephemeral node as the leader, and an empty node as an election without one', async () => {
     await second.create('/leaders/simple', Buffer.from('me'), { mode: 'ephemeral' });
     expect((await world.run('leader:inspect', ['/leaders/simple'])).stdout).toMatch(/^\S+ {2}unknown, led by me\n/);
     expect((await world.run('leader:inspect', ['/leaders/none'])).stdout).toBe(
@@ -97,7 +98,7 @@ describe('leader inspect', () => {
     });
   });
 
-  it('is 3 for what is not there, and for what is no election', async () => {
+  it('exits with 3 for a missing path, and for a path that is not an election', async () => {
     expect((await world.run('leader:inspect', ['/none'])).exitCode).toBe(3);
     expect(await world.run('leader:inspect', ['/leaders'])).toMatchObject({
       exitCode: 3,
@@ -107,7 +108,7 @@ describe('leader inspect', () => {
 });
 
 describe('leader ls', () => {
-  it('lists elections in every form', async () => {
+  it('lists elections in every output format', async () => {
     await first.create('/controller', Buffer.from(KAFKA), { mode: 'ephemeral' });
     await enqueue(second, PATH, 'latch-', 'id-2');
     const out = async (...argv: string[]) => withoutAges((await world.run('leader:ls', argv)).stdout);
@@ -125,7 +126,7 @@ describe('leader ls', () => {
 });
 
 describe('leader watch', () => {
-  it('tells each change of who leads', async () => {
+  it('reports each change of the leader', async () => {
     const signal = signalsFromNow();
     await enqueue(first, PATH, 'latch-');
     await enqueue(second, PATH, 'latch-');
@@ -143,7 +144,7 @@ describe('leader watch', () => {
 });
 
 describe('leader resign', () => {
-  it('asks a zkd, and waits until another one leads', async () => {
+  it('asks a zkd leader to resign, and waits until another candidate leads', async () => {
     const leading = await enqueue(first, PATH, 'latch-', DECLARED);
     await enqueue(second, PATH, 'latch-', DECLARED);
     world.znodes.onRequest = ({ method, path }) => {
@@ -160,7 +161,7 @@ describe('leader resign', () => {
     expect(world.znodes.text(String((await second.children(PATH)).children.map((name) => `${PATH}/${name}`)))).toBe(
       '__REVOKE__',
     );
-    // Who was asked already can be asked again.
+    // A leader that has already been asked can be asked again.
     expect((await world.run('leader:resign', [PATH], { env: { ZKD_WAIT: '20ms' } })).exitCode).toBe(7);
   });
 
@@ -179,7 +180,7 @@ describe('leader resign', () => {
     expect(await world.json('leader:resign', [PATH])).toMatchObject({ exitCode: 0, document: { leader: null } });
   });
 
-  it('cannot ask other programs, nor nobody', async () => {
+  it('fails if the leader is another program, or if there is no leader', async () => {
     const node = await enqueue(first, PATH, 'latch-', 'id-1');
     const { exitCode, document } = await world.json('leader:resign', [PATH]);
     expect([exitCode, document]).toMatchObject([

@@ -3,7 +3,7 @@ import { parentPath } from '../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createLockWorld } from '../../support/worlds/lock-world.js';
 
-it('lists each election once, under any root, and no node that only has such a name', async () => {
+it('lists each election of a known system once, under any root, and skips nodes that only have a similar name', async () => {
   const world = await createLockWorld();
   const one = await openFakeSession(world.znodes);
   const two = await openFakeSession(world.znodes);

@@ -35,7 +35,7 @@ const readResult = async () => JSON.parse(await readFile(result, 'utf8')) as unk
 const THIS_PROCESS = { host: hostname(), pid: String(process.pid) };
 
 describe('leader run', () => {
-  it('runs one term with --once, its lines around it, and ends as the command does', async () => {
+  it('runs one term with --once, between its hooks, and exits with the code of the command', async () => {
     const log = join(folder, 'log');
     const say = (word: string): string => `echo ${word} $ZKD_LOCK_PATH >>${log}`;
     const lines = ['--on-elected', say('elected'), '--on-lost', `${say('lost')}; exit 4`];
@@ -65,12 +65,12 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect(await readResult()).toEqual({ ...held, source: 'child', code: 5, reason: 'ended' });
   });
 
-  it('says nothing with --quiet, and lets a typed command beat a container from a variable', async () => {
+  it('prints nothing with --quiet, and prefers a command to ZKD_CONTAINER', async () => {
     const env = { ZKD_ONCE: '1', ZKD_CONTAINER: 'cron' };
     expect(await run(['--quiet', '--', 'true'], { env })).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
   });
 
-  it('ends the command when it is asked to resign', async () => {
+  it('stops the command when it is asked to resign', async () => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--result', result, '--', 'sleep', '60']);
     await started;
@@ -84,7 +84,7 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect(await readResult()).toMatchObject({ source: 'child', code: 143, reason: 'revoked' });
   });
 
-  it('is 8 with --once where leadership is lost', async () => {
+  it('exits with 8 with --once if the leadership is lost', async () => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--result', result, '--own-exit-base', '50', '--', 'sleep', '60']);
     await started;
@@ -113,7 +113,7 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
   });
 
-  it('explains a lost leadership in words, and suggests leader inspect', async () => {
+  it('explains why the leadership was lost, and suggests leader inspect', async () => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--session-timeout', '3s', '--', 'sleep', '60']);
     await started;
@@ -126,7 +126,7 @@ Warning: "${say('lost')}; exit 4" exited with code 4
   it.each([
     ['a command', ['--', 'sleep', '60']],
     ['a container', ['--container', 'cron']],
-  ])('ends what --on-elected has left running where leadership of %s is lost', async (_, work) => {
+  ])('kills what --on-elected has left running if the leadership of %s is lost', async (_, work) => {
     world.engine.addImage('cron:1');
     await world.engine.createContainer({ name: 'cron', image: 'cron:1', restart: 'no' });
     const file = join(folder, 'beat');
@@ -144,7 +144,7 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect(stderr).not.toContain('without the lock');
   });
 
-  it('that is interrupted between two terms says so, and not that it was lost', async () => {
+  it('reports an interruption between two terms as such, and not as a loss', async () => {
     const signal = signalsFromNow();
     let isOver = false;
     const onOutput: RunOptions['onOutput'] = ({ stderr }) => {
@@ -156,11 +156,11 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect(await readResult()).toMatchObject({ source: 'zkd', code: 130, reason: 'interrupted' });
   });
 
-  it('runs for leadership again when a command ends that had taken SIGHUP for a reload, and ends with one that had not', async () => {
+  it('rejoins the election if a command exits after handling SIGHUP, and exits if SIGHUP kills the command', async () => {
     const signal = signalsFromNow();
     const log = join(folder, 'reloads');
     const lines = async () => (await readFile(log, 'utf8').catch(() => '')).split('\n').slice(0, -1);
-    // The first term reloads, and crashes of something else; the second one knows no reload.
+    // The first term handles the reload and then exits for another reason; the second one does not handle SIGHUP.
     const first = `trap 'echo reload >>${log}; exec sleep 0.1' HUP; echo first >>${log}; while :; do sleep 0.02; done`;
     const script = `exec 2>/dev/null; if test -e ${log}; then echo second >>${log}; exec sleep 60; fi; ${first}`;
     const running = run(['--', 'sh', '-c', script]);
@@ -171,7 +171,7 @@ Warning: "${say('lost')}; exit 4" exited with code 4
     expect((await running).exitCode).toBe(129);
   });
 
-  it('waits behind those that lead', async () => {
+  it('waits behind the current leader', async () => {
     world.znodes.put(PATH);
     await enqueue(await world.client('worker-1'), PATH, 'latch-', 'id-1');
     const { exitCode, document } = await world.json('leader:run', [PATH, '--no-wait', '--', 'true']);
@@ -188,7 +188,7 @@ describe('leader run --container', () => {
     await world.engine.createContainer({ name: 'cron', image: 'cron:1', restart });
   };
 
-  it('starts it, and ends as it does', async () => {
+  it('starts the container, and exits with its code', async () => {
     await create();
     const running = run(['--once', '--container', 'cron']);
     await expect.poll(() => world.engine.container('cron').state, { timeout: 10_000 }).toBe('running');
@@ -211,7 +211,7 @@ describe('leader run --container', () => {
     ['whose zkd process of an earlier release still runs', THIS_PROCESS, 'running'],
     ['whose process id has been reused', { ...THIS_PROCESS, 'pid-start': 'earlier' }, 'exited'],
     ['whose zkd still runs', { guard: 'left', 'guard-start': 'now' }, 'running'],
-  ])('finds the container of an earlier term %s', async (_, differing, state) => {
+  ])('kills the container of an earlier term only if that term is over: a record %s', async (_, differing, state) => {
     const { engine, znodes } = world;
     await create();
     await engine.startContainer(await engine.createContainer({ name: 'left', image: 'cron:1' }));
@@ -229,7 +229,7 @@ describe('leader run --container', () => {
     expect(await engine.listVolumes({ labels: { 'zkd.term.container': engine.container('cron').id } })).toEqual([]);
   });
 
-  it('ends as a container does that removes itself at its end', async () => {
+  it('exits with the code of a container that is removed when it exits', async () => {
     await create();
     const running = run(['--once', '--container', 'cron']);
     await expect.poll(() => world.engine.container('cron').state, { timeout: 10_000 }).toBe('running');
@@ -239,7 +239,7 @@ describe('leader run --container', () => {
     expect((await running).exitCode).toBe(3);
   });
 
-  it('gives it the time it was made with to stop, where it is asked to resign and by a signal', async () => {
+  it('gives the container its own stop timeout after a request to resign and after a signal', async () => {
     await create();
     const signal = signalsFromNow();
     const { id } = world.engine.container('cron');
@@ -262,7 +262,7 @@ describe('leader run --container', () => {
     ]);
   });
 
-  it('leaves none running whose start was not answered, and runs for leadership again', async () => {
+  it('kills a container whose start got no response, and rejoins the election', async () => {
     await create();
     const signal = signalsFromNow();
     const start = world.engine.startContainer.bind(world.engine);
@@ -282,7 +282,7 @@ describe('leader run --container', () => {
     expect(states).toEqual(['created', 'exited']);
   });
 
-  it('tells that it does not lead any more where it cannot be started', async () => {
+  it('runs --on-lost if the container cannot be started', async () => {
     await create();
     const log = join(folder, 'started');
     world.engine.failNext('startContainer', new ZkdError('conflict', 'Port 80 is taken'));
@@ -290,7 +290,7 @@ describe('leader run --container', () => {
     expect(await readFile(log, 'utf8')).toBe('lost\n');
   });
 
-  it('refuses one that is not there, starts by itself, or runs already', async () => {
+  it('rejects a container that is missing, has a restart policy, or is already running', async () => {
     const failure = async () => {
       const { exitCode, stderr, document } = await world.json('leader:run', [
         PATH,
@@ -314,7 +314,7 @@ describe('leader run --container', () => {
     ]);
   });
 
-  it('wants the one or the other', async () => {
+  it('requires either a command or a container', async () => {
     for (const [argv, says] of [
       [[], 'Nothing to run: '],
       [['--'], 'Nothing to run: '],

@@ -18,8 +18,8 @@ afterEach(() => void vi.useRealTimers());
 const run = async (...argv: string[]) => (await world.run('lock:run', [PATH, '--no-wait', ...argv])).exitCode;
 const later = (ms: number) => void vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + ms });
 
-describe('a lock that is held at least so long', () => {
-  it('is not had by others after the command has ended, and is had after that time', async () => {
+describe('a lock with a minimum hold', () => {
+  it('stays held after the command has exited, and is free after that time', async () => {
     expect(await run('--at-least', '1m', '--', 'sh', '-c', 'exit 3')).toBe(3);
     expect(await run('--at-least', '1m', '--', 'true')).toBe(7);
     const { exitCode, document } = await world.json('lock:run', [PATH, '--wait', '10ms', '--', 'true']);
@@ -34,7 +34,7 @@ describe('a lock that is held at least so long', () => {
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 0 });
   });
 
-  it('stays held where the session of the holder ends', async () => {
+  it('stays held if the session of the holder expires', async () => {
     const started = world.watchdog.waitForMessage('started');
     const running = run('--at-least', '1m', '--', 'sleep', '60');
     await started;
@@ -45,19 +45,19 @@ describe('a lock that is held at least so long', () => {
   it.each([
     ['took longer', '1ms', ['sleep', '0.05'], 0],
     ['could not be started', '1m', ['/no/such/command'], 127],
-  ])('is free at once where the command %s', async (_, atLeast, command, code) => {
+  ])('is free at once if the command %s', async (_, atLeast, command, code) => {
     expect(await run('--at-least', atLeast, '--', ...command)).toBe(code);
     expect(world.znodes.tree.stat(NODE)).toBeNull();
   });
 
-  it('is known as it was first stored', async () => {
+  it('is recognized in the first stored format', async () => {
     world.znodes.put(NODE, {
       data: '{"zkd":{"host":"vm","pid":7,"container":null,"job":null,"atLeastMs":60000,"version":1}}',
     });
     expect(await run('--', 'true')).toBe(7);
   });
 
-  it('is left alone where a newer zkd has written how long', async () => {
+  it('is not removed if a newer zkd wrote it', async () => {
     world.znodes.put(NODE, { data: '{"zkd":{"atLeastMs":1,"version":2}}' });
     expect(await run('--', 'true')).toBe(12);
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
@@ -66,12 +66,12 @@ describe('a lock that is held at least so long', () => {
   it.each([
     ['--permits', '2'],
     ['--mode', 'read'],
-  ])('is a mutex: %s %s is 2', async (...argv) => {
+  ])('must be a mutex: %s %s exits with 2', async (...argv) => {
     expect(await run('--at-least', '1m', ...argv, '--', 'true')).toBe(2);
   });
 });
 
-describe('others see it', () => {
+describe('a minimum hold', () => {
   beforeEach(async () => {
     expect(await run('--at-least', '1m', '--', 'true')).toBe(0);
   });
@@ -83,7 +83,7 @@ describe('others see it', () => {
     declared: expect.objectContaining({ pid: process.pid }) as object,
   };
 
-  it('with "inspect" and "ls", as long as it lasts', async () => {
+  it('is shown by "inspect" and "ls" until it expires', async () => {
     const held = { path: PATH, recipe: 'curator-mutex', held: true, holders: [], waiters: [], minimumHold };
     const inspected = await world.json('lock:inspect', [PATH, '--check']);
     expect([inspected.exitCode, inspected.document]).toMatchObject([10, { lock: held }]);
@@ -96,7 +96,7 @@ describe('others see it', () => {
     expect((await world.json('lock:ls', [])).document).toEqual({ locks: [] });
   });
 
-  it('and end it with "break --force" only', async () => {
+  it('is removed by "break" only with --force', async () => {
     const refused = await world.json('lock:break', [PATH]);
     expect([refused.exitCode, refused.document]).toMatchObject([
       12,

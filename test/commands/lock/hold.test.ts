@@ -30,7 +30,7 @@ describe('lock hold', () => {
   it.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],
-  ] as const)('prints its node, and holds until %s, which is no error', async (name, code) => {
+  ] as const)('prints its node, and holds the lock until %s, without an error message', async (name, code) => {
     const signal = signalsFromNow();
     const seen: unknown[] = [];
     const { exitCode, stdout, stderr, sessionStates } = await hold(
@@ -49,7 +49,7 @@ describe('lock hold', () => {
     expect([seen, world.znodes.tree.stat(PATH)?.numChildren]).toEqual([[1], 0]);
   });
 
-  it('prints a document with --json, and one at its end', async () => {
+  it('prints a document at the start and one at the end with --json', async () => {
     const signal = signalsFromNow();
     const { stdout } = await hold(
       ['--json'],
@@ -68,7 +68,7 @@ describe('lock hold', () => {
     ]);
   });
 
-  it('ends with 8 where the lock is lost', async () => {
+  it('exits with 8 if the lock is lost', async () => {
     const { exitCode, stderr } = await hold(
       [],
       stepByStep(() => world.znodes.remove(PATH)),
@@ -79,7 +79,7 @@ describe('lock hold', () => {
     });
   });
 
-  it('lets go when a process has ended, which has to be there', async () => {
+  it('releases the lock when the process of --pid exits, and rejects a missing process', async () => {
     const child = spawn('sleep', ['60']);
     const variable = { env: { ZKD_PID: String(child.pid) } };
     expect(await hold([], { ...variable, ...stepByStep(() => child.kill()) })).toMatchObject({
@@ -92,7 +92,7 @@ describe('lock hold', () => {
     });
   });
 
-  it('does not wait for a process that has ended meanwhile', async () => {
+  it('stops waiting for the lock if the process of --pid exits', async () => {
     await enqueue(await world.client('worker-1'), PATH);
     const child = spawn('sleep', ['60']);
     const onOutput = () => void child.kill();
@@ -100,7 +100,7 @@ describe('lock hold', () => {
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
   });
 
-  it('is 7 where it is held, 2 for a command or its flags', async () => {
+  it('exits with 7 if the lock is held, and with 2 for a command or --result', async () => {
     await enqueue(await world.client('worker-1'), PATH);
     expect(await hold(['--no-wait'])).toMatchObject({ exitCode: 7, stdout: '' });
     const command = await hold(['--', 'true']);
@@ -125,7 +125,7 @@ describe('lock watch', () => {
     return { node, holder, ...(await world.run('lock:watch', [PATH, ...argv], steps)) };
   };
 
-  it('tells who holds, then each change, until it is interrupted', async () => {
+  it('prints the holder, then each change, until it is interrupted', async () => {
     const { stdout, stderr, exitCode, holder } = await watched([]);
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 130 });
     expect(stdout.replaceAll(/^\S+Z/gm, 'TIME')).toBe(
@@ -133,7 +133,7 @@ describe('lock watch', () => {
     );
   });
 
-  it('prints a document a line with --json', async () => {
+  it('prints one document per line with --json', async () => {
     const { stdout, node, holder: session } = await watched(['--json']);
     const holder = expect.objectContaining({
       node,
@@ -149,7 +149,7 @@ describe('lock watch', () => {
     ]);
   });
 
-  it('opens another session where its own expires, and tells what has changed', async () => {
+  it('opens a new session if its own expires, and reports what has changed', async () => {
     const signal = signalsFromNow();
     const node = await enqueue(await world.client('worker-1'), PATH);
     const steps = stepByStep(
@@ -167,18 +167,19 @@ describe('lock watch', () => {
     expect(sessionStates).toEqual(['expired', 'closed']);
   });
 
-  it('survives a signal in the middle of a line', async () => {
+  it('exits cleanly after a signal in the middle of a line', async () => {
     const signal = signalsFromNow();
     await enqueue(await world.client('worker-1'), PATH);
-    let isTold = false;
+    let hasSignalled = false;
     const onWrite = () => {
-      if (!isTold) signal('SIGINT');
-      return (isTold = true);
+      if (!hasSignalled) signal('SIGINT');
+      hasSignalled = true;
+      return true;
     };
     expect(await world.run('lock:watch', [PATH], { onWrite })).toMatchObject({ exitCode: 130, stderr: '' });
   });
 
-  it('waits for a path that is not there yet', async () => {
+  it('waits for a path that does not exist yet', async () => {
     const signal = signalsFromNow();
     const client = await world.client('worker-1');
     world.znodes.onRequest = ({ method, path }) => {
@@ -202,11 +203,11 @@ describe('lock break', () => {
   beforeEach(async () => {
     holder = await world.client('worker-1');
   });
-  /** As zkd writes it of itself. */
+  /** Returns the data with which a zkd in this container describes itself. */
   const declare = (name: string): string =>
     JSON.stringify({ zkd: { host: 'ci', pid: 1, container: world.engine.container(name).id, job: null } });
 
-  it('refuses where the holder may be alive, and names the flag that overrides', async () => {
+  it('refuses if the holder may be alive, and suggests --force', async () => {
     const node = await enqueue(holder, PATH, 'lock-', declare('worker-1'));
     const { exitCode, document } = await world.json('lock:break', [PATH]);
     const why = expect.stringMatching(/^its session is connected, from /) as string;
@@ -230,7 +231,7 @@ describe('lock break', () => {
     expect(world.znodes.tree.stat(node)).not.toBeNull();
   });
 
-  it('breaks what a container held that has ended', async () => {
+  it('breaks the lock of a container that has exited', async () => {
     const node = await enqueue(holder, PATH, 'lock-', declare('worker-1'));
     await world.engine.stopContainer('worker-1', { timeoutMs: 0 });
     world.znodes.disconnect(holder);
@@ -248,7 +249,7 @@ describe('lock break', () => {
     );
   });
 
-  it('breaks any by order, with a warning', async () => {
+  it('breaks any lock with --force, and prints a warning', async () => {
     const node = await enqueue(holder, PATH);
     const { exitCode, stderr, document } = await world.json('lock:break', [PATH, '--force']);
     expect([exitCode, document]).toMatchObject([
@@ -267,7 +268,7 @@ describe('lock break', () => {
     expect(world.znodes.tree.stat(node)).not.toBeNull();
   });
 
-  it('does not take the force from a variable', async () => {
+  it('ignores ZKD_FORCE', async () => {
     await enqueue(holder, PATH);
     expect((await world.run('lock:break', [PATH], { env: { ZKD_FORCE: '1' } })).exitCode).toBe(12);
     expect((await world.run('lock:break', ['/none'])).exitCode).toBe(3);

@@ -19,7 +19,7 @@ const clients = () => [first, second] as [ZooKeeperSession, ZooKeeperSession];
 const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/) as string;
 const age = expect.any(Number) as number;
 
-/** The owner of a container's session. */
+/** Returns the expected owner of a container's session. */
 const ownerIn = (name: string, service: string | null = null) => ({
   address: expect.stringMatching(/^(\d+\.){3}\d+:\d+$/) as string,
   member: 2,
@@ -30,7 +30,7 @@ const ownerIn = (name: string, service: string | null = null) => ({
 });
 
 describe('lock inspect', () => {
-  it('answers the documented fields', async () => {
+  it('returns the documented JSON fields', async () => {
     const [one, other] = clients();
     const held = await enqueue(one, '/locks/job', 'lock-', '10.0.0.1');
     const waiting = await enqueue(other, '/locks/job');
@@ -72,7 +72,7 @@ describe('lock inspect', () => {
     });
   });
 
-  it('draws the queue: who, since when, and for whom', async () => {
+  it('prints the queue with owners, ages and blockers', async () => {
     const [one, other] = clients();
     for (const [session, marker] of [
       [one, '__READ__'],
@@ -117,7 +117,7 @@ describe('lock inspect', () => {
     });
   });
 
-  it('ends with 0 whether it is held or not, and with --check with 10 where it is', async () => {
+  it('exits with 0 whether or not the lock is held, and with 10 for a held lock with --check', async () => {
     const code = async (...argv: string[]) => (await world.run('lock:inspect', argv)).exitCode;
     await enqueue(clients()[0], '/locks/job');
     expect([await code('/locks/free'), await code('/locks/job')]).toEqual([0, 0]);
@@ -127,7 +127,7 @@ describe('lock inspect', () => {
     expect((await world.run('lock:inspect', ['/locks/free'])).stdout).toBe('/locks/free  unknown, free\n');
   });
 
-  it('without a path shows all that ls finds, with the owners of those that wait', async () => {
+  it('shows all locks with the owners of their waiters if no path is given', async () => {
     expect(await world.run('lock:inspect', ['--check'])).toMatchObject({ exitCode: 0, stdout: '' });
     const [one, other] = clients();
     await enqueue(one, '/locks/job');
@@ -142,7 +142,7 @@ describe('lock inspect', () => {
     });
   });
 
-  it('takes an ephemeral node for held by who made it', async () => {
+  it('treats an ephemeral node as a lock that its creator holds', async () => {
     await clients()[1].create('/locks/simple', Buffer.from('me'), { mode: 'ephemeral' });
     const { exitCode, document } = await world.json('lock:inspect', ['/locks/simple', '--check']);
     expect([exitCode, document['lock']]).toMatchObject([
@@ -155,7 +155,7 @@ describe('lock inspect', () => {
     ]);
   });
 
-  it('warns of another recipe in the same path, and shows that too', async () => {
+  it('warns about another recipe in the same path, and shows that one too', async () => {
     const [one, other] = clients();
     await enqueue(one, '/locks/job');
     await enqueue(other, '/locks/job', '__WRIT__');
@@ -169,7 +169,7 @@ describe('lock inspect', () => {
     );
   });
 
-  it('is 3 for what is not there and for what is no lock', async () => {
+  it('exits with 3 for a missing path, and for a path that is not a lock', async () => {
     const none = await world.json('lock:inspect', ['/none']);
     expect([none.exitCode, none.document]).toEqual([
       3,
@@ -192,7 +192,7 @@ describe('lock inspect', () => {
     });
   });
 
-  it('says what it cannot know of an owner, and why', async () => {
+  it('explains why an owner is unknown', async () => {
     const [one] = clients();
     await enqueue(one, '/locks/job');
     const owner = async () => {
@@ -230,7 +230,7 @@ describe('lock ls', () => {
     await enqueue(other, '/leaders/cron', 'latch-');
   });
 
-  it('lists what is held, in every form', async () => {
+  it('lists the held locks in every output format', async () => {
     const out = async (...argv: string[]) => withoutAges((await world.run('lock:ls', argv)).stdout);
     expect(await out()).toBe(
       'PATH        RECIPE         STATE  HOLDER          AGE  WAITING  NOTE\n/locks/job  curator-mutex  held   worker-1 [web]  AGE  1\n',
@@ -246,12 +246,12 @@ describe('lock ls', () => {
     expect((await world.run('lock:ls', [], { env: { ZKD_OUTPUT: 'name' } })).stdout).toBe('/locks/job\n');
   });
 
-  it('looks below a path only, which has to be there', async () => {
+  it('searches only below the given path, which must exist', async () => {
     expect((await world.json('lock:ls', ['/plain'])).document).toEqual({ locks: [] });
     expect((await world.run('lock:ls', ['/none'])).exitCode).toBe(3);
   });
 
-  it('ends with 9 where some may not be read, and shows the rest', async () => {
+  it('exits with 9 if some znodes cannot be read, and shows the rest', async () => {
     world.znodes.put('/locks/closed', { acl: [{ scheme: 'digest', id: 'bob:x', permissions: ['read'] }] });
     expect(await world.run('lock:ls', ['-o', 'name'])).toMatchObject({
       exitCode: 9,
@@ -271,7 +271,7 @@ describe('lock graph', () => {
     await enqueue(other, '/locks/job');
   });
 
-  it('says who waits for whom', async () => {
+  it('prints which session waits for which', async () => {
     const [one, other] = clients();
     expect(await world.run('lock:graph', [])).toMatchObject({
       exitCode: 0,
@@ -314,7 +314,7 @@ describe('lock graph', () => {
     );
   });
 
-  it('finds those that wait for each other, and draws them red', async () => {
+  it('finds a deadlock, and draws it in red', async () => {
     const [one, other] = clients();
     await enqueue(one, '/locks/b');
     const { document } = await world.json('lock:graph', []);

@@ -31,7 +31,7 @@ beforeEach(async () => {
 
 const run = (argv: readonly string[], options?: RunOptions) => world.run('lock:run', [PATH, ...argv], options);
 const readResult = async () => JSON.parse(await readFile(result, 'utf8')) as Record<string, unknown>;
-/** A container holds the lock. */
+/** Lets a container hold the lock, and returns its session. */
 async function hold(marker?: string): Promise<ZooKeeperSession> {
   const holder = await world.client('worker-1');
   world.znodes.put(PATH);
@@ -40,7 +40,7 @@ async function hold(marker?: string): Promise<ZooKeeperSession> {
 }
 
 describe('lock run', () => {
-  it('ends as the command does, which has the variables of the lock, and leaves nothing behind', async () => {
+  it('passes the lock variables to the command, exits with its code, and leaves nothing behind', async () => {
     const file = join(folder, 'env');
     const script = `printenv ZKD_LOCK_PATH ZKD_LOCK_NODE ZKD_SESSION ZKD_FENCING_TOKEN >${file}; exit 42`;
     const { exitCode, stdout, stderr, sessions, sessionStates } = await run([
@@ -71,7 +71,7 @@ describe('lock run', () => {
     [127, ['/no/such/command']],
     [126, ['/etc/passwd']],
     [143, ['sh', '-c', 'kill $$']],
-  ])('is %i for %j, without claiming the code', async (code, command) => {
+  ])('exits with %i for %j, and does not report that code as its own', async (code, command) => {
     const { exitCode, stdout, stderr } = await run([
       '--json',
       '--result',
@@ -97,7 +97,7 @@ describe('lock run', () => {
     });
   });
 
-  it('passes a signal on, and ends as the command then does', async () => {
+  it('forwards a signal, and exits with the code of the command', async () => {
     const signal = signalsFromNow();
     const ready = join(folder, 'ready');
     const script = `exec 2>/dev/null; trap 'exit 9' TERM; touch ${ready}; while :; do sleep 0.02; done`;
@@ -107,7 +107,7 @@ describe('lock run', () => {
     expect(await running).toMatchObject({ exitCode: 9, stderr: '' });
   });
 
-  it('passes signals on that mean something to the command only, however many', async () => {
+  it('forwards any number of user signals', async () => {
     const signal = signalsFromNow();
     const log = join(folder, 'log');
     const script = `exec 2>/dev/null; trap 'echo 1 >>${log}' USR1; trap 'exit 9' USR2; : >${log}; while :; do sleep 0.02; done`;
@@ -122,26 +122,30 @@ describe('lock run', () => {
     expect(await running).toMatchObject({ exitCode: 9, stderr: '' });
   });
 
-  it('says at the start what it cannot end: a job that ssh has started on another machine', async () => {
+  it('warns at the start that it cannot stop a job that ssh starts on another machine', async () => {
     const ssh = join(folder, 'ssh');
     await writeFile(ssh, '#!/bin/sh\n', { mode: 0o700 });
     const warning = `Warning: If "${PATH}" is lost, zkd may not be able to stop what "${ssh}" starts on the other machine: run zkd there, or use "ssh -tt"\n`;
     expect(await run(['--', ssh, 'db1', './migrate'])).toMatchObject({ exitCode: 0, stderr: warning });
   });
 
-  it('says that what it has started runs on, also outside of its process group', { tags: ['linux'] }, async () => {
-    const ended = await run([
-      '--',
-      'sh',
-      '-c',
-      `setsid sleep 60 >/dev/null 2>&1 </dev/null & echo $! >${join(folder, 'pid')}; sleep 0.3`,
-    ]);
-    process.kill(Number(await readFile(join(folder, 'pid'), 'utf8')), 'SIGKILL');
-    expect(ended).toMatchObject({
-      exitCode: 0,
-      stderr: 'Warning: The command has exited, but processes that it started are still running without the lock\n',
-    });
-  });
+  it(
+    'warns about processes that the command leaves running, even outside its process group',
+    { tags: ['linux'] },
+    async () => {
+      const ended = await run([
+        '--',
+        'sh',
+        '-c',
+        `setsid sleep 60 >/dev/null 2>&1 </dev/null & echo $! >${join(folder, 'pid')}; sleep 0.3`,
+      ]);
+      process.kill(Number(await readFile(join(folder, 'pid'), 'utf8')), 'SIGKILL');
+      expect(ended).toMatchObject({
+        exitCode: 0,
+        stderr: 'Warning: The command has exited, but processes that it started are still running without the lock\n',
+      });
+    },
+  );
 });
 
 describe('a lock that is held', () => {
@@ -154,7 +158,7 @@ describe('a lock that is held', () => {
     ['--own-exit-base=0', { ZKD_WAIT: '20ms' }],
     ['--own-exit-base=0', { ZKD_WAIT: 'off' }],
     ['--own-exit-base=0', { ZKD_NO_WAIT: '1' }],
-  ])('is 7 with %s and %j', async (flag, env) => {
+  ])('causes exit code 7 with %s and %j', async (flag, env) => {
     await hold();
     const { exitCode, stdout, stderr } = await run([flag, '--result', result, '--', 'false'], { env });
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
@@ -175,7 +179,7 @@ ${OWN(7)}`);
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
   });
 
-  it('is not waited for after a signal, though no server hears that it gives up', async () => {
+  it('is no longer waited for after a signal, even if no server is reachable', async () => {
     await hold();
     const signal = signalsFromNow();
     let isLost = false;
@@ -191,7 +195,7 @@ ${OWN(7)}`);
     expect(performance.now() - startedAt).toBeLessThan(8000);
   });
 
-  it('is told with --json, in codes of their own, and quietly', async () => {
+  it('is reported with --json, --quiet and ZKD_OWN_EXIT_BASE', async () => {
     await hold();
     const argv = [PATH, '--no-wait', '--quiet', '--', 'false'];
     const { exitCode, stderr, document } = await world.json('lock:run', argv, { env: { ZKD_OWN_EXIT_BASE: '40' } });
@@ -213,7 +217,7 @@ ${OWN(7)}`);
     });
   });
 
-  it('is had when the holder goes', async () => {
+  it('is acquired when the session of the holder expires', async () => {
     const holder = await hold();
     const onOutput: RunOptions['onOutput'] = ({ stderr }) => {
       if (stderr.startsWith('Waiting for') && holder.state === 'connected') world.znodes.expire(holder);
@@ -225,7 +229,7 @@ ${OWN(7)}`);
     ['SIGINT', 130, 'interrupted'],
     ['SIGHUP', 143, 'terminated'],
     ['SIGQUIT', 143, 'terminated'],
-  ] as const)('is not waited for after %s', async (name, code, reason) => {
+  ] as const)('is no longer waited for after %s', async (name, code, reason) => {
     await hold();
     const signal = signalsFromNow();
     const { exitCode, stderr } = await run(
@@ -241,7 +245,7 @@ ${OWN(7)}`);
     ['__READ__', [], 'curator-read-write', 'curator-mutex'],
     ['lock-', ['--mode', 'write'], 'curator-mutex', 'curator-read-write'],
     ['latch-', ['--permits', '2'], 'curator-latch', 'curator-semaphore'],
-  ])('by another recipe, %s, is 4 for %j', async (marker, argv, recipe, wanted) => {
+  ])('by another recipe, %s, causes exit code 4 for %j', async (marker, argv, recipe, wanted) => {
     await hold(marker);
     const { exitCode, document } = await world.json('lock:run', [PATH, ...argv, '--', 'false']);
     expect([exitCode, document]).toMatchObject([
@@ -256,7 +260,7 @@ ${OWN(7)}`);
     ]);
   });
 
-  it('is shared by readers, and by so many as there are permits', async () => {
+  it('is shared by readers, and by as many holders as there are permits', async () => {
     await hold('__READ__');
     expect((await run(['--mode', 'read', '--no-wait', '--', 'true'], { env: { ZKD_PERMITS: '3' } })).exitCode).toBe(0);
     expect((await run(['--no-wait', '--', 'true'], { env: { ZKD_MODE: 'write' } })).exitCode).toBe(7);
@@ -279,7 +283,7 @@ describe('a lock that is lost', () => {
     ['expired', 'the session expired', () => world.znodes.expire(ownSession())],
     ['unproven', 'no quorum responded in time', () => world.watchdog.end()],
     ['unguarded', 'the watchdog process that guards the command exited', () => world.watchdog.die()],
-  ])('because it is %s ends the command, and is 8', async (reason, why, lose) => {
+  ])('for the reason %s stops the command, and causes exit code 8', async (reason, why, lose) => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--session-timeout', '3s', '--result', result, '--', 'sleep', '60']);
     await started;
@@ -303,7 +307,7 @@ describe('a lock that is lost', () => {
     });
   });
 
-  it('perhaps is told to the command by the signal it wants', async () => {
+  it('or about to be lost is announced to the command with the signal of --on-suspend', async () => {
     const ready = join(folder, 'heeding');
     const running = run([
       '--on-suspend',
@@ -325,7 +329,7 @@ Warning: The connection was lost: "${PATH}" will be released when the session ex
     );
   });
 
-  it('before the command has begun is not told as if it had run', async () => {
+  it('before the command has started is not reported as if the command had run', async () => {
     world.znodes.failNext('watchNode', 'session-expired');
     const { exitCode, stderr } = await run(['--result', result, '--', 'touch', join(folder, 'begun')]);
     expect(exitCode).toBe(8);
@@ -337,7 +341,7 @@ Warning: The connection was lost: "${PATH}" will be released when the session ex
   const ownSession = () => ({ id: world.znodes.requests.at(-1)?.sessionId ?? '' });
 });
 
-describe('wrong use of lock run', () => {
+describe('lock run reports errors before the start:', () => {
   it.each([
     [[], 'No command was specified: pass it after "--"'],
     [['--'], 'No command was specified: pass it after "--"'],
@@ -351,7 +355,7 @@ describe('wrong use of lock run', () => {
     [['--permits', '0', '--', 'true'], 'Number of permits'],
     [['--on-suspend', 'NONE', '--', 'true'], 'Signal "NONE" is not known'],
     [['--result', '/no/such/folder/result', '--', 'true'], 'The file of --result cannot be written'],
-  ])('%j is 2', async (argv, says) => {
+  ])('%j exits with 2', async (argv, says) => {
     const { exitCode, stdout, stderr } = await run(argv);
     expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });
     expect(stderr).toContain(says);
@@ -359,7 +363,7 @@ describe('wrong use of lock run', () => {
     expect(world.znodes.tree.stat(PATH)?.numChildren ?? 0).toBe(0);
   });
 
-  it('names a chroot that does not exist', async () => {
+  it('a missing chroot is named', async () => {
     const { exitCode, stderr } = await run(['--', 'true'], { env: { ZKD_CONNECT: `${world.connect}/none` } });
     expect([exitCode, stderr]).toEqual([
       3,
@@ -367,7 +371,7 @@ describe('wrong use of lock run', () => {
     ]);
   });
 
-  it('is told of in the file where no server answers', async () => {
+  it('the file of --result records that no server is reachable', async () => {
     world.znodes.unreachable = 'No server answers';
     expect((await run(['--result', result, '--', 'true'])).exitCode).toBe(6);
     expect(await readResult()).toMatchObject({

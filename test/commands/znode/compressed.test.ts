@@ -7,7 +7,7 @@ const TEXT = JSON.stringify({ state: 'recovering'.repeat(9) });
 it.each([
   ['gzip', gzipSync(TEXT)],
   ['zlib', deflateSync(TEXT, { level: 1 })],
-])('%s is shown, found, and kept by an edit', { tags: ['linux'] }, async (_, data) => {
+])('%s data is shown, searched, and stays compressed after an edit', { tags: ['linux'] }, async (_, data) => {
   const world = createZnodeWorld();
   world.znodes.put('/state', { data });
   expect((await world.run('get', ['/state', '--pretty'])).stdout).toContain('  "state": "recovering');
@@ -22,7 +22,7 @@ it.each([
   ]);
 });
 
-it('is not unpacked beyond the limit, if it is damaged, or if more follows', async () => {
+it('data is not decompressed above the limit, if it is damaged, or if other bytes follow it', async () => {
   const world = createZnodeWorld();
   world.znodes.put('/huge', { data: gzipSync(Buffer.alloc(33 * 1024 ** 2)) });
   expect((await world.run('get', ['/huge', '--pretty'])).stderr).toContain('larger than 32 MB');

@@ -1,4 +1,4 @@
-/** Which ZooKeeper is meant, as whom, and that the session ends with the command. */
+/** How znode commands select the ensemble and the credentials, and close their session. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const ls = (argv: readonly string[] = [], env: Readonly<Record<string, string>> 
   runCommand('znode:ls', argv, world, { env });
 
 describe('the ensemble', () => {
-  it('is the one of --connect, and no engine is opened then', async () => {
+  it('is selected by --connect, without opening an engine', async () => {
     znodes.put('/app/below');
     const { sessions, openings, stdout, exitCode } = await ls(['/', '--connect', 'zoo-1,zoo-2:2182,[::1]:2183/app']);
     expect({ stdout, exitCode, openings }).toEqual({ stdout: 'below\n', exitCode: 0, openings: [] });
@@ -52,7 +52,7 @@ describe('the ensemble', () => {
     ]);
   });
 
-  it('is said to lack its chroot where that is what is missing', async () => {
+  it('is reported to have no such chroot if the chroot is missing', async () => {
     for (const argv of [
       ['get', '/x'],
       ['create', '/x'],
@@ -68,7 +68,7 @@ describe('the ensemble', () => {
     expect(stderr).toContain('Znode "/x" does not exist');
   });
 
-  it('is the one of --cluster, at its members’ addresses', async () => {
+  it('is selected by --cluster, and reached at the addresses of its members', async () => {
     await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
     await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 3181 } });
     expect((await ls(['--cluster', 'dev'])).sessions).toMatchObject([{ servers: SERVERS }]);
@@ -77,7 +77,7 @@ describe('the ensemble', () => {
     ]);
   });
 
-  it('is the only one there is, or has to be said', async () => {
+  it('defaults to the only one, and must be selected if there are several', async () => {
     expect(await runJson('znode:ls', [], world)).toMatchObject({
       exitCode: 2,
       sessions: [],
@@ -93,7 +93,7 @@ describe('the ensemble', () => {
     });
   });
 
-  it('that is typed beats a variable; of the variables the connection string wins', async () => {
+  it('of a flag takes precedence over a variable, and ZKD_CONNECT over ZKD_CLUSTER', async () => {
     await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
     const env = { ZKD_CONNECT: 'zoo:1', ZKD_CLUSTER: 'dev' };
     expect(await ls([], env)).toMatchObject({ sessions: [{ servers: [{ host: 'zoo', port: 1 }] }] });
@@ -110,12 +110,12 @@ describe('the ensemble', () => {
     });
   });
 
-  it('that is not there is exit 3', async () => {
+  it('causes exit code 3 if it does not exist', async () => {
     expect(await ls(['--cluster', 'gone'])).toMatchObject({ exitCode: 3, sessions: [] });
   });
 
   it.each(['', ',', 'zoo:0', 'zoo:x', 'zoo:2181//a', 'zoo:2181/a/../b', 'http://zoo:2181'])(
-    'is not %j',
+    'cannot be selected with the connection string %j',
     async (connect) => {
       expect(await ls([`--connect=${connect}`])).toMatchObject({ exitCode: 2, stdout: '', openings: [], sessions: [] });
     },
@@ -132,7 +132,7 @@ describe('the ensemble', () => {
     expect(external.stderr).toContain('set fips-mode=false in zoo.cfg');
   });
 
-  it('that cannot be reached is exit 6', async () => {
+  it('causes exit code 6 if it cannot be reached', async () => {
     znodes.unreachable = 'No server answers: zoo:1 refused';
     expect(await runJson('znode:ls', ['--connect', 'zoo:1'], world)).toMatchObject({
       exitCode: 6,
@@ -141,7 +141,7 @@ describe('the ensemble', () => {
   });
 });
 
-describe('times', () => {
+describe('timeouts', () => {
   it('come from flags and variables', async () => {
     const times = async (argv: readonly string[], env = {}) =>
       (await ls(['--connect', 'zoo:1', ...argv], env)).sessions;
@@ -160,7 +160,7 @@ describe('credentials', () => {
     (await ls(['--connect', 'zoo:1', ...argv], env)).sessions[0]?.auth;
   const ALICE = { scheme: 'digest', credential: 'alice:secret' };
 
-  it('come from a file before ZKD_AUTH', async () => {
+  it('in a file take precedence over ZKD_AUTH', async () => {
     const file = join(folder, 'credentials');
     await writeFile(file, '# who\n\ndigest:alice:secret\r\ndigest:bob:a:b\n');
     expect(await auth([])).toBeUndefined();
@@ -179,18 +179,18 @@ describe('credentials', () => {
     expect(await auth([], { ZKD_AUTH: ' digest:alice:secret \r' })).toEqual([ALICE]);
   });
 
-  it('let one read what others may not', async () => {
+  it('give access to a protected znode', async () => {
     const env = { ZKD_AUTH: 'digest:alice:secret', ZKD_CONNECT: 'zoo:1' };
     await runCommand('znode:create', ['/own', 'x', '--acl', 'auth::cdrwa'], world, { env });
     expect((await runCommand('znode:get', ['/own'], world, { env })).stdout).toBe('x');
     expect((await runCommand('znode:get', ['/own', '--connect', 'zoo:1'], world)).exitCode).toBe(11);
   });
 
-  it('that are refused are exit 11', async () => {
+  it('that the server rejects cause exit code 11', async () => {
     expect(await ls(['--connect', 'zoo:1'], { ZKD_AUTH: 'unknown:x' })).toMatchObject({ exitCode: 11, stdout: '' });
   });
 
-  it.each(['hunter2', 'digest', ':hunter2', 'digest:'])('of the form %j are refused and not repeated', async (text) => {
+  it.each(['hunter2', 'digest', ':hunter2', 'digest:'])('of the form %j are rejected and not printed', async (text) => {
     const file = join(folder, 'wrong');
     await writeFile(file, `${text}\n`);
     for (const [argv, env] of [[[], { ZKD_AUTH: text }] as const, [['--auth-file', file], {}] as const]) {

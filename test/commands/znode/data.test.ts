@@ -47,14 +47,14 @@ describe('znode get', () => {
     expect((await world.json('get', ['/app'])).document).toMatchObject({ data: '', base64: null });
   });
 
-  it('indents JSON with --pretty, and leaves other text', async () => {
+  it('indents JSON with --pretty, and leaves other text unchanged', async () => {
     expect((await world.run('get', ['/app/config', '--pretty'])).stdout).toBe('{\n  "color": "blue"\n}\n');
     world.znodes.put('/app/text', { data: 'not {json' });
     expect((await world.run('get', ['/app/text', '--pretty'])).stdout).toBe('not {json\n');
     expect((await world.json('get', ['/app/config', '--pretty'])).document).toMatchObject({ data: '{"color":"blue"}' });
   });
 
-  it('spares a terminal what would upset it', async () => {
+  it('shows control characters in hex on a terminal', async () => {
     world.znodes.put('/app/logo', { data: '\u001b[31mred' });
     const hex = '00000000  1b 5b 33 31 6d 72 65 64                           |.[31mred|\n';
     expect((await world.run('get', ['/app/logo'], { tty: true })).stdout).toBe(hex);
@@ -70,7 +70,7 @@ describe('znode get', () => {
     });
   });
 
-  it('of a node that is not there is exit 3, in both forms', async () => {
+  it('exits with 3 for a missing node, with and without --json', async () => {
     expect(await world.run('get', ['/none'])).toMatchObject({
       exitCode: 3,
       stdout: '',
@@ -82,7 +82,7 @@ describe('znode get', () => {
     });
   });
 
-  it('of a node one may not read is exit 11', async () => {
+  it('exits with 11 for a node that may not be read', async () => {
     world.znodes.put('/secret', { data: 'x', acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     expect(await world.json('get', ['/secret'])).toMatchObject({
       exitCode: 11,
@@ -92,7 +92,7 @@ describe('znode get', () => {
 });
 
 describe('znode set', () => {
-  it('writes what stands as argument, in a file or on stdin, byte for byte', async () => {
+  it('writes the data from an argument, a file or stdin, byte for byte', async () => {
     const bytes = randomBytes(3000);
     await writeFile(join(folder, 'bytes'), bytes);
     const read = async () => (await world.run('get', ['/app/config'])).bytes;
@@ -114,12 +114,12 @@ describe('znode set', () => {
     expect((await read()).toString()).toBe('');
   });
 
-  it('takes what waits on stdin only where it is asked to', async () => {
+  it('reads stdin only if the data is "-"', async () => {
     expect(await world.run('set', ['/app/config'], { input: 'unasked' })).toMatchObject({ exitCode: 2 });
     expect(world.znodes.text('/app/config')).toBe('{"color":"blue"}');
   });
 
-  it('creates nothing unless it is told to', async () => {
+  it('creates a node only with --create', async () => {
     expect(await world.json('set', ['/new', 'x'])).toMatchObject({
       exitCode: 3,
       document: {
@@ -147,7 +147,7 @@ describe('znode set', () => {
     expect(world.znodes.requests.map(({ method }) => method)).toEqual(['set', 'createWithStat']);
   });
 
-  it('names what is missing above the node it was to make', async () => {
+  it('names the missing parent of the node to create', async () => {
     const { exitCode, stderr } = await world.run('set', ['/none/below', 'x', '--create']);
     expect([exitCode, stderr]).toEqual([
       3,
@@ -156,7 +156,7 @@ describe('znode set', () => {
     expect(stderr).toContain('zkd znode create /none --parents');
   });
 
-  it('that is conditional is exit 4 where somebody else wrote', async () => {
+  it('exits with 4 if the node has another version than --version', async () => {
     expect((await world.run('set', ['/app/config', 'one', '--version', '0'])).exitCode).toBe(0);
     expect(await world.json('set', ['/app/config', 'two', '--version', '0'])).toMatchObject({
       exitCode: 4,
@@ -171,13 +171,13 @@ describe('znode set', () => {
     [['/app/config', 'x', '--create', '--version', '1']],
     [['/app/config', 'x', '--version', 'new']],
     [['/app/config', '--file', '/nowhere/at/all']],
-  ])('refuses %j', async (argv) => {
+  ])('rejects %j', async (argv) => {
     expect(await world.run('set', argv)).toMatchObject({ exitCode: 2, stdout: '', sessions: [] });
   });
 });
 
 describe('znode create', () => {
-  it('prints the path that was made', async () => {
+  it('prints the created path', async () => {
     expect(await world.run('create', ['/app/new', 'hello'])).toMatchObject({
       stdout: '/app/new\n',
       stderr: `/app/new: created (on ${CONNECT})\n`,
@@ -188,7 +188,7 @@ describe('znode create', () => {
     expect(document).toEqual({ path: expect.stringMatching(/^\/app\/job-\d{10}$/) as string });
   });
 
-  it('is a conflict where it exists, and exit 3 where it stands on nothing', async () => {
+  it('exits with 4 if the node exists, and with 3 if its parent is missing', async () => {
     expect(await world.run('create', ['/app/config'])).toMatchObject({ exitCode: 4 });
     expect(world.znodes.text('/app/config')).toBe('{"color":"blue"}');
     expect(await world.json('create', ['/x/y/z'])).toMatchObject({
@@ -208,7 +208,7 @@ describe('znode create', () => {
     [['--container'], { kind: 'container', ttlMs: null }],
     [['--ttl', '1h'], { kind: 'ttl', ttlMs: 3_600_000 }],
     [[], { kind: 'persistent', ttlMs: null }],
-  ])('makes the kind that %j asks for, and stat and ls -l tell it', async (argv, stat) => {
+  ])('creates the kind that %j selects, and stat and ls -l show it', async (argv, stat) => {
     await world.run('create', ['/made', ...argv]);
     expect((await world.json('stat', ['/made'])).document).toMatchObject({ path: '/made', stat });
     const word = stat.ttlMs === null ? stat.kind : 'ttl 3600000ms';
@@ -216,13 +216,13 @@ describe('znode create', () => {
     expect((await world.run('ls', ['/', '-l'])).stdout).toMatch(new RegExp(`^${word} .* made$`, 'm'));
   });
 
-  it('guards the node from its first moment where an ACL is given', async () => {
+  it('creates the node with the ACL of --acl', async () => {
     const argv = ['/guarded', 'x', '--acl', 'world:anyone:r', '--acl', 'ip:10.0.0.0/8:cdrwa'];
     expect((await world.run('create', argv)).exitCode).toBe(0);
     expect((await world.run('acl:get', ['/guarded'])).stdout).toBe('world:anyone:r\nip:10.0.0.0/8:cdrwa\n');
   });
 
-  /** Does something once the command has said its result. */
+  /** Returns options that run `act` once the command has printed its result. */
   const onceShown = (act: () => void): Pick<RunOptions, 'onOutput'> => {
     let isDone = false;
     return {
@@ -253,7 +253,7 @@ describe('znode create', () => {
     ]);
   });
 
-  it('holds an ephemeral node that it may not read itself, and ends with 3 when somebody removes it', async () => {
+  it('holds an ephemeral node that it may not read, and exits with 3 when another client removes it', async () => {
     const argv = ['/held', 'me', '--ephemeral', '--acl', 'world:anyone:w'];
     const remove = () => {
       expect(world.znodes.tree.stat('/held')).not.toBeNull();
@@ -262,7 +262,7 @@ describe('znode create', () => {
     expect(await world.run('create', argv, onceShown(remove))).toMatchObject({ stdout: '/held\n', exitCode: 3 });
   });
 
-  it('ends with 3 when somebody removes the held node, and with 6 when the session is lost', async () => {
+  it('exits with 3 when another client removes the held node, and with 6 when the session is lost', async () => {
     const argv = ['/held', '--ephemeral'];
     expect(
       await world.run(
@@ -279,7 +279,7 @@ describe('znode create', () => {
     });
   });
 
-  it('tells when the connection of a held node goes and comes', async () => {
+  it('reports when the connection of a held node is lost and restored', async () => {
     const signal = signalsFromNow();
     const id = () => world.znodes.tree.stat('/held')?.ephemeralOwner ?? '';
     const { stderr } = await world.run(
@@ -301,11 +301,11 @@ describe('znode create', () => {
     [['/a', '--container', '--sequential']],
     [['/a', '--ttl', 'soon']],
     [['/a', '--acl', 'everybody']],
-  ])('refuses %j', async (argv) => {
+  ])('rejects %j', async (argv) => {
     expect(await world.run('create', argv)).toMatchObject({ exitCode: 2, stdout: '', sessions: [] });
   });
 
-  it('never repeats a password that stands where a hash belongs', async () => {
+  it('never prints a password that was given in place of a hash', async () => {
     const { stderr, exitCode } = await world.run('create', ['/a', '--acl', 'digest:me:hunter2:cdrwa']);
     expect(exitCode).toBe(2);
     expect(stderr).not.toContain('hunter2');
@@ -313,7 +313,7 @@ describe('znode create', () => {
 });
 
 describe('znode stat', () => {
-  it('tells versions, times, size and kind', async () => {
+  it('prints the versions, times, size and kind', async () => {
     const { stdout, exitCode } = await world.run('stat', ['/app/config']);
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(
@@ -321,7 +321,7 @@ describe('znode stat', () => {
     );
   });
 
-  it('of a node that is not there is exit 3', async () => {
+  it('exits with 3 for a missing node', async () => {
     expect(await world.json('stat', ['/none'])).toMatchObject({
       exitCode: 3,
       document: { error: { details: { path: '/none' } } },
@@ -336,7 +336,7 @@ it('znode set succeeds if the znode may be written, but not read', async () => {
 });
 
 describe('znode acl', () => {
-  it('is written and read as zkCli.sh has it', async () => {
+  it('writes and reads ACLs in the format of zkCli.sh', async () => {
     expect((await world.run('acl:get', ['/app/config'])).stdout).toBe('world:anyone:cdrwa\n');
     expect((await world.run('acl:set', ['/app/config', 'world:anyone:ra,ip:127.0.0.1:cdrwa'])).exitCode).toBe(0);
     expect((await world.json('acl:get', ['/app/config'])).document).toMatchObject({
@@ -353,7 +353,7 @@ describe('znode acl', () => {
     });
   });
 
-  it('is written only where it is as it was read, when asked to', async () => {
+  it('set --version writes only if the ACL has that version', async () => {
     expect((await world.run('acl:set', ['/app/config', 'world:anyone:ra', '--version', '0'])).exitCode).toBe(0);
     expect((await world.run('acl:set', ['/app/config', 'world:anyone:r', '--version', '0'])).exitCode).toBe(4);
   });
@@ -363,7 +363,7 @@ describe('znode acl', () => {
     [['/app/config', 'x']],
     [['/app/config', 'world:anyone:q']],
     [['/app/config', 'digest:me:hunter2:r']],
-  ])('set refuses %j', async (argv) => {
+  ])('set rejects %j', async (argv) => {
     const { exitCode, stdout, stderr, sessions } = await world.run('acl:set', argv);
     expect({ exitCode, stdout, sessions }).toEqual({ exitCode: 2, stdout: '', sessions: [] });
     expect(stderr).not.toContain('hunter2');
@@ -373,14 +373,14 @@ describe('znode acl', () => {
 describe('znode ls', () => {
   beforeEach(() => world.znodes.putAll(['/app/b', '/app/a/below', '/app/ü ber']));
 
-  it('prints names, a line each', async () => {
+  it('prints one name per line', async () => {
     expect(await world.run('ls', ['/app'])).toMatchObject({ stdout: 'a\nb\nconfig\nü ber\n', stderr: '', exitCode: 0 });
     expect((await world.run('ls', [])).stdout).toMatch(/^app$/m);
     expect(await world.run('ls', ['/app/b'])).toMatchObject({ stdout: '', exitCode: 0 });
     expect((await world.run('ls', ['/app/', '-o', 'name'])).stdout).toBe('a\nb\nconfig\nü ber\n');
   });
 
-  it('prints the document of the contract', async () => {
+  it('prints the documented fields as JSON and YAML', async () => {
     const document = { path: '/app', children: ['a', 'b', 'config', 'ü ber'] };
     expect((await world.json('ls', ['/app'])).document).toEqual(document);
     expect(JSON.parse((await world.run('ls', ['/app', '-o', 'json'])).stdout)).toEqual(document);
@@ -389,7 +389,7 @@ describe('znode ls', () => {
     );
   });
 
-  it('tells more with --long', async () => {
+  it('prints details with --long', async () => {
     const { stdout } = await world.run('ls', ['/app', '--long']);
     expect(stdout).toMatch(/^KIND +SIZE +CHILDREN +VERSION +MODIFIED +OWNER +NAME\n/);
     expect(stdout).toMatch(/^persistent +0 +1 +0 +\S+Z +- +a$/m);
@@ -405,7 +405,7 @@ describe('znode ls', () => {
     });
   });
 
-  it('lists what is below with --recursive, and where that is denied', async () => {
+  it('lists all descendants with --recursive, and names those that cannot be listed', async () => {
     expect((await world.run('ls', ['/app', '-R'])).stdout).toBe('a\na/below\nb\nconfig\nü ber\n');
     expect((await world.json('ls', ['/app', '-Rl'])).document).toMatchObject({
       nodes: [{ name: 'a' }, { name: 'a/below', stat: { dataLength: 12 } }, {}, {}, {}],
@@ -421,7 +421,7 @@ describe('znode ls', () => {
     });
   });
 
-  it('names a child that may not be looked at, as servers from 3.9 on have it, and is partial then', async () => {
+  it('names a child whose stat is denied, as on servers from 3.9 on, and exits with 9', async () => {
     const deny = () => world.znodes.failNext('exists', 'no-auth', { path: '/app/b' });
     deny();
     const { stdout, stderr, exitCode } = await world.run('ls', ['/app', '-l']);
@@ -435,14 +435,14 @@ describe('znode ls', () => {
     expect(document).toMatchObject({ nodes: [{ name: 'a' }, { name: 'b', stat: null }, {}, {}], denied: ['/app/b'] });
   });
 
-  it('leaves out a child that goes meanwhile', async () => {
+  it('omits a child that is removed meanwhile', async () => {
     world.znodes.onRequest = ({ method, path }) => {
       if (method === 'exists' && path === '/app/b') world.znodes.remove('/app/b');
     };
     expect((await world.json('ls', ['/app', '-l'])).document).toMatchObject({ children: ['a', 'config', 'ü ber'] });
   });
 
-  it('of a node that is not there is exit 3', async () => {
+  it('exits with 3 for a missing node', async () => {
     expect((await world.run('ls', ['/none'])).exitCode).toBe(3);
   });
 });

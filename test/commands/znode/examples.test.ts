@@ -1,4 +1,4 @@
-/** Every example of every command about znodes is typed here as it stands, on a tree that has what it names. */
+/** Runs every help example of the znode commands unchanged, on a tree that has the znodes that they name. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const examples = [...(await loadCommands())]
     list.map((example) => [id.slice('znode:'.length), (example as { command: string }).command] as const),
   );
 
-/** Words as a shell takes them, as far as the examples need it. */
+/** Splits a line into words like a shell, as far as the examples need it. */
 const shellWords = (line: string): string[] =>
   (line.match(/(?:'[^']*'|[^\s'])+/g) ?? []).map((word) => word.replaceAll("'", ''));
 
@@ -43,7 +43,7 @@ it.each(examples)('znode %s: %s', async (id, text) => {
   const env = Object.fromEntries(
     shellWords(before).map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]),
   );
-  // What nano would do with nobody there.
+  // This stands in for a nano that is closed without a change.
   const editor = env['VISUAL'] === undefined ? env : { VISUAL: 'true' };
   const [typed = ''] = after.split(/ [|>] /);
   const argv = shellWords(typed).slice(1 + id.split(':').length);
@@ -55,7 +55,7 @@ it.each(examples)('znode %s: %s', async (id, text) => {
     world.znodes.put('/app/config', { data: 'x' });
   };
   const cut = argv.indexOf('--');
-  // A command that fails ends the watch; what it is given went well until then.
+  // The command ends the watch by failing with 42, but only after the example's script has succeeded.
   const ending =
     isWatch && cut !== -1 ? [...argv.slice(0, cut), '--', 'sh', '-c', `${argv.at(-1) ?? ''} && exit 42`] : argv;
   const leaves = isWatch ? { readerLeavesAfter: 0 } : {};

@@ -38,7 +38,7 @@ describe('znode history', () => {
       .split('\n')
       .map((line): unknown => JSON.parse(line));
 
-  it('lists each change with its session, and says how far the logs reach', async () => {
+  it('lists each change with its session, and prints the range of the logs', async () => {
     expect(await world.run('history', ['/app', '--recursive', ...from])).toMatchObject({
       exitCode: 0,
       stdout: `2023-11-14T22:13:14.000Z 0x1 created /app/config  4 bytes, session 0xa
@@ -52,7 +52,7 @@ describe('znode history', () => {
     });
   });
 
-  it('takes a period, and shows values only on request', async () => {
+  it('filters by --since and --until, and shows values only with --data', async () => {
     const period = ['/app/config', '--since', '0x3', '--until', '2023-11-14T22:13:17Z', ...from];
     expect(await documents(...period, '--data')).toMatchObject([
       {
@@ -68,7 +68,7 @@ describe('znode history', () => {
     expect(JSON.stringify(await documents(...period))).not.toMatch(/green|anyone/);
   });
 
-  it('tells null data from empty data', async () => {
+  it('distinguishes null data from empty data', async () => {
     const setNull: Step = { ...app.set('/app', ''), writeBody: (body) => body.string('/app').int(-1).int(1) };
     const folder = await writeFolder(inFolder('null'), { 'log.1': logOf(1n, [app.set('/app', ''), setNull]) });
     const argv = ['/app', '--data', '--from-dir', folder];
@@ -85,7 +85,7 @@ describe('znode history', () => {
     });
   });
 
-  it('goes on after damage, and ends with 9 if that is within the period', async () => {
+  it('continues after a damaged record, and exits with 9 if that is within the period', async () => {
     const folder = await writeFolder(inFolder('damaged'), { 'log.1': flipped(LOG, 1200), 'log.8': logOf(8n, 2) });
     const { exitCode, stdout, stderr } = await world.run('history', ['/app', '-r', '--quiet', '--from-dir', folder]);
     expect([exitCode, stdout.match(/ 0x\d /g)]).toEqual([9, [' 0x1 ', ' 0x8 ', ' 0x9 ']]);
@@ -105,7 +105,7 @@ describe('znode restore', () => {
   const restore = (...argv: string[]) => world.run('restore', ['/app', '--before', '0x6', ...from, ...argv]);
   const paths = () => world.znodes.tree.paths.filter((path) => path.startsWith('/app/')).sort();
 
-  it('shows the difference, and writes nothing without consent', async () => {
+  it('shows the difference, and writes nothing without confirmation', async () => {
     expect(await restore('--dry-run', '--prune')).toMatchObject({
       exitCode: 0,
       stdout: `~ /app  data\n+ /app/config\n- /app/newer\n/app: 3 znodes would be changed (on ${CONNECT})\n`,
@@ -114,7 +114,7 @@ describe('znode restore', () => {
     expect(paths()).toEqual(['/app/newer']);
   });
 
-  it('brings back data and ACLs but no ephemeral znode, and removes only with --prune', async () => {
+  it('restores data and ACLs but no ephemeral znodes, and removes znodes only with --prune', async () => {
     expect(await restore('--yes')).toMatchObject({ exitCode: 0 });
     expect(paths()).toEqual(['/app/config', '/app/newer']);
     expect(await world.run('get', ['/app/config'])).toMatchObject({ stdout: 'green' });
@@ -135,7 +135,7 @@ describe('znode restore', () => {
     expect(world.znodes.text('/app')).toBeUndefined();
   });
 
-  it('warns of a snapshot under another name unless its digest shows that it is exact', async () => {
+  it('warns about a renamed snapshot unless its digest shows that it is exact', async () => {
     const backup = fileURLToPath(new URL('../../released/v3/secure-backup.tar.gz', import.meta.url));
     const exact = await buffer(backupSource(backup, await readBackup(backup)).read('data', 'snapshot.9'));
     const plain = snapshotOf('old');

@@ -1,4 +1,4 @@
-/** `--super-user` gets an administrator past ACLs, and the password reaches only the members of that ensemble. */
+/** `--super-user` lets an administrator bypass ACLs, and its password is sent only to the members of that ensemble. */
 import { describe, expect, it } from 'vitest';
 import { digestId, formatAclEntry, parseAcl } from '../../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -27,7 +27,7 @@ async function createClosedTree(size = 1) {
 }
 
 describe('--super-user', () => {
-  it('reads and removes a closed tree, and prints no password', async () => {
+  it('reads and removes a protected tree, and prints no password', async () => {
     const { run, znodes, passwordOf } = await createClosedTree();
     expect(await run('get /shop/orders --super-user')).toMatchObject({ exitCode: 0, stdout: 'x' });
     const { exitCode, stdout, stderr } = await run('rm /shop -r --yes --super-user');
@@ -35,7 +35,7 @@ describe('--super-user', () => {
     expect(stdout + stderr).not.toContain((await passwordOf(1)).slice('super:'.length));
   });
 
-  it('opens a whole tree only after consent', async () => {
+  it('replaces the ACLs of a tree only after confirmation', async () => {
     const { run } = await createClosedTree();
     const open = 'acl:set /shop world:anyone:cdrwa --recursive --super-user';
     expect(await run(open)).toMatchObject({ exitCode: 2 });
@@ -53,7 +53,7 @@ describe('--super-user', () => {
     },
   );
 
-  it('copies a closed tree with its counters and ACLs', async () => {
+  it('copies a protected tree with its counters and ACLs', async () => {
     const { run } = await createClosedTree();
     await run('create /shop/job- --sequential --super-user');
     await run('rm /shop/orders --super-user');
@@ -67,7 +67,7 @@ describe('--super-user', () => {
     expect(stderr).toContain('zkd znode rm /shop --recursive --yes --super-user');
   });
 
-  it('refuses servers of no ensemble, although ZKD_CLUSTER names one', async () => {
+  it('rejects external servers, even if ZKD_CLUSTER names an ensemble', async () => {
     const { run } = await createClosedTree();
     const result = await run(`get /shop --super-user --connect ${FOREIGN}`, { ZKD_CLUSTER: 'zk' });
     expect(result).toMatchObject({ exitCode: 2, sessions: [] });
@@ -79,7 +79,7 @@ describe('--super-user', () => {
     expect([stdout, sessions.map(({ servers }) => servers)]).toEqual(['x', [[{ host: '127.0.0.1', port: 2181 }]]]);
   });
 
-  it('sends nothing to the second side', async () => {
+  it('sends no credentials to the second ensemble', async () => {
     const { run } = await createClosedTree();
     const { sessions } = await run(`diff /shop /shop --super-user --to-connect ${FOREIGN}`);
     expect(sessions.map(({ auth }) => auth?.length)).toEqual([1, undefined]);
@@ -129,7 +129,7 @@ describe('a denied request', () => {
     expect(stderr).not.toContain('typo');
   });
 
-  it('does not blame a password if the user lacks the permission anyway', async () => {
+  it('does not blame the password if the user has no permission anyway', async () => {
     const { run, znodes } = await createClosedTree();
     znodes.put('/shared', { acl: parseAcl(`world:anyone:r,${ALICE}:c`) });
     const { exitCode, stderr } = await run('set /shared new', { ZKD_AUTH: 'digest:alice:secret' });

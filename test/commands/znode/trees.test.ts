@@ -25,7 +25,7 @@ beforeEach(() => {
   world.znodes.put('/app/jobs/c', { mode: 'container' });
 });
 
-/** An ephemeral node of somebody who is there for the whole test. */
+/** Creates an ephemeral node whose session lasts for the entire test, and returns the id of that session. */
 async function ephemeral(path: string): Promise<string> {
   const session = await openFakeSession(world.znodes);
   await session.create(path, Buffer.from('me'), { mode: 'ephemeral' });
@@ -35,7 +35,7 @@ async function ephemeral(path: string): Promise<string> {
 const paths = () => world.znodes.tree.paths.filter((path) => path !== '/' && !path.startsWith('/zookeeper'));
 
 describe('znode rm', () => {
-  it('removes one node, and none with children', async () => {
+  it('removes a single node, but not one with children', async () => {
     expect(await world.run('rm', ['/app/config'])).toMatchObject({
       stdout: `/app/config: removed (on ${CONNECT})\n`,
       exitCode: 0,
@@ -53,7 +53,7 @@ describe('znode rm', () => {
     expect(paths()).toEqual(['/app', '/app/jobs', '/app/jobs/b', '/app/jobs/c']);
   });
 
-  it('removes a tree, once somebody agreed, and tells the count first', async () => {
+  it('removes a tree only after confirmation, and prints the count first', async () => {
     await ephemeral('/app/alive');
     const { stderr, exitCode, sessions } = await world.run('rm', ['/app', '--recursive']);
     expect({ exitCode, sessions }).toEqual({ exitCode: 2, sessions: [] });
@@ -67,7 +67,7 @@ describe('znode rm', () => {
     expect(paths()).toEqual([]);
   });
 
-  it.each(['/', '/zookeeper'])('refuses %s, whatever is said', async (path) => {
+  it.each(['/', '/zookeeper'])('refuses to remove %s, even with --recursive and --yes', async (path) => {
     for (const argv of [[path], [path, '-r', '--yes']]) {
       expect(await world.json('rm', argv)).toMatchObject({
         exitCode: 12,
@@ -83,7 +83,7 @@ describe('znode rm', () => {
     expect(await world.run('rm', ['/app', '-r', '--yes', '--version', '0'])).toMatchObject({ exitCode: 2 });
   });
 
-  it('lists what may not be removed when all else is gone', async () => {
+  it('removes everything else, and lists the nodes that it may not remove', async () => {
     world.znodes.put('/app/locked', { acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     world.znodes.put('/app/locked/inner');
     const { exitCode, document } = await world.json('rm', ['/app', '-r', '--yes']);
@@ -108,7 +108,7 @@ describe('znode tree', () => {
 `);
   });
 
-  it('says what it leaves out', async () => {
+  it('reports how many nodes it omits', async () => {
     const { stdout } = await world.run('tree', ['/app', '--depth', '2', '--width', '2']);
     expect(stdout).toBe(`/app
 ├─ config  4 bytes
@@ -122,7 +122,7 @@ describe('znode tree', () => {
     expect((await world.run('tree', ['/app', '--depth', '1'])).stdout).toContain('3 and what is below them left out');
   });
 
-  it('marks what may not be listed, and is partial then', async () => {
+  it('marks nodes that may not be listed, and exits with 9', async () => {
     world.znodes.put('/app/secret', { acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     world.znodes.put('/app/secret/inner');
     const { stdout, exitCode } = await world.run('tree', ['/app']);
@@ -136,7 +136,7 @@ describe('znode tree', () => {
 });
 
 describe('znode du', () => {
-  it('lists the largest first and the whole last', async () => {
+  it('lists the largest subtree first and the total last', async () => {
     world.znodes.put('/app/large', { data: 'z'.repeat(500) });
     expect((await world.run('du', ['/app'])).stdout).toBe(`BYTES  NODES  EPHEMERAL  PATH
 500    1      0          /app/large
@@ -163,7 +163,7 @@ describe('znode du', () => {
 describe('znode find', () => {
   const found = async (...argv: string[]) => (await world.run('find', argv)).stdout.split('\n').filter(Boolean);
 
-  it('finds by all that is given', async () => {
+  it('finds the nodes that match all conditions', async () => {
     const owner = await ephemeral('/app/alive');
     expect(await found('/app', '--name', '^[ab]$')).toEqual(['/app/jobs/a', '/app/jobs/b']);
     expect(await found('/app', '--data', 'blue')).toEqual(['/app/config']);
@@ -175,7 +175,7 @@ describe('znode find', () => {
     expect(await found('/app/alive', '--long')).toEqual([`/app/alive  2 bytes, ephemeral, ${owner}`]);
   });
 
-  it('prints a document a line', async () => {
+  it('prints one document per line with --json', async () => {
     const lines = (await world.run('find', ['/app', '--name', '^[ab]$', '--json'])).stdout.trimEnd().split('\n');
     expect(lines.map((line) => JSON.parse(line) as unknown)).toMatchObject([
       { path: '/app/jobs/a', stat: { dataLength: 100 } },
@@ -183,7 +183,7 @@ describe('znode find', () => {
     ]);
   });
 
-  it('ends when nobody reads any more', async () => {
+  it('exits when stdout is closed', async () => {
     expect(await world.run('find', ['/app'], { readerLeavesAfter: 1 })).toMatchObject({
       stdout: '/app\n',
       exitCode: 0,
@@ -194,13 +194,13 @@ describe('znode find', () => {
     ['--name', '('],
     ['--kind', 'large'],
     ['--depth', '-1'],
-  ])('refuses %s %s', async (flag, value) => {
+  ])('rejects %s %s', async (flag, value) => {
     expect(await world.run('find', ['/app', flag, value])).toMatchObject({ exitCode: 2, stdout: '', sessions: [] });
   });
 });
 
 describe('znode export and import', () => {
-  it('bring a tree back as it was', async () => {
+  it('restore a tree as it was', async () => {
     const file = join(folder, 'app.jsonl');
     const exported = await world.json('export', ['/app', file]);
     expect(exported).toMatchObject({ exitCode: 0, document: { root: '/app', nodes: 6, bytes: 105, file } });
@@ -217,14 +217,14 @@ describe('znode export and import', () => {
     expect(world.znodes.text('/copy/of/it/config')).toBe('blue');
   });
 
-  it('leave the ACLs out with --ignore-acl', async () => {
+  it('omit the ACLs with --ignore-acl', async () => {
     world.znodes.put('/guarded', { acl: [{ scheme: 'world', id: 'anyone', permissions: ['read'] }] });
     const { stdout } = await world.run('export', ['/guarded']);
     await world.run('import', ['-', '/open', '--ignore-acl'], { input: stdout });
     expect((await world.run('acl:get', ['/open'])).stdout).toBe('world:anyone:cdrwa\n');
   });
 
-  it('go through pipes', async () => {
+  it('work with pipes', async () => {
     const { stdout, exitCode } = await world.run('export', ['/app']);
     expect(exitCode).toBe(0);
     const lines = stdout
@@ -239,7 +239,7 @@ describe('znode export and import', () => {
     });
   });
 
-  it('tell what the servers had reached before and after, where they say', async () => {
+  it('record the zxids of the servers before and after the export, if they are available', async () => {
     let zxid = 0x100000005;
     const queryServer = new FakeMembers(new FakeEngine()).probeWith(async (address) => {
       if (address.host === 'zoo-1') throw new Error('refused');
@@ -251,7 +251,7 @@ describe('znode export and import', () => {
     expect((await world.json('export', ['/app', file])).document).toMatchObject({ firstZxid: null, lastZxid: null });
   });
 
-  it('leave no half of a file', async () => {
+  it('leave no incomplete file after a failure', async () => {
     const file = join(folder, 'half.jsonl');
     expect(await world.run('export', ['/none', file])).toMatchObject({ exitCode: 3 });
     world.znodes.failNext('get', 'session-expired', { path: '/app/jobs/a' });
@@ -260,7 +260,7 @@ describe('znode export and import', () => {
     expect((await world.run('export', ['/app', join(folder, 'no/such/folder')])).exitCode).toBe(2);
   });
 
-  it('keep what could be read where some could not', async () => {
+  it('keep the readable nodes if others cannot be read', async () => {
     world.znodes.put('/app/secret', { data: 'hidden', acl: [...SECRET] });
     const file = join(folder, 'partial.jsonl');
     expect(await world.json('export', ['/app', file])).toMatchObject({
@@ -270,7 +270,7 @@ describe('znode export and import', () => {
     expect(await readFile(file, 'utf8')).not.toContain('hidden');
   });
 
-  it('end quietly when nobody reads any more', async () => {
+  it('exit quietly when stdout is closed', async () => {
     expect(await world.run('export', ['/app'], { readerLeavesAfter: 0 })).toMatchObject({
       stdout: '',
       stderr: '',
@@ -278,7 +278,7 @@ describe('znode export and import', () => {
     });
   });
 
-  it('leave alone, overwrite or mirror what is there', async () => {
+  it('keep, overwrite or mirror existing nodes, depending on --mode', async () => {
     const file = join(folder, 'modes.jsonl');
     await world.run('export', ['/app', file]);
     world.znodes.put('/app/config', { data: 'red' });
@@ -304,7 +304,7 @@ describe('znode export and import', () => {
     expect(paths()).not.toContain('/app/extra');
   });
 
-  it('refuse what is no export', async () => {
+  it('reject a file that is not an export, and invalid flags', async () => {
     const file = join(folder, 'wrong.jsonl');
     await writeFile(file, 'hello\n');
     expect(await world.run('import', [file])).toMatchObject({ exitCode: 2, stdout: '' });
@@ -336,14 +336,14 @@ describe('znode cp', () => {
   });
 });
 
-describe('a tree that is larger than what is read ahead', () => {
+describe('a tree that is larger than the read-ahead', () => {
   beforeEach(() => world.znodes.putAll(Array.from({ length: 1500 }, (_, number) => `/large/${number}`)));
 
   it.each([
     ['ls', ['/large', '-R'], 1500],
     ['diff', ['/app', '/large'], 1505],
   ] as const)(
-    'is not read to its end before the first line of %s is out, nor when nobody reads',
+    'is not read completely before %s prints its first line, or after stdout is closed',
     async (id, argv, lines) => {
       const read = () => new Set(world.znodes.requests.map(({ path }) => path)).size;
       let atFirst = 0;
@@ -358,8 +358,8 @@ describe('a tree that is larger than what is read ahead', () => {
   );
 });
 
-describe('a file that is none', () => {
-  it('is told before anything is exported to it, and never replaced', async () => {
+describe('a path that is not a regular file', () => {
+  it('is never replaced by an export, and is rejected beforehand if it is a folder', async () => {
     expect(await world.json('export', ['/app', folder])).toMatchObject({
       exitCode: 2,
       sessions: [],
@@ -376,7 +376,7 @@ describe('a file that is none', () => {
     });
   });
 
-  it('cannot be imported or compared: exit 2', async () => {
+  it('cannot be imported or compared, which exits with 2', async () => {
     for (const [id, argv] of [
       ['import', [folder]],
       ['diff', ['/app', `file:${folder}`]],
@@ -390,19 +390,22 @@ describe('a file that is none', () => {
   });
 });
 
-it('does not wait for stdin once it was interrupted', async () => {
+it('znode import stops waiting for stdin when it is interrupted', async () => {
   const signal = signalsFromNow();
-  const input = Object.assign(new Readable({ read: () => signal('SIGINT') }), { unref: () => (isLetGo = true) });
-  let isLetGo = false;
+  let isReleased = false;
+  const unref = (): void => {
+    isReleased = true;
+  };
+  const input = Object.assign(new Readable({ read: () => signal('SIGINT') }), { unref });
   expect(await world.run('import', ['-', '/copy'], { input })).toMatchObject({
     exitCode: 130,
     sessionStates: ['closed'],
   });
-  expect(isLetGo).toBe(true);
+  expect(isReleased).toBe(true);
 });
 
 describe('znode diff', () => {
-  it('is exit 10 where trees differ, and says how', async () => {
+  it('exits with 10 if the trees differ, and prints the differences', async () => {
     await world.run('cp', ['/app', '/copy']);
     world.znodes.put('/copy/config', { data: 'red' });
     world.znodes.put('/copy/extra');
@@ -424,7 +427,7 @@ describe('znode diff', () => {
     expect((await world.json('diff', ['/app', '/app'])).document).toEqual({ different: [] });
   });
 
-  it('takes an export for either side, and paths that are files', async () => {
+  it('accepts an export for either side, and treats an absolute path as a znode', async () => {
     const file = join(folder, 'diff.jsonl');
     await world.run('export', ['/app', file]);
     world.znodes.put('/app/new');
@@ -435,7 +438,7 @@ describe('znode diff', () => {
     expect(await world.run('diff', ['/app', '/none'])).toMatchObject({ exitCode: 3 });
   });
 
-  it('suggests file: where a path is that of a file and of no znode', async () => {
+  it('suggests "file:" if a path names a file and no znode', async () => {
     const file = join(folder, 'absolute.jsonl');
     await world.run('export', ['/app', file]);
     const wrong = await world.json('diff', ['/app', file]);
@@ -451,17 +454,17 @@ describe('znode diff', () => {
   });
 });
 
-describe('what fills the tree', () => {
+describe('large znodes and subtrees', () => {
   it.each([
     [['--min-size', '5'], '/app/jobs/a\n'],
     [['--min-size', '1', '--max-size', '1'], '/app/jobs/b\n'],
     [['--min-children', '3'], '/app/jobs\n'],
     [['--min-children', '1', '--max-children', '2'], '/app\n'],
-  ])('is found by %j', async (flags, stdout) => {
+  ])('are found by %j', async (flags, stdout) => {
     expect(await world.run('find', ['/app', ...flags])).toMatchObject({ exitCode: 0, stdout });
   });
 
-  it('is counted by the server for few subtrees, and by a walk for many', async () => {
+  it('are counted by the server if there are few subtrees, and by a walk otherwise', async () => {
     const largest = async () => ((await world.json('du', ['/app', '--count'])).document['entries'] as unknown[])[0];
     expect(await largest()).toEqual({ path: '/app/jobs', nodes: 4, bytes: -1, ephemerals: -1 });
     for (let index = 0; index < 8; index += 1) world.znodes.put(`/app/${index}/large`, { data: 'x'.repeat(500) });

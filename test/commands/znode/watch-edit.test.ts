@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 
 describe('znode watch', () => {
-  it('prints a line a change until it is interrupted', async () => {
+  it('prints one line per change until it is interrupted', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(
       () => world.znodes.put('/app/config', { data: 'green' }),
@@ -36,7 +36,7 @@ describe('znode watch', () => {
     );
   });
 
-  it('with a command prints no error at Ctrl-C, only whose exit code it is', async () => {
+  it('with a command prints no error at Ctrl-C, only that the exit code is its own', async () => {
     const signal = signalsFromNow();
     const pressCtrlC = stepByStep(() => signal('SIGINT'));
     expect(await world.run('watch', ['/app', '--', 'true'], pressCtrlC)).toMatchObject({
@@ -45,7 +45,7 @@ describe('znode watch', () => {
     });
   });
 
-  it('prints the documents of the contract with --json', async () => {
+  it('prints the documented fields with --json', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(
       () => world.znodes.put('/app/config', { data: 'green' }),
@@ -71,7 +71,7 @@ describe('znode watch', () => {
     ]);
   });
 
-  it('ends when nobody reads any more', async () => {
+  it('exits when stdout is closed', async () => {
     const steps = stepByStep(() => world.znodes.put('/app/config', { data: 'green' }));
     expect(await world.run('watch', ['/app/config'], { ...steps, readerLeavesAfter: 0 })).toMatchObject({
       exitCode: 0,
@@ -79,7 +79,7 @@ describe('znode watch', () => {
     });
   });
 
-  it('ends with 6 when the session is gone and cannot be recreated', async () => {
+  it('exits with 6 if the session is lost and cannot be recreated', async () => {
     const steps = stepByStep(() => {
       world.znodes.unreachable = 'No server answers';
       world.znodes.expire({ id: world.znodes.requests.at(-1)?.sessionId ?? '' });
@@ -109,7 +109,7 @@ describe('znode watch', () => {
     );
   });
 
-  it('tells in the file of --result whose code it is, and adds to its own', async () => {
+  it('records the source of the exit code in --result, and adds --own-exit-base to its own codes', async () => {
     const result = join(folder, 'result.json');
     const read = async () => JSON.parse(await readFile(result, 'utf8')) as unknown;
     const steps = stepByStep(() => world.znodes.put('/app/config', { data: 'green' }));
@@ -127,21 +127,21 @@ describe('znode watch', () => {
     expect(await read()).toMatchObject({ source: 'zkd', code: 243, error: { code: 'terminated' } });
   });
 
-  it('wants a command after "--"', async () => {
+  it('requires a command after "--"', async () => {
     expect(await world.run('watch', ['/app/config', '--'])).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('A command is missing after "--"') as string,
     });
   });
 
-  it('is 127 where there is no such command', async () => {
+  it('exits with 127 if the command does not exist', async () => {
     const steps = stepByStep(() => world.znodes.put('/app/config', { data: 'green' }));
     const { stderr, exitCode } = await world.run('watch', ['/app/config', '--', 'no-such-command'], steps);
     expect(exitCode).toBe(127);
     expect(stderr).toContain('Cannot run "no-such-command"');
   });
 
-  it('says last that the code is its own where the command did not set it', async () => {
+  it('prints a last line that marks an exit code as its own', async () => {
     const { stderr, exitCode } = await world.run('watch', ['nowhere', '--', 'true']);
     expect(exitCode).toBe(2);
     expect(stderr.trimEnd().split('\n').at(-1)).toBe("zkd: exit code 2 is zkd's own, not the command's");
@@ -149,7 +149,7 @@ describe('znode watch', () => {
 });
 
 describe('znode edit', () => {
-  /** An editor that is a script; `$1` is the file. */
+  /** Returns variables that select this script as the editor. `$1` is the file. */
   async function editor(script: string): Promise<Readonly<Record<string, string>>> {
     const file = join(folder, 'editor.sh');
     await writeFile(file, script);
@@ -172,11 +172,11 @@ describe('znode edit', () => {
         stat: { version: 2 },
       },
     );
-    // The end of line is the editor's, not the data's.
+    // The editor added the final newline, so it is not written.
     expect(world.znodes.text('/app/config')).toBe('red');
   });
 
-  it('leaves Ctrl-C to the editor, which may mean something else by it', async () => {
+  it('leaves Ctrl-C to the editor, which may use it for something else', async () => {
     const signal = signalsFromNow();
     const started = join(folder, 'started');
     const env = await editor(`touch ${started}; while [ -e ${started} ]; do sleep 0.02; done; echo green >"$1"`);
@@ -190,7 +190,7 @@ describe('znode edit', () => {
     });
   });
 
-  it('writes nothing where nothing changed or the editor fails', async () => {
+  it('writes nothing if nothing was changed or the editor fails', async () => {
     expect(await world.json('edit', ['/app/config'], { env: await editor('true') })).toMatchObject({
       exitCode: 0,
       document: { changed: false },
@@ -203,7 +203,7 @@ describe('znode edit', () => {
     expect(world.znodes.tree.stat('/app/config')).toMatchObject({ version: 0 });
   });
 
-  it('keeps the text in a named file where somebody else was faster', async () => {
+  it('keeps the text in a file if another client has changed the node', async () => {
     const env = await editor('echo mine >"$1"');
     let reads = 0;
     world.znodes.onRequest = ({ method }) => {
@@ -221,7 +221,7 @@ describe('znode edit', () => {
     await rm(join(details.file, '..'), { recursive: true });
   });
 
-  it('says how to make a node anew that was removed meanwhile', async () => {
+  it('suggests how to create a node again that was removed meanwhile', async () => {
     const env = await editor('echo mine >"$1"');
     world.znodes.onRequest = ({ method }) => {
       if (method === 'get') setTimeout(() => world.znodes.remove('/app/config'), 1);
@@ -235,7 +235,7 @@ describe('znode edit', () => {
     await rm(join(details.file, '..'), { recursive: true });
   });
 
-  it('keeps the text where nobody knows whether it was written, and does not claim that it was not', async () => {
+  it('keeps the text if the outcome of the write is unknown, and does not claim that it failed', async () => {
     world.znodes.failNext('set', 'connection-lost', { applied: true });
     const { exitCode, document } = await world.json('edit', ['/app/config'], { env: await editor('echo mine >"$1"') });
     expect(exitCode).toBe(6);
@@ -248,7 +248,7 @@ describe('znode edit', () => {
     for (const name of await leftOver()) await rm(join(folder, name), { recursive: true });
   });
 
-  it('does not take a node that was made again for the one that was read', async () => {
+  it('does not overwrite a node that was deleted and created again', async () => {
     const env = await editor('echo mine >"$1"');
     world.znodes.onRequest = ({ method }) => {
       if (method !== 'get') return;
@@ -263,7 +263,7 @@ describe('znode edit', () => {
     for (const name of await leftOver()) await rm(join(folder, name), { recursive: true });
   });
 
-  it('is for text only, and for nodes that are there', async () => {
+  it('rejects binary data and missing nodes', async () => {
     world.znodes.put('/app/logo', { data: Buffer.from([0xff, 0xfe]) });
     expect(await world.run('edit', ['/app/logo'], { env: await editor('true') })).toMatchObject({ exitCode: 2 });
     expect(await world.run('edit', ['/none'], { env: await editor('true') })).toMatchObject({ exitCode: 3 });

@@ -1,4 +1,4 @@
-/** `leader run --container` in a container of its own, whose end also takes the watchdog. */
+/** `leader run --container` inside a container, so that killing that container also kills the watchdog. */
 // @module-tag bridge
 import { expect, it } from 'vitest';
 import { docker, IMAGE, useEnsembles } from '../../support/story.js';
@@ -9,7 +9,7 @@ const ensembles = useEnsembles();
 const inspect = (container: string, field: string): Promise<string> =>
   docker('inspect', '--format', `{{.State.${field}}}`, container);
 
-it('what a killed zkd has left running is stopped by its restart, and by the next leader', async () => {
+it('a container that a killed zkd has left running is stopped by the restarted zkd, and by the next leader', async () => {
   const { name, network } = (await ensembles.share(3)).cluster;
   const first = `${name}-first`;
   const second = `${name}-second`;

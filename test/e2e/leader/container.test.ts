@@ -1,6 +1,4 @@
-/**
- * A container that follows the leader, between two engines. What it is refused for: test/commands/leader/run.test.ts.
- */
+/** Failover of a container between two engines. For rejected containers, see test/commands/leader/run.test.ts. */
 // @module-tag root
 import { dirname } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
@@ -11,10 +9,10 @@ import { docker, IMAGE, useEnsembles } from '../../support/story.js';
 import { expectNoOverlap, makeTermLog, type TermLog } from '../../support/term-log.js';
 import { startZkd, type ZkdOptions } from '../../support/zkd.js';
 
-/** The longest that the servers grant: leadership is not to be lost because the machine is busy. */
+/** The longest timeout that the servers grant, so that a busy machine does not cause a lost leadership. */
 const SESSION_MS = 10_000;
 const TICK_MS = 500;
-/** What the container takes to start, on a busy machine. */
+/** The time that the container takes to start on a busy machine. */
 const START_MS = 5000;
 const BOUND_MS = SESSION_MS + 1.5 * TICK_MS + 1000 + START_MS;
 const PATH = '/led';
@@ -36,16 +34,16 @@ beforeAll(async () => {
   await make(['--host', `unix://${other.socket}`], 'there');
 });
 
-/** A container that gives signs of life, each start of it as another one, and does not listen to SIGTERM. */
+/** Creates a container that logs heartbeats, under a new id at each start, and ignores SIGTERM. */
 async function make(engine: readonly string[], id: string): Promise<void> {
   const folder = dirname(log.file);
   const settings = ['--name', container, '--volume', `${folder}:${folder}`, '--entrypoint', 'bash', '--user', '0'];
   await docker(...engine, 'create', ...settings, IMAGE, '-c', `me=${id}-$EPOCHREALTIME; ${log.beat('$me')}`);
 }
 
-/** What the candidates have said. */
+/** The combined stderr of the candidates. */
 let talk = '';
-/** Starts one, and answers once so many are in the queue. */
+/** Starts a candidate, and waits until the queue has `count` entries. */
 async function candidate(count: number, ...args: string[]) {
   const started = startZkd(['leader', 'run', PATH, '--container', container, '--grace', '500ms', ...args], only);
   started.stderr.on('data', (chunk: Buffer) => (talk += chunk.toString()));
@@ -58,14 +56,14 @@ const queued = (count: number) =>
       timeout: 60_000,
     })
     .toBe(count);
-/** Resolves with the start of the term of that number, which is to be on that engine. */
+/** Waits for the term with this number, expects it on the engine `id`, and returns its start time. */
 async function term(number: number, id: string): Promise<number> {
   const found = await retryUntil(async () => (await log.terms())[number - 1], { timeoutMs: 60_000, intervalMs: 20 });
   expect(found?.id, `term ${number}\n${talk}`).toMatch(new RegExp(`^${id}-`));
   return found?.firstMs ?? 0;
 }
 
-it('a led container moves to the other engine where its zkd or its engine fails, in time, and never runs on both', async () => {
+it('a container moves to the other engine in time if its zkd or its engine fails, and never runs on both', async () => {
   const first = await candidate(1);
   await term(1, 'here');
   const second = await candidate(2, '--docker-host', `unix://${other.socket}`);

@@ -1,5 +1,5 @@
 /**
- * `leader run` on a real ensemble: who leads, who takes over, and when. One term and its lines before and after it:
+ * `leader run` on a real ensemble: who leads, who takes over, and when. For a single term and its hooks, see
  * test/commands/leader/run.test.ts.
  */
 import { beforeAll, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 
 const lead = (path: string, line: string) => startZkd(['leader', 'run', path, '--', 'bash', '-c', line], only);
-/** Until this process leads, and so many others are candidates. */
+/** Waits until this process leads, and the election has this many other candidates. */
 const leads = (path: string, { pid }: { readonly pid?: number | undefined }, candidates: number): Promise<void> => {
   const look = async () => {
     const { state } = await inspectElection(session, path);
@@ -45,12 +45,12 @@ it('one of the candidates leads, and the next one takes over when it is killed',
   await Promise.all([one, two]);
 });
 
-it('a leader that is asked to resign ends its command, and is a candidate again; who watches is told', async () => {
+it('a leader that is asked to resign stops its command and rejoins the election, and a watch reports it', async () => {
   const path = '/asked';
   const watching = startZkd(['leader', 'watch', path, '--json'], only);
   let seen = '';
   watching.stdout.on('data', (chunk: Buffer) => (seen += chunk.toString()));
-  /** Before the next change: of several at once only what came of them is told. */
+  /** Expects these events. Call it before the next change, because quick changes are reported only as their result. */
   const tells = async (...expected: readonly [string, { readonly pid?: number | undefined }][]): Promise<void> => {
     const told = () =>
       seen
@@ -64,7 +64,7 @@ it('a leader that is asked to resign ends its command, and is a candidate again;
   const one = lead(path, 'trap "exit 0" TERM; echo one; while :; do sleep 0.1; done');
   let printed = '';
   one.stdout.on('data', (chunk: Buffer) => (printed += chunk.toString()));
-  // A candidate leads a moment before its command runs.
+  // A candidate is elected shortly before its command starts.
   const hasRun = (times: number) => expect.poll(() => printed, { timeout: 60_000 }).toBe('one\n'.repeat(times));
   await hasRun(1);
   await leads(path, one, 0);

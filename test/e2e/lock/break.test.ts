@@ -1,13 +1,13 @@
-/** `lock break` on a real ensemble: only where it is certain that the holder is gone, or by order. */
+/** `lock break` on a real ensemble: it breaks a lock only if the holder is certainly gone, or with --force. */
 // @module-tag linux
 import { beforeAll, describe, expect, it } from 'vitest';
-import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { docker, expectFailure, expectHumanFailure, succeed, useEnsembles, type Cluster } from '../../support/story.js';
 import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 import { startZkdContainer, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
-/** Longer than the file takes: no session ends by itself. */
+/** Longer than these tests take, so that no session expires. */
 const SESSION = '40s';
 
 interface Inspected {
@@ -29,12 +29,12 @@ beforeAll(async () => {
 const ownerOf = async (path: string) =>
   (await succeed<Inspected>(['lock', 'inspect', path], only)).lock.holders[0]?.owner;
 const isHeld = (path: string) =>
-  retryUntil(async () => ((await zkd(['lock', 'inspect', path, '--check'], only)).exitCode === 10 ? true : undefined), {
+  waitUntil(async () => (await zkd(['lock', 'inspect', path, '--check'], only)).exitCode === 10, {
     timeoutMs: 20_000,
     intervalMs: 100,
   });
 
-/** A container on the ensemble's network in which a zkd holds the lock. */
+/** Starts a container on the ensemble's network in which a zkd holds the lock. */
 async function heldByContainer(path: string): Promise<ZkdContainer> {
   const container = await startZkdContainer(ensembles, '--network', cluster.network);
   const connect = ['--connect', cluster.internalConnect, '--session-timeout', SESSION];
@@ -43,8 +43,8 @@ async function heldByContainer(path: string): Promise<ZkdContainer> {
   return container;
 }
 
-describe('a holder whose container', () => {
-  it('runs is not broken, nor while the container is stopped; once it is killed it is, and the next one need not wait for its session', async () => {
+describe('the lock of a container', () => {
+  it('is not broken while the container runs or is paused, but is after a kill, before its session expires', async () => {
     const path = '/break/killed';
     const { name } = await heldByContainer(path);
     expect(await ownerOf(path)).toMatchObject({ certainty: 'exact', container: { name } });
@@ -73,8 +73,8 @@ describe('a holder whose container', () => {
   });
 });
 
-describe('a holder that nobody can tell anything of', () => {
-  it('is broken by order only, and a zkd that holds notices', async () => {
+describe('the lock of an unknown holder', () => {
+  it('is broken only with --force, and a zkd that holds it notices', async () => {
     const path = '/unsaid';
     const foreign = await openSession({
       servers: parseConnectString(cluster.connect).servers,
@@ -96,7 +96,7 @@ describe('a holder that nobody can tell anything of', () => {
     expectHumanFailure(endOf(await holder), { exitCode: 8, says: ['another client removed its znode'] });
   });
 
-  it('is not made of a path that is not there', async () => {
+  it('is not found at a missing path', async () => {
     await expectFailure(
       ['lock', 'break', '/break/nothing'],
       { exitCode: 3, code: 'not-found', says: ['/break/nothing'] },

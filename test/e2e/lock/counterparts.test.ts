@@ -1,7 +1,4 @@
-/**
- * `lock run` and programs on Curator exclude each other; those of other recipes are told, not run beside. On a real
- * ensemble.
- */
+/** On a real ensemble, `lock run` and programs that use Curator exclude each other, and other recipes are reported. */
 // @module-tag curator
 // @module-tag kazoo
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,7 +30,7 @@ const contenders = async (path: string): Promise<number> =>
 const queued = (path: string, count: number) =>
   expect.poll(() => contenders(path), { timeout: 60_000, interval: 20 }).toBe(count);
 const run = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], only);
-/** Holds it until it is told to end, and has it by now. */
+/** Starts a zkd that holds the lock until it is released, and waits until it has acquired it. */
 async function held(path: string, ...args: string[]) {
   const holder = run(path, ...args, '--', 'sh', '-c', 'echo held; exec sleep 600');
   await new Promise((resolve) => holder.stdout.once('data', resolve));
@@ -43,13 +40,13 @@ async function held(path: string, ...args: string[]) {
   };
   return { release };
 }
-/** It is not had, and nobody waits for it. */
+/** Expects that zkd cannot acquire the lock without waiting. */
 async function expectHeld(path: string, ...args: string[]): Promise<void> {
   const result = endOf(await run(path, ...args, '--no-wait', '--json', '--', 'true'));
   expectJsonFailure(result, { exitCode: 7, code: 'timeout', says: [`"${path}" is held`] });
 }
 
-/** Takes it with Curator's recipe, and has it. */
+/** Acquires the lock with Curator's recipe. */
 async function taken(kind: string, path: string, permits?: number): Promise<Taking> {
   const taking = curator.take({ kind, path, ...(permits === undefined ? {} : { permits }) });
   expect(await taking.had).toBe(true);
@@ -60,7 +57,7 @@ const isLate = async (kind: string, path: string, permits?: number): Promise<boo
   !(await curator.take({ kind, path, waitMs: 500, ...(permits === undefined ? {} : { permits }) }).had);
 
 describe("Curator's InterProcessMutex", () => {
-  it('keeps zkd waiting, and zkd keeps it waiting until the command has ended, in the order they came', async () => {
+  it('and zkd wait for each other, in the order of arrival', async () => {
     const path = '/both/mutex';
     const first = await taken('mutex', path);
     await expectHeld(path);
@@ -76,7 +73,7 @@ describe("Curator's InterProcessMutex", () => {
     await third.release();
   });
 
-  it('and several zkd have it one after the other', async () => {
+  it('and several zkd processes hold the lock one after the other', async () => {
     const path = '/both/several';
     const log = await makeTermLog(ensembles);
     const theirs: Term[] = [];
@@ -99,7 +96,7 @@ describe("Curator's InterProcessMutex", () => {
 });
 
 describe("Curator's InterProcessReadWriteLock", () => {
-  it('shares with readers, and excludes writers, of both', async () => {
+  it('and zkd share the lock among readers, and exclude writers', async () => {
     const path = '/both/read-write';
     const theirs = await taken('read', path);
     const ours = await held(path, '--mode', 'read');
@@ -109,7 +106,7 @@ describe("Curator's InterProcessReadWriteLock", () => {
 
     const writer = held(path, '--mode', 'write');
     await queued(path, 4);
-    // Behind a writer that waits.
+    // A new reader queues behind the waiting writer.
     expect(await isLate('read', path)).toBe(true);
     await Promise.all([theirs.release(), ours.release(), beside.release()]);
     const { release } = await writer;
@@ -123,7 +120,7 @@ describe("Curator's InterProcessReadWriteLock", () => {
 });
 
 describe("Curator's InterProcessSemaphoreV2", () => {
-  it('counts the leases of both', async () => {
+  it('and zkd count the leases of each other', async () => {
     const path = '/both/semaphore';
     const theirs = await taken('semaphore', path, 2);
     const ours = await held(path, '--permits', '2');
@@ -154,8 +151,8 @@ describe("Curator's LeaderLatch", () => {
   });
 });
 
-describe("a lock of kazoo's", () => {
-  it('is not run beside: its recipe and its holder are named; it is free when that has gone', async () => {
+describe('a kazoo lock', () => {
+  it('blocks zkd with an error that names its recipe and holder, until it is released', async () => {
     const kazoo = await startKazoo(connect);
     const kinds = [
       ['mutex', 'kazoo-lock', []],

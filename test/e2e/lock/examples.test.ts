@@ -1,4 +1,4 @@
-/** Every example about locks, leaders and sessions in the help works as it stands, on a real ensemble. */
+/** Every help example about locks, leaders and sessions works unchanged on a real ensemble. */
 // @module-tag linux
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ const container = `${testEnsembleName()}-cron`;
 let cluster: Cluster;
 let session: ZooKeeperSession;
 let holder: ZkdContainer;
-/** What the examples call; nothing draws pictures here. */
+/** Runs the examples, with stubs for the programs that they call. */
 const typing = useTyping(() => ({ ZKD_CONNECT: cluster.connect }), {
   'migrate.sh': 'echo "migrate with $ZKD_LOCK_PATH"',
   'backup.sh': 'echo backup',
@@ -45,19 +45,19 @@ const reaches = (count: number, path: string) =>
     })
     .toBe(count);
 
-/** Types every example of the command; answers what each has said. */
+/** Runs every example of the command, and returns the output of each. */
 async function typeAll(id: string): Promise<string[]> {
   const answers: string[] = [];
   for (const example of examplesOf(id).map(here)) {
     const { exitCode, said } = await typing.type(example);
-    // With --check the exit code is the answer: somebody holds it.
+    // With --check, exit code 10 means that the lock is held.
     expect(exitCode, `${example}\n${said}`).toBe(example.includes('--check') ? 10 : 0);
     answers.push(said);
   }
   return answers;
 }
 
-/** Types it, and Ctrl-C once it has said that. */
+/** Runs the example, and presses Ctrl-C once its output matches the pattern. */
 async function interrupt(example: string, pattern: RegExp, code = 130): Promise<void> {
   const { exitCode, said } = await typing.interrupt(here(example), pattern);
   expect(exitCode, `${example}\n${said}`).toBe(code);
@@ -71,11 +71,11 @@ it('covers every command', () => {
   expect(commandsWithExamples(/^(lock|leader|session):/).sort()).toEqual([...UNHELD, ...HELD, ...LED].sort());
 });
 
-it('lock:run: work as they stand', async () => {
+it('the examples of lock:run work', async () => {
   expect(await typeAll('lock:run')).toEqual(['migrate with /locks/migrate', 'backup', 'made', 'report', 'report']);
 });
 
-it('lock:hold: work as they stand', async () => {
+it('the examples of lock:hold work', async () => {
   const [inScript = '', forScript = '', ...others] = examplesOf('lock:hold');
   expect(others).toEqual([]);
   expect(await typing.type(inScript)).toMatchObject({
@@ -85,7 +85,7 @@ it('lock:hold: work as they stand', async () => {
   await interrupt(forScript, /"node":"\/locks\/deploy\//);
 });
 
-it('leader:run: work as they stand', async () => {
+it('the examples of leader:run work', async () => {
   const [command = '', led = '', hooks = '', ...others] = examplesOf('leader:run');
   expect(others).toEqual([]);
   await interrupt(command, /^schedule$/m);
@@ -93,13 +93,13 @@ it('leader:run: work as they stand', async () => {
   const isRunning = async () => (await ensembles.engine.findContainer(container))?.state;
   await expect.poll(isRunning, { timeout: 60_000 }).toBe('running');
   running.kill('SIGINT');
-  // The container's, whom SIGTERM ends.
+  // This is the exit code of the container, which SIGTERM has stopped.
   expect((await running.end).exitCode).toBe(143);
   await interrupt(hooks, /announce up\n[^]*serve\n/);
 });
 
 it.each(['lock:inspect', 'lock:ls', 'session:ls', 'session:inspect'])(
-  '%s: work as they stand while a container holds the lock',
+  'the examples of %s work while a container holds the lock',
   async (id) => {
     await holdInContainer();
     const answers = await typeAll(id);
@@ -108,12 +108,12 @@ it.each(['lock:inspect', 'lock:ls', 'session:ls', 'session:inspect'])(
   },
 );
 
-it('lock:watch: work as they stand while a container holds the lock', async () => {
+it('the examples of lock:watch work while a container holds the lock', async () => {
   await holdInContainer();
   await Promise.all(examplesOf('lock:watch').map((example) => interrupt(example, /\n/)));
 });
 
-it('lock:graph: work as they stand while somebody waits', async () => {
+it('the examples of lock:graph work while a contender waits', async () => {
   await holdInContainer();
   const waiter = typing.start('zkd lock run /locks/migrate -- true');
   await reaches(2, '/locks/migrate');
@@ -124,18 +124,21 @@ it('lock:graph: work as they stand while somebody waits', async () => {
   expect((await waiter.end).exitCode).toBe(130);
 });
 
-it('lock:break: work as they stand once the container was killed', async () => {
+it('the examples of lock:break work after the container was killed', async () => {
   await holdInContainer();
   await docker('kill', holder.name);
   expect((await typeAll('lock:break')).join('\n')).toMatch(/^Released .*\n[^]*Nobody holds "\/locks\/migrate"/);
 });
 
-it.each(['leader:inspect', 'leader:ls', 'leader:resign'])('%s: work as they stand while somebody leads', async (id) => {
-  await lead();
-  expect((await typeAll(id)).every((answer) => answer !== '')).toBe(true);
-});
+it.each(['leader:inspect', 'leader:ls', 'leader:resign'])(
+  'the examples of %s work while there is a leader',
+  async (id) => {
+    await lead();
+    expect((await typeAll(id)).every((answer) => answer !== '')).toBe(true);
+  },
+);
 
-it('leader:watch: work as they stand while somebody leads', async () => {
+it('the examples of leader:watch work while there is a leader', async () => {
   await lead();
   await Promise.all(examplesOf('leader:watch').map((example) => interrupt(example, /\n/)));
 });
@@ -149,7 +152,7 @@ async function holdInContainer(): Promise<void> {
 }
 
 const leaders: Running[] = [];
-/** One of one election, and two candidates of another. */
+/** Starts one candidate for one election, and two candidates for another. */
 async function lead(): Promise<void> {
   if (leaders.length > 0) return;
   const paths = ['/leaders/scheduler', '/leaders/cron', '/leaders/cron'];

@@ -1,6 +1,6 @@
 /**
- * What a lock promises when things go wrong: the old command is dead before anybody else can have the lock, and
- * somebody has it soon.
+ * The guarantees of a lock under failures: the old command is dead before another contender can get the lock, and the
+ * next contender gets it soon.
  */
 // @module-tag linux
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const SESSION_MS = 6000;
 const TICK_MS = 500;
-/** From the holder's end to the next one's beginning; and what a busy machine may add to that. */
+/** The longest time from the holder's failure to the start of the next one, with an allowance for a busy machine. */
 const BOUND_MS = SESSION_MS + 1.5 * TICK_MS + 1000 + 5000;
 
 const ensembles = useEnsembles();
@@ -44,7 +44,7 @@ const start = (
   startZkd(['lock', 'run', path, '--session-timeout', `${sessionMs}ms`, '--', 'bash', '-c', line], {
     env: { ...only.env, ...env },
   });
-/** Starts one and waits until it has the lock; answers when that was. */
+/** Starts a contender, and returns the time at which it got the lock. */
 async function nextHolder(path: string, log: TermLog): Promise<number> {
   const waiter = start(path, log.beat('next', 100));
   const { firstMs } = await log.begins('next');
@@ -52,18 +52,18 @@ async function nextHolder(path: string, log: TermLog): Promise<number> {
   return firstMs;
 }
 
-// Most of each is waiting for the end of a session.
+// These tests run concurrently, because they mostly wait for a session to expire.
 describe.concurrent('when zkd is', () => {
   it.each([
-    ['ignores every signal but one', 'ignores', (beat: string) => beat],
-    ['has started others', 'family', (beat: string) => `(${beat}) & (sleep 600) & wait`],
+    ['ignores SIGTERM', 'ignores', (beat: string) => beat],
+    ['has started other processes', 'family', (beat: string) => `(${beat}) & (sleep 600) & wait`],
     [
-      'has started what left its group and its session',
+      'has started a process in a new session',
       'left',
       (beat: string) =>
         `setsid bash -c "${beat.replaceAll('$', '\\$').replaceAll('"', '\\"')}" & exit_later=1; sleep 600`,
     ],
-  ])('killed, a command that %s ends with it, and the next one has the lock in time', async (_, path, line) => {
+  ])('killed, a command that %s is killed too, and the next contender gets the lock in time', async (_, path, line) => {
     const log = await makeTermLog(ensembles);
     const holder = start(`/killed-${path}`, line(log.beat('old')));
     await log.begins('old');
@@ -75,7 +75,7 @@ describe.concurrent('when zkd is', () => {
     await holder;
   });
 
-  it('stopped, the command ends before the session does, and zkd says so when it goes on', async () => {
+  it('stopped, the command is killed before the session expires, and zkd reports that when it continues', async () => {
     const log = await makeTermLog(ensembles);
     const holder = start('/stopped', log.beat('old'));
     await log.begins('old');
@@ -90,9 +90,9 @@ describe.concurrent('when zkd is', () => {
   });
 });
 
-// Beside the others, which leave the servers alone.
-describe.concurrent('when its session is connected again', () => {
-  it('for a shorter time, the command is dead before that is over', async () => {
+// This runs concurrently with the tests above, which do not disturb the servers.
+describe.concurrent('when the session of the holder reconnects', () => {
+  it('with a shorter timeout, the command is dead before that timeout expires', async () => {
     const log = await makeTermLog(ensembles);
     const proxy = await openServerProxy(parseConnectString(cluster.connect).servers);
     ensembles.later(() => proxy.close());
@@ -107,14 +107,14 @@ describe.concurrent('when its session is connected again', () => {
   });
 });
 
-describe('when the member it is connected to', () => {
+describe('when the member that the holder is connected to', () => {
   const rolesNow = async () => {
     const { members } = (await look(cluster.name)).cluster;
     const [leader, follower] = ['leader', 'follower'].map((role) => members.find(({ mode }) => mode === role));
     return { leader: leader as Member, follower: follower as Member };
   };
 
-  it('is cut from its leader, the command is dead before its node is gone', async () => {
+  it('is partitioned from its leader, the command is dead before its node is gone', async () => {
     const { leader, follower } = await rolesNow();
     const log = await makeTermLog(ensembles);
     const holder = start('/cut', log.beat('old'), { env: { ZKD_CONNECT: follower.address } });
@@ -140,7 +140,7 @@ describe('when the member it is connected to', () => {
     expect(endOf(await holder).exitCode).toBe(8);
   });
 
-  it('goes away, another one takes over and the command runs on', async () => {
+  it('is killed, another member takes over and the command keeps running', async () => {
     await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
     const log = await makeTermLog(ensembles);
     const sessionMs = 10_000;
@@ -152,7 +152,7 @@ describe('when the member it is connected to', () => {
     const member = cluster.members.find(({ id }) => id === lock.holders[0]?.owner.member) as Member;
     await docker('kill', member.container);
     const killedAt = Date.now();
-    // Longer than it could without a proof from the others.
+    // The command could not run this long unless the other members confirmed the session.
     await expect
       .poll(async () => (await log.terms())[0]?.lastMs, { timeout: 30_000, interval: 100 })
       .toBeGreaterThan(killedAt + sessionMs);
@@ -162,7 +162,7 @@ describe('when the member it is connected to', () => {
     await docker('start', member.container);
   });
 
-  it('loses the quorum, the command is told to end, then killed', async () => {
+  it('loses the quorum, the command gets the suspend signal and then SIGTERM', async () => {
     await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
     const line = `trap 'echo warned' USR1; trap 'echo told; exit 9' TERM; echo on; while :; do sleep 0.1; done`;
     const args = ['--session-timeout', '6s', '--grace', '2s', '--on-suspend', 'USR1', '--', 'sh', '-c', line];

@@ -1,4 +1,4 @@
-/** A lock that thousands wait for. */
+/** A lock with thousands of waiters. */
 import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -28,7 +28,7 @@ const enter = (session: ZooKeeperSession) =>
   session.create(`${PATH}/_c_${randomUUID()}-lock-`, Buffer.from('10.0.0.1'), { mode: 'ephemeral-sequential' });
 
 describe(`a queue of ${WAITERS}`, () => {
-  it('is shown in its order; one that goes wakes the next one only, and the last one gets the lock when all have gone', async () => {
+  it('is shown in order, a release wakes only the next waiter, and the last one gets the lock when all have left', async () => {
     const looking = await open();
     const waiting = await open();
     await looking.create('/long', Buffer.alloc(0));
@@ -36,7 +36,7 @@ describe(`a queue of ${WAITERS}`, () => {
     const first = await enter(waiting);
     const second = startZkd(['lock', 'run', PATH, '--', 'echo', 'second'], only);
     await expect.poll(async () => (await looking.children(PATH)).children.length).toBe(2);
-    // All at once would be more than a busy server answers in time.
+    // A busy server would not respond in time to all requests at once.
     for (let count = 0; count < WAITERS; count += AT_A_TIME)
       await Promise.all(Array.from({ length: AT_A_TIME }, () => enter(waiting)));
     const last = startZkd(['lock', 'run', PATH, '--', 'echo', 'last'], only);

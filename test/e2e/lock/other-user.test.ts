@@ -1,6 +1,6 @@
 /**
- * Commands that run as another user than zkd, as with `sudo`: zkd may not signal them. The program that makes them root
- * exists only in a container that has no engine and cannot write to this machine.
+ * Commands that run as another user than zkd, as with `sudo`, so that zkd may not signal them. The program that makes
+ * them root exists only in a container that has no engine and cannot write to this machine.
  */
 // @module-tag linux
 import { execa } from 'execa';
@@ -10,7 +10,7 @@ import { isRoot } from '../../support/machines/machine.js';
 import { docker, succeed, useEnsembles } from '../../support/story.js';
 import { startContainerWithZkd, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
-/** Somebody who can read the checkout. */
+/** An unprivileged user who can read the checkout. */
 const USER = String(isRoot ? 65534 : process.getuid?.());
 const SUDO = ['/sudo', '--reuid', '0', '--regid', '0', '--clear-groups'];
 
@@ -34,7 +34,7 @@ it.each([
   ['leader run', [], ['leader', 'run', '/foreign/leader', '--']],
   ['config exec', [], ['config', 'exec', 'foreign', '--']],
 ])(
-  '%s tells soon that it cannot end them, and does not hang, nor claim that it has ended them',
+  '%s warns early that it cannot stop the command, and neither hangs nor claims to have stopped it',
   async (_, env, args) => {
     const shell = ['sh', '-c', '"$@" & echo "zkd is $!" >&2; wait $!; echo "exit code $?" >&2; read end', 'sh'];
     const command = [...shell, ...env, ...job.program, ...args, ...SUDO, 'sleep', '600'];

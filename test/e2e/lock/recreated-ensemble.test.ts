@@ -7,7 +7,7 @@ import { followZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-it('a lock waiter, a standby leader and a watch name the outage, and go on with the new ensemble', async () => {
+it('a lock waiter, a standby leader and a watch report the outage, and continue with the new ensemble', async () => {
   const name = ensembles.name();
   const flags = ['--size', '1', '--image', IMAGE, '--tick-time', '500ms', '--client-port', String(await freePort())];
   const { connect } = (await up(name, ...flags)).cluster;
@@ -17,7 +17,7 @@ it('a lock waiter, a standby leader and a watch name the outage, and go on with 
     await holder.create(`/${kind}`, none);
     await holder.create(`/${kind}/_c_${crypto.randomUUID()}-${kind}-`, none, { mode: 'persistent-sequential' });
   }
-  // The new server stays behind what the waiters have seen.
+  // These writes ensure that the new server's zxid is lower than the one that the waiters have seen.
   await Promise.all(Array.from({ length: 200 }, () => holder.set('/', none)));
   await holder.close();
   const only = { env: { ZKD_CONNECT: connect, ZKD_SESSION_TIMEOUT: '4s' } };

@@ -1,4 +1,4 @@
-/** `lock run` as scripts use it, on a real ensemble. Wrong use, and what it says: test/commands/lock. */
+/** `lock run` as scripts use it, on a real ensemble. For usage errors and messages, see test/commands/lock. */
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -26,12 +26,12 @@ beforeAll(async () => {
 const start = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], only);
 const contenders = async (path: string): Promise<readonly string[]> =>
   (await session.exists(path)) === null ? [] : (await session.children(path)).children;
-/** Resolves when so many are in the queue. */
+/** Waits until the queue has `count` entries. */
 const queued = (path: string, count: number) =>
   expect.poll(async () => (await contenders(path)).length, { timeout: 60_000, interval: 20 }).toBe(count);
 
 describe('a command under a lock', () => {
-  it('sees whose turn it is, reads and writes where zkd does, and its end is the end of zkd', async () => {
+  it('gets the lock variables and the stdio of zkd, and zkd exits with its code', async () => {
     const file = join(folder, 'result.json');
     const line = 'env | grep ^ZKD_ | sort; cat; echo bad >&2; exit 7';
     const args = ['lock', 'run', '/run/seen', '--result', file, '--', 'sh', '-c', line];
@@ -59,7 +59,7 @@ describe('a command under a lock', () => {
     expect(BigInt(next.stdout)).toBeGreaterThan(BigInt(seen['ZKD_FENCING_TOKEN'] ?? ''));
   });
 
-  it('gets a signal to end, as zkd then does, and where it minds none is killed at the third one', async () => {
+  it('gets the signals of zkd, and is killed at the third one if it ignores them', async () => {
     const polite = start('/run/polite', '--', 'sh', '-c', 'echo on; exec sleep 600');
     const stubborn = start(
       '/run/stubborn',
@@ -83,8 +83,8 @@ describe('a command under a lock', () => {
   });
 });
 
-describe('who waits', () => {
-  it('has its turn in the order they came, one at a time', { tags: ['linux'] }, async () => {
+describe('waiting contenders', () => {
+  it('get the lock one at a time, in the order of arrival', { tags: ['linux'] }, async () => {
     const log = await makeTermLog(ensembles);
     const running = [];
     for (const id of ['first', 'second', 'third']) {
@@ -99,7 +99,7 @@ describe('who waits', () => {
     expectNoOverlap(terms);
   });
 
-  it('not at all, or not for ever, is told who holds it; who is interrupted leaves at once; none of them leaves anything', async () => {
+  it('name the holder when they time out, leave at once when interrupted, and leave no znodes behind', async () => {
     const holder = start('/wait/held', '--', 'sleep', '600');
     await queued('/wait/held', 1);
     const waiter = start('/wait/held', '--', 'true');
@@ -125,7 +125,7 @@ describe('who waits', () => {
 });
 
 describe('other kinds of locks', () => {
-  it('have readers together, and writers alone', { tags: ['linux'] }, async () => {
+  it('admit readers together, and writers alone', { tags: ['linux'] }, async () => {
     const log = await makeTermLog(ensembles);
     const enter = async (mode: string, id: string, count: number) => {
       const running = start('/kinds/rw', '--mode', mode, '--', 'bash', '-c', log.beat(id));
@@ -153,7 +153,7 @@ describe('other kinds of locks', () => {
     await log.begins('one');
     await log.begins('two');
     const third = enter('three');
-    // It has its lease when there are no more than two.
+    // The third lease exists, but is granted only when at most two are left.
     await queued('/kinds/semaphore/leases', 3);
     await log.release();
     expect((await Promise.all([...holders, third])).map((one) => endOf(one).exitCode)).toEqual([0, 0, 0]);
@@ -164,7 +164,7 @@ describe('other kinds of locks', () => {
     expect(await contenders('/kinds/semaphore/locks')).toEqual([]);
   });
 
-  it('are held without a command, until a process ends or until told', async () => {
+  it('are held by lock hold until a process exits or a signal arrives', async () => {
     const held = startZkd(['lock', 'hold', '/kinds/hold', '--json'], only);
     await once(held.stdout, 'data');
     const script = execa('sleep', ['600'], { reject: false });

@@ -19,7 +19,7 @@ const lock = (...servers: string[]): string[] => [
 
 it('a lock is refused if the servers do not share their znodes', async () => {
   const connects = [await ensembles.share(1), await ensembles.share(3)].map(({ cluster }) => cluster.connect);
-  // While it is in the queue, every server has time to answer, also on a busy machine.
+  // While the contender is in the queue, every server has time to respond, even on a busy machine.
   const holders = connects.map((connect) => startZkd(['lock', 'hold', '/job', '--connect', connect]));
   await Promise.all(holders.map(({ stdout }) => once(stdout, 'data')));
   const contender = startZkd(lock(...connects));
@@ -32,7 +32,7 @@ it('a lock is refused if the servers do not share their znodes', async () => {
   expect(stderr).toContain('are not one ensemble');
 });
 
-it('one server may have two names', async () => {
+it('a lock is granted if one server is listed under two names', async () => {
   const { connect } = (await ensembles.share(1)).cluster;
   const result = await zkd(lock(connect, connect.replace('127.0.0.1', 'localhost')));
   expect(result).toMatchObject({ exitCode: 0, stdout: 'ran', stderr: '' });

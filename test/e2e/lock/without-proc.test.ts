@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { isAlive } from '../../../src/runtime/process/process-exit.js';
 import { signalCommand } from '../../../src/runtime/process/process-group.js';
 import { asShellWord } from '../../../src/runtime/text/encode-text.js';
@@ -30,7 +30,7 @@ const variables = (more: Variables = {}): Variables => ({ ...LIKE_MACOS, ZKD_CON
 
 /** Polls until the check passes. Unlike `expect.poll`, this works in concurrent tests. */
 async function waitFor(check: () => boolean): Promise<void> {
-  await retryUntil(async () => check() || undefined, { timeoutMs: 30_000, intervalMs: 20 });
+  await waitUntil(check, { timeoutMs: 30_000, intervalMs: 20 });
 }
 
 /**
@@ -60,7 +60,7 @@ function startInTerminal(args: readonly string[], more: Variables = {}, wrap = (
     ensembles.later(async () => void signalCommand({ pid, hasOwnGroup: false }, 'SIGKILL'));
     return pid;
   };
-  /** Returns the id of zkd once it passes signals on. By then it has sent the id of its command to the watchdog. */
+  /** Returns the pid of zkd once it forwards signals. By then it has sent its command's pid to the watchdog. */
   const readGuardedZkd = async (): Promise<number> => {
     const pid = await readPid('zkd');
     process.kill(pid, 'SIGUSR2');
@@ -71,7 +71,7 @@ function startInTerminal(args: readonly string[], more: Variables = {}, wrap = (
   return { screen: () => screen, readPid, readGuardedZkd, exitCode: () => readNumber(/exit code (\d+)\./) };
 }
 
-/** A script that ends at SIGTERM, and thereby detaches its worker. */
+/** Returns the arguments for a script that exits at SIGTERM, and thereby detaches its worker. */
 const job = (worker = '/bin/sleep 600'): string[] => [
   '--',
   '/bin/bash',

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import {
   nextSequenceOf,
   NULL_DATA,
@@ -39,7 +39,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** Creates an empty parent that has handed out so many thousand numbers. */
+/** Creates an empty parent that has already assigned this many thousand sequence numbers. */
 async function createUsedParent(path: string, thousands: number): Promise<void> {
   await session.create(path, EMPTY);
   const pair: TransactionStep[] = [
@@ -76,11 +76,11 @@ it('a restore that was killed while it raised a counter is finished by the same 
   await succeed(['znode', 'rm', '/queue', '--recursive', '--yes'], { env });
   const restore = ['znode', 'restore', '/queue', '--before', czxid, '--yes', '--cluster', cluster.name];
   const killed = startZkd(restore);
-  const isRaising = async (): Promise<true | undefined> => {
+  const isRaising = async (): Promise<boolean> => {
     const stat = await session.exists('/queue');
-    return (stat !== null && nextSequenceOf(stat) > 1) || undefined;
+    return stat !== null && nextSequenceOf(stat) > 1;
   };
-  await retryUntil(isRaising, { timeoutMs: 60_000, intervalMs: 5 });
+  await waitUntil(isRaising, { timeoutMs: 60_000, intervalMs: 5 });
   killed.kill('SIGKILL');
   await killed;
   await succeed(restore);
@@ -117,6 +117,6 @@ async function expectImportBelowReadOnlyParent(root: string, more: Record<string
 it('an import without credentials writes below read-only parents, and keeps null data', () =>
   expectImportBelowReadOnlyParent('/anonymous', {}));
 
-it('the client of the npm package does the same', { tags: ['npm-client'] }, () =>
+it('an import below read-only parents also works with the client of the npm package', { tags: ['npm-client'] }, () =>
   expectImportBelowReadOnlyParent('/npm', { ZKD_CLIENT: 'zookeeper' }),
 );

@@ -1,6 +1,6 @@
 /**
- * A tree of which a part is somebody else's: each command does the rest and names that part, on servers of both
- * releases.
+ * A tree of which a part belongs to another user. Each command processes the rest and names that part, on servers of
+ * both releases.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -37,10 +37,10 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
     const { details } = expectJsonFailure(result, { exitCode: 9, code: 'partial', says: ['could not be'] });
     return { ...details, failed: (details['failed'] as { path: string }[]).map(({ path }) => path) };
   };
-  /** What is below may not be listed; 3.9 shows nothing at all of a node that may not be read. */
+  /** The nodes reported as denied: one whose children may not be listed, and on 3.9 any that may not be read. */
   const unseen = release === '3.8' ? ['/tree/closed'] : ['/tree/closed', '/tree/open/own'];
 
-  it('ls, tree and du show the rest, name the part, and are partial', async () => {
+  it('ls, tree and du show the rest, name the denied part, and exit with 9', async () => {
     const children = ['closed', 'open', 'open/a', 'open/own'];
     for (const [command, ...flags] of [['ls', '--recursive'], ['tree'], ['du']]) {
       const { exitCode, document } = await run(['znode', command ?? '', '/tree', ...flags], stranger);
@@ -52,7 +52,7 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
     }
   });
 
-  it('find looks into the rest', async () => {
+  it('find searches the rest', async () => {
     const { exitCode, stdout, stderr } = await zkd(['znode', 'find', '/tree', '--data', 'x'], stranger);
     expect({ exitCode, found: stdout.split('\n') }).toEqual({
       exitCode: 9,

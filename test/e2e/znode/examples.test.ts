@@ -1,4 +1,4 @@
-/** Every example about znodes in the help works as it stands, on a real ensemble. */
+/** Every help example about znodes works unchanged on a real ensemble. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ beforeAll(async () => {
   expect((await typing.type('zkd znode export /app app.jsonl')).exitCode).toBe(0);
 });
 
-/** What the examples start from. */
+/** Recreates the tree that the examples start from. */
 async function refresh(): Promise<void> {
   for (const path of ['/app', '/copy']) if (await session.exists(path)) await removeTree(session, path);
   await session.create('/app', Buffer.alloc(0));
@@ -32,9 +32,9 @@ async function refresh(): Promise<void> {
 
 const WATCH = 'znode:watch';
 
-// Those of history and restore: undo.test.ts.
+// The examples of history and restore are in undo.test.ts.
 it.each(commandsWithExamples(/^znode:(?!history|restore)/).filter((id) => id !== WATCH))(
-  '%s: work as they stand',
+  'the examples of %s work',
   async (id) => {
     for (const example of examplesOf(id)) {
       await refresh();
@@ -45,7 +45,7 @@ it.each(commandsWithExamples(/^znode:(?!history|restore)/).filter((id) => id !==
   },
 );
 
-it(`${WATCH}: work as they stand`, async () => {
+it(`the examples of ${WATCH} work`, async () => {
   await refresh();
   const examples = examplesOf(WATCH);
   const [tree, first, command] = examples.map((example) => typing.start(example)) as [Running, Running, Running];
@@ -55,7 +55,7 @@ it(`${WATCH}: work as they stand`, async () => {
   await Promise.all([tree, first].map((running) => running.hears(/\/app\/config/)));
   const copied = () => readFile(join(typing.folder, 'app.conf'), 'utf8').catch(() => '');
   await expect.poll(copied, { timeout: 60_000 }).toBe('changed');
-  // Its reader has gone after one line, which zkd finds out when it writes the next one.
+  // `head` has exited after one line, which zkd notices when it writes the next one.
   await session.set('/app/config', Buffer.from('again'));
   expect((await first.end).exitCode).toBe(0);
   for (const running of [tree, command]) {

@@ -7,7 +7,7 @@ import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-it('a server with the default heap survives walks through small znodes that large ones follow', async () => {
+it('a server with the default heap survives a walk through small znodes followed by large ones', async () => {
   const name = ensembles.name();
   const { cluster } = await up(name, '--size', '1', '--image', IMAGE, '--client-port', 'auto', ...WITHOUT_SYNC);
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers, timeoutMs: 60_000 });

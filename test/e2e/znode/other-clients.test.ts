@@ -1,5 +1,5 @@
 /**
- * What kazoo and ZooKeeper's own `zkCli.sh` write zkd reads, and the other way round.
+ * zkd reads what kazoo and ZooKeeper's own `zkCli.sh` write, and they read what zkd writes.
  * The soak run adds ZooKeeper 3.8.
  */
 // @module-tag kazoo
@@ -30,7 +30,7 @@ const ACLS: Readonly<Record<string, readonly string[]>> = {
   ip: ['world:anyone:r', 'ip:10.1.0.0/16:cdrwa'],
   auth: ['auth::cdrwa'],
 };
-/** What `auth` becomes on the server. */
+/** Returns the ACL as the server stores it, with a digest in place of `auth`. */
 const asStored = (acl: readonly string[]): readonly string[] =>
   acl.map((entry) => entry.replace('auth:', `digest:${HASH}`));
 
@@ -38,7 +38,7 @@ const asStored = (acl: readonly string[]): readonly string[] =>
 const text = { empty: Buffer.alloc(0), unicode: Buffer.from('übergröße 日本 🦌'), long: Buffer.alloc(1000, 'zkd ') };
 const bytes = { binary: Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)), megabyte: randomBytes(1_000_000) };
 
-/** Data and ACLs of all sorts below a root. */
+/** Returns nodes with all kinds of data and ACLs below a root. */
 function samples(root: string, data: Readonly<Record<string, Buffer>>): NewNode[] {
   const plain = Object.entries(data).map(([name, bytes]) => ({ path: `${root}/${name}`, data: bytes, acl: OPEN }));
   const closed = Object.entries(ACLS).map(([name, acl]) => ({
@@ -53,7 +53,7 @@ function samples(root: string, data: Readonly<Record<string, Buffer>>): NewNode[
 }
 const kinds = (root: string, modes: readonly CreateMode[]): NewNode[] =>
   modes.map((mode) => ({ path: `${root}/${mode}-`, data: Buffer.from(mode), acl: OPEN, mode }));
-/** In this order: each takes the next number. */
+/** The modes of sequential nodes in the order of creation, so that each gets the next number. */
 const SEQUENTIALS = ['persistent-sequential', 'ephemeral-sequential', 'persistent-sequential'] as const;
 
 interface Line {
@@ -70,7 +70,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
   let cluster: Cluster;
   let folder: string;
   let only: ZkdOptions;
-  /** Each starts a program: one session serves all tests. */
+  /** Opening a client starts a program, so one session of each serves all tests. */
   let clients: Readonly<Record<'kazoo' | 'zkCli.sh', ForeignClient>>;
   beforeAll(async () => {
     const settings = ['--size', '1', '--client-port', 'auto', '--set', 'extendedTypesEnabled=true'];
@@ -91,7 +91,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
     expect({ exitCode, stdout, stderr }).toMatchObject({ exitCode: 0, stdout: path });
   };
 
-  it('what zkd writes both read, and numbers go on whoever takes the next', async () => {
+  it('both clients read what zkd writes, and sequence numbers continue across clients', async () => {
     const root = '/zkd';
     await created(root);
     const nodes = samples(root, { ...text, ...bytes });
@@ -132,7 +132,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
     { client: 'kazoo', data: { ...text, ...bytes }, modes: ['ephemeral'] },
     { client: 'zkCli.sh', data: text, modes: ['ephemeral', 'container', 'ttl', 'ttl-sequential'] },
   ] as const;
-  it.each(writers)('what $client writes zkd reads', async ({ client, data, modes }) => {
+  it.each(writers)('zkd reads what $client writes', async ({ client, data, modes }) => {
     const root = `/${client}`;
     await created(root);
     const nodes = [...kinds(root, SEQUENTIALS), ...samples(root, data), ...kinds(root, modes)];
@@ -159,13 +159,13 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
       );
     }
     const names = paths.map((path) => path.slice(root.length + 1));
-    // With the session go its ephemeral nodes.
+    // Ending the session removes its ephemeral nodes.
     await session.end();
     const left = names.filter((name) => !name.startsWith('ephemeral')).sort();
     expect(await succeed(['znode', 'ls', root], only)).toEqual({ path: root, children: left });
   });
 
-  it('container and TTL nodes are what the server logs of them, its clients being told nothing', async () => {
+  it('container and TTL nodes have their kind in the transaction log, although clients do not see it', async () => {
     await created('/kinds');
     await created('/kinds/container', '--container');
     await created('/kinds/ttl', '--ttl', `${TTL_MS}ms`);

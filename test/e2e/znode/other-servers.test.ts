@@ -1,4 +1,4 @@
-/** Servers other than a default ZooKeeper 3.9. A real 3.4: test/soak/zookeeper-3.4.test.ts. */
+/** Servers other than a default ZooKeeper 3.9. For a real 3.4, see test/soak/zookeeper-3.4.test.ts. */
 import { expect, it, onTestFinished } from 'vitest';
 import { formatServer, openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { openPacketProxy, type Impersonation, type PacketProxy } from '../../integration/zookeeper/packet-proxy.js';
@@ -8,7 +8,7 @@ import { IMAGE, up, useEnsembles } from '../../support/story.js';
 
 const ensembles = useEnsembles();
 
-/** create2, createContainer, createTTL, multiRead, setWatches2, addWatch */
+/** The opcodes of create2, createContainer, createTTL, multiRead, setWatches2 and addWatch. */
 const unknown = [15, 19, 21, 22, 105, 106];
 const OLD: Impersonation = {
   unknown,
@@ -31,7 +31,7 @@ async function relay(disguise: Impersonation): Promise<PacketProxy> {
 }
 
 it.each([
-  ['a ZooKeeper 3.4 that does not tell its version', OLD],
+  ['a ZooKeeper 3.4 that does not report its version', OLD],
   ['ClickHouse Keeper', KEEPER],
 ])('everyday commands work through a relay that behaves like %s', async (_, disguise) => {
   await expectEverydayWork({ env: { ZKD_CONNECT: formatServer((await relay(disguise)).address) } });
@@ -44,7 +44,7 @@ it('a session has expired if a server grants another one in its place', async ()
   await expect.poll(() => session.state).toBe('expired');
 });
 
-it('everyday commands work with WatchManagerOptimized, which watches no trees', async () => {
+it('everyday commands work with WatchManagerOptimized, which has no recursive watches', async () => {
   const setting = ['--set', 'watchManagerName=org.apache.zookeeper.server.watch.WatchManagerOptimized'];
   const { cluster } = await up(ensembles.name(), '--size', '1', '--image', IMAGE, '--client-port', 'auto', ...setting);
   await expectEverydayWork({ env: { ZKD_CONNECT: cluster.connect } });

@@ -21,26 +21,30 @@ server.2=localhost:2889:3889
 server.3=localhost:2890:3890
 `;
 
-it('needs --read-only, and says that the data may be old', { tags: ['linux'] }, async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-read-only-'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
-  await writeFile(join(folder, 'zoo.cfg'), ZOO_CFG);
-  await writeFile(join(folder, 'myid'), '1');
-  await chmod(folder, 0o755);
-  const container = `${ensembles.name()}-alone`;
-  ensembles.later(() => docker('rm', '--force', '--volumes', container));
-  const mounts = ['--volume', `${folder}/zoo.cfg:/conf/zoo.cfg`, '--volume', `${folder}/myid:/data/myid`];
-  const flags = ['--env', 'SERVER_JVMFLAGS=-Dreadonlymode.enabled=true -Xmx64m', '--publish', '127.0.0.1::2181'];
-  await docker('run', '--detach', '--name', container, ...flags, ...mounts, IMAGE);
-  const connect = (await docker('port', container, '2181')).split('\n')[0] ?? '';
+it(
+  'reading without a quorum requires --read-only, and warns that the data may be stale',
+  { tags: ['linux'] },
+  async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd-read-only-'));
+    ensembles.later(() => rm(folder, { recursive: true, force: true }));
+    await writeFile(join(folder, 'zoo.cfg'), ZOO_CFG);
+    await writeFile(join(folder, 'myid'), '1');
+    await chmod(folder, 0o755);
+    const container = `${ensembles.name()}-alone`;
+    ensembles.later(() => docker('rm', '--force', '--volumes', container));
+    const mounts = ['--volume', `${folder}/zoo.cfg:/conf/zoo.cfg`, '--volume', `${folder}/myid:/data/myid`];
+    const flags = ['--env', 'SERVER_JVMFLAGS=-Dreadonlymode.enabled=true -Xmx64m', '--publish', '127.0.0.1::2181'];
+    await docker('run', '--detach', '--name', container, ...flags, ...mounts, IMAGE);
+    const connect = (await docker('port', container, '2181')).split('\n')[0] ?? '';
 
-  const env = { ZKD_CONNECT: connect };
-  const read = () => zkd(['znode', 'ls', '/', '--read-only', '--timeout', '30s'], { env });
-  expect(await read()).toEqual({
-    exitCode: 0,
-    stdout: 'zookeeper',
-    stderr: 'Warning: no server has a quorum: the data may be old',
-  });
-  const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: ['has no quorum'] };
-  await expectFailure(['znode', 'ls', '/', '--timeout', '2s'], failure, { env });
-});
+    const env = { ZKD_CONNECT: connect };
+    const read = () => zkd(['znode', 'ls', '/', '--read-only', '--timeout', '30s'], { env });
+    expect(await read()).toEqual({
+      exitCode: 0,
+      stdout: 'zookeeper',
+      stderr: 'Warning: no server has a quorum: the data may be old',
+    });
+    const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: ['has no quorum'] };
+    await expectFailure(['znode', 'ls', '/', '--timeout', '2s'], failure, { env });
+  },
+);

@@ -40,7 +40,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   let folder: string;
   /** The container that files were delivered to. */
   let delivered: string;
-  /** The address of the instance of `web`: no container has it. A balancer leaves out loopback addresses. */
+  /** The address of the `web` instance. No container has it, and it is not loopback, which a balancer would skip. */
   let address: string;
   beforeAll(async () => {
     ({ cluster } = await ensembles.share());
@@ -53,7 +53,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     const own = (await engine.findContainer(containerId))?.networks[0]?.address ?? '';
     address = own.replace(/\d+$/, '254');
 
-    // What was delivered belongs to a container of this engine. All others are on one that cannot be asked.
+    // The delivered files belong to a container of this engine. All other containers are on an unreachable one.
     const { id: engineId } = await engine.identify();
     const ownTarget = (line: string): string =>
       line.startsWith('{"path":"/zkd/config/targets/')
@@ -81,7 +81,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   const withoutDots = (value: string | Buffer): string => value.toString().replace(/\.{100000}$/, '');
   const json = (data: Uint8Array): unknown => JSON.parse(Buffer.from(data).toString());
 
-  it('registered instances are listed with all they say, and resolve counts on where it was', async () => {
+  it('registered instances are listed with all their fields, and resolve continues its round robin', async () => {
     const { containers } = await succeed<{ containers: readonly Registration[] }>(['containers', 'ls'], only);
     const [owner] = (await session.children('/docker/api')).children;
     const { ephemeralOwner } = (await session.exists(`/docker/api/${owner}`)) ?? {};
@@ -127,7 +127,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
   });
 
-  itWithBalancer('a balancer is listed with what it holds, brought in step, changed and removed', async () => {
+  itWithBalancer('a balancer is listed with its held servers, synchronized, changed and removed', async () => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
     ensembles.later(() => docker('rm', '--force', '--volumes', name));
@@ -138,7 +138,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     });
     // A balancer that starts leaves out servers whose containers it does not find, and these have none here.
     const running = sample.replaceAll(/# container s\d \w+\\n/g, '');
-    // Its two servers vanished two minutes ago: longer than they are held.
+    // Its two servers vanished two minutes ago, which is longer than they are held.
     await recreateContainer(ensembles.engine, running.replaceAll(/(?<="since\\":)\d+/g, String(Date.now() - 120_000)));
     const find = async (): Promise<BalancerSummary | undefined> => {
       const { balancers } = await succeed<{ balancers: readonly BalancerSummary[] }>(['lb', 'ls'], only);
@@ -171,7 +171,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect(await ensembles.engine.findContainer(name)).toBeUndefined();
   });
 
-  it('delivered files are known: one is as it should be, one that did not prove good is taken back', async () => {
+  it('delivered files are recognized: one is up to date, and one that fails its check is rolled back', async () => {
     const target = (path: string): string[] => ['config', 'sync', 'app', '--target', `${delivered}:${path}`];
     const { targets } = (await run(['config', 'status'], only)).document as {
       readonly targets: readonly TargetStatus[];
@@ -187,7 +187,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect((await ensembles.engine.readFile(delivered, '/srv/late.env'))?.toString()).toBe('before\n');
   });
 
-  it('a rendered file is as it should be, and what was still to be done after it is done', async () => {
+  it('a rendered file is up to date, and its pending --exec command is run', async () => {
     const out = join(folder, 'app.conf');
     const after = ['--exec', `touch ${folder}/told`];
     expect(await succeed(['config', 'render', join(folder, 'app.hbs'), '--out', out, ...after], only)).toMatchObject({
@@ -197,7 +197,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect(await readdir(folder)).not.toContain('.app.conf.zkd-due');
   });
 
-  it('keys are read as they were decided; the next change writes that down, and clears what was only staged', async () => {
+  it('committed keys are read, and the next change completes their write and clears the staged data', async () => {
     expect(await succeed(['config', 'diff', join(folder, 'app.yaml')], only)).toEqual({ different: [] });
     expect((await zkd(['config', 'get', 'app/secret.password'], only)).stdout).toBe('not-a-secret');
     const state = '/zkd/config/roots/config';
@@ -225,7 +225,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect((await session.children('/zkd/config/staged')).children).toEqual([]);
   });
 
-  it('holders and waiters of each recipe are seen as they were, and whoever comes now queues behind them', async () => {
+  it('holders and waiters of each recipe are recognized, and new contenders queue behind them', async () => {
     const { locks } = await succeed<{ locks: readonly LockState[] }>(['lock', 'ls', '/locks'], only);
     const shown = locks.map(({ path, recipe, capacity, holders, waiters }) => [
       path,
@@ -275,7 +275,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     }
   });
 
-  it('an export is imported whole', async () => {
+  it('an export is imported completely', async () => {
     const file = samplePath(`${release}/export.jsonl`);
     await succeed(['znode', 'import', file, '/imported'], only);
     expect((await session.get('/imported')).data.toString()).toBe('the application');
@@ -291,7 +291,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   // The first release had none of the following.
   if (release === 'v1') return;
 
-  it('a minimum hold keeps others out for its time', async () => {
+  it('a minimum hold blocks other contenders until it expires', async () => {
     const { mtime = '' } = (await session.exists('/jobs/nightly/zkd-hold-2147483647')) ?? {};
     const until = new Date(Date.parse(mtime) + 3_600_000).toISOString();
     const failure = failureOf(await run(['lock', 'hold', '/jobs/nightly', '--no-wait'], only));

@@ -9,7 +9,7 @@ const ensembles = useEnsembles();
 const yamlOf = (app: string, count: number, bytes: number): string =>
   `${app}:\n${Array.from({ length: count }, (_, index) => `  k${index}: ${'v'.repeat(bytes)}\n`).join('')}`;
 
-describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers that take %i bytes', (limit) => {
+describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers with a request limit of %i bytes', (limit) => {
   let given: (input?: string) => ZkdOptions;
   beforeAll(async () => {
     const settings = ['--set', `jute.maxbuffer=${limit}`, ...WITHOUT_SYNC];
@@ -31,7 +31,7 @@ describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers that take %i byt
     ['znode create /a -', 'znode get /a'],
     ['znode set /b - --create', 'znode get /b'],
     ['config set app/key -', 'config get app/key'],
-  ])('get what fits from "%s", and more is refused with the cause', async (write, read) => {
+  ])('store data below the limit from "%s", and larger data is rejected with the cause', async (write, read) => {
     expect(failureOf(await run(write.split(' '), given('x'.repeat(1.1 * limit))))).toMatchObject({
       exitCode: 2,
       details: { reason: 'too-large' },
@@ -41,7 +41,7 @@ describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers that take %i byt
     expect((await zkd(read.split(' '), given())).stdout).toHaveLength(0.9 * limit);
   });
 
-  it('get a configuration and a tree in parts that fit', async () => {
+  it('receive a configuration and a tree in requests below the limit', async () => {
     const file = given(yamlOf('shop', 30, limit / 10));
     await succeed(['config', 'apply', '-', '--yes'], file);
     expect(await succeed(['config', 'diff', '-'], file)).toEqual({ different: [] });
@@ -50,7 +50,7 @@ describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers that take %i byt
     await succeed(['znode', 'rm', '/copy', '--recursive', '--yes'], given());
   });
 
-  it('get nothing of a change with more names than fit', async () => {
+  it('receive no part of a change whose list of names exceeds the limit', async () => {
     const app = 'a'.repeat(1000);
     const { message } = failureOf(await run(['config', 'apply', '-', '--yes'], given(yamlOf(app, limit / 1000, 1))));
     expect(message).toContain('too many to change at once');

@@ -1,4 +1,4 @@
-/** Commands on a server as production has it: TLS, client certificates, names by SASL. */
+/** Commands on a server that is secured as in production, with TLS, client certificates and SASL. */
 // @module-tag openssl
 // @module-tag linux
 import { describe, expect, it } from 'vitest';
@@ -11,7 +11,7 @@ import { zkd } from '../../support/zkd.js';
 const ensembles = useEnsembles();
 
 describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that requires TLS', (release) => {
-  it('serves all kinds of commands by the same variables, and says what is missing without them', async () => {
+  it('serves all kinds of commands with the same variables, and an error names them if they are missing', async () => {
     const { secure, files } = await startSecuredServer(ensembles, { image: imageOf(release) });
     const connect = { ZKD_CONNECT: `localhost:${secure.port}` };
     const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: [`${connect.ZKD_CONNECT} requires TLS`] };

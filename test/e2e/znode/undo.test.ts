@@ -1,4 +1,4 @@
-/** The files of a real server: its history, undoing a mistake by the manual, and going back to a moment. */
+/** The files of a real server: its history, undoing a mistake as the manual describes, and point-in-time restores. */
 import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
 import type { HistoryDocument } from '../../../src/cli/render/history.js';
@@ -72,7 +72,7 @@ beforeAll(async () => {
   for (let job = 0; job < 40; job += 1) await session.create('/app/jobs/n-', X, { mode: 'persistent-sequential' });
 });
 
-it('has each kind of change, as the toolkit of ZooKeeper has', async () => {
+it('the history lists each kind of change, and agrees with TxnLogToolkit', async () => {
   const create = (path: string) => ({ kind: 'create', path, data: X, acl: OPEN_ACL }) as const;
   const other = await connect(cluster.connect);
   await other.create('/kinds/box', X, { mode: 'container' });
@@ -138,7 +138,7 @@ it('undoes a recursive delete with the two commands of the manual', async () => 
   ).toEqual(['container', 'ttl']);
 });
 
-it('warns of a copy that can take no sequential znodes', async () => {
+it('warns about a copy in which new sequential znodes would collide', async () => {
   await session.delete('/app/jobs/n-0000000000');
   expect((await type('zkd znode cp /app/jobs /copy')).said).toContain('"/copy" (next number 39, was 40)');
   await expect(session.create('/copy/n-', X, { mode: 'persistent-sequential' })).rejects.toThrow('exists');
@@ -156,14 +156,14 @@ it('restores only what was confirmed at the terminal, and reports the rest', { t
     return 'y';
   });
   expect(screen).toContain(`On ensemble "${cluster.name}": Change 3 znodes`);
-  expect(screen).toMatch(/are\s+left\s+alone:\s+\/shop\/balance/);
+  expect(screen).toMatch(/are\s+skipped:\s+\/shop\/balance/);
   expect(screen).toContain('2 znodes could not be written');
   expect(exitCode).toBe(9);
   const read = async (name: string): Promise<string> => String((await session.get(`/shop/${name}`)).data);
   expect(await Promise.all(['url', 'color', 'balance', 'locks/held'].map(read))).toEqual(['x', 'new', 'new', 'x']);
 });
 
-it('removes only the znodes that were counted before the question', { tags: ['linux'] }, async () => {
+it('removes only the znodes that were counted before the prompt', { tags: ['linux'] }, async () => {
   const argv = ['znode', 'rm', '/shop', '--recursive', '--cluster', cluster.name];
   const { exitCode, screen } = await answerPrompt(argv, async () => {
     await session.delete('/shop/url');
@@ -183,13 +183,13 @@ it('gives a restored parent the ACL that it had', async () => {
   expect((await session.getAcl('/app/closed')).acl).toEqual(acl);
 });
 
-it('works as the examples of the help say', async () => {
+it('the help examples of history and restore work', async () => {
   await type('zkd cluster backup zk.tar.gz --no-verify');
   for (const example of ['znode:history', 'znode:restore'].flatMap(examplesOf))
     await type(example.replace('10m', new Date().toISOString()));
 });
 
-it('goes back to a moment, and ends the sessions of that time', async () => {
+it('restores an ensemble to a point in time, and expires the sessions of that time', async () => {
   await session.create('/held', X, { mode: 'ephemeral' });
   const { mzxid } = await session.set('/app/config', Buffer.from('mistake'));
   const discarded = new Date().toISOString();
@@ -201,7 +201,7 @@ it('goes back to a moment, and ends the sessions of that time', async () => {
   await expect.poll(() => session.state).toBe('expired');
 });
 
-itInSoak('takes the files of a stopped container, with the settings that they need', async () => {
+itInSoak('restores from the files of a stopped container, with the settings that they need', async () => {
   await type(`zkd cluster stop ${cluster.name}`);
   const from = ['--from-container', `zkd-${cluster.name}-1`, '--image', IMAGE];
   const copy = await succeed<UpDocument>(['cluster', 'restore', ensembles.name(), ...from, ...QUICK]);
@@ -209,7 +209,7 @@ itInSoak('takes the files of a stopped container, with the settings that they ne
 });
 
 for (const image of [IMAGE_3_8, IMAGE])
-  itInSoak(`is exact at any moment while snapshots are written under load: ${image}`, async () => {
+  itInSoak(`restores any point in time exactly while snapshots are written under load: ${image}`, async () => {
     ({ cluster } = await up(
       ensembles.name(),
       '--image',
@@ -234,7 +234,7 @@ for (const image of [IMAGE_3_8, IMAGE])
     await writing;
     const all = await history('/n --recursive');
     expect(all).toHaveLength(10_001);
-    // Right after a snapshot was begun, it has later changes.
+    // A snapshot already contains changes from just after its start.
     const begun: string[] =
       (await docker('exec', `zkd-${cluster.name}-1`, 'ls', '/data/version-2')).match(/(?<=snapshot\.)\w+/g) ?? [];
     const moments = all.flatMap(({ zxid }, index) =>

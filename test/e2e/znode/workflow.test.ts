@@ -1,4 +1,4 @@
-/** Znodes of a real ensemble from the command line. What other clients make of them: foreign-clients.test.ts. */
+/** The znode commands on a real ensemble. For how other clients see the znodes, see other-clients.test.ts. */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const ensembles = useEnsembles();
 let cluster: Cluster;
 let folder: string;
-/** No engine is there to be asked: the connection string is all there is. */
+/** Options that provide only a connection string, and no reachable engine. */
 let only: Required<Pick<ZkdOptions, 'env'>>;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-znodes-'));
@@ -43,7 +43,7 @@ describe('data', () => {
     expect(Buffer.from(stdout).equals(bytes)).toBe(true);
   });
 
-  it('is left unread by who stops reading, which keeps no signal from ending the command', async () => {
+  it('that is not read from stdout does not keep a signal from stopping the command', async () => {
     const file = join(folder, 'long');
     await writeFile(file, Buffer.alloc(900_000));
     await znode('create', '/story/long', '--parents', '--file', file);
@@ -59,7 +59,7 @@ describe('data', () => {
 });
 
 describe('a tree', () => {
-  it('is exported, removed and brought back', async () => {
+  it('is exported, removed and imported again', async () => {
     const file = join(folder, 'tree.jsonl');
     for (const path of ['/tree/a/b/c', '/tree/d e/ü']) await znode('create', path, path, '--parents');
     expect(await succeed(['znode', 'export', '/tree', file], only)).toMatchObject({ nodes: 6 });
@@ -72,7 +72,7 @@ describe('a tree', () => {
 });
 
 describe('an ephemeral node', () => {
-  it('lives as long as the command that made it', async () => {
+  it('exists as long as the command that created it runs', async () => {
     const holder = startZkd(['znode', 'create', '/held', 'me', '--ephemeral'], only);
     await new Promise<void>((resolve) => holder.stdout.once('data', () => resolve()));
     expect(await succeed(['znode', 'stat', '/held'], only)).toMatchObject({ stat: { kind: 'ephemeral' } });
@@ -83,7 +83,7 @@ describe('an ephemeral node', () => {
 });
 
 describe('a watch', () => {
-  it('tells what others do, and what happened while its server was gone', async () => {
+  it('reports changes, including those made while its server was down', async () => {
     const [own, ...others] = cluster.members as [Member, ...Member[]];
     const there = { env: { ...only.env, ZKD_CONNECT: others.map(({ address }) => address).join() } };
     await znode('create', '/watched', 'one');
@@ -107,9 +107,9 @@ describe('a watch', () => {
   });
 });
 
-it('znode get loads neither the engine nor tables where it is told how to connect', async () => {
+it('znode get loads neither the engine client nor the table library if it has a connection string', async () => {
   const preload = join(folder, 'loaded.cjs');
-  // The build says in each of its files which modules are in it.
+  // Each file of the build names its modules in comments.
   const report = `const fs = require('node:fs'), { readFileSync } = fs;
 fs.readFileSync = (...args) => {
   const content = readFileSync(...args);

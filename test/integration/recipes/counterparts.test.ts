@@ -1,7 +1,4 @@
-/**
- * Locks and elections that programs on Curator and kazoo hold with their own recipes: read as what they are, with
- * holder, order and mode.
- */
+/** zkd reads the holders, order and modes of the locks and elections that real Curator and kazoo programs hold. */
 // @module-tag curator
 // @module-tag kazoo
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -28,7 +25,7 @@ beforeAll(async () => {
 interface Shape {
   readonly recipe: string;
   readonly holders: readonly string[];
-  /** Mode, position, and how many it waits for. */
+  /** The mode, position and number of blockers of each waiter. */
   readonly waiters: readonly string[];
 }
 
@@ -39,7 +36,7 @@ async function shapeOf(path: string): Promise<Shape> {
   return { recipe: state.recipe, holders: state.holders.map(({ mode }) => mode), waiters: state.waiters.map(asText) };
 }
 
-/** Until it is seen like that; what is seen last is compared. */
+/** Waits until the lock has this shape. */
 const seen = (path: string, shape: Shape): Promise<void> =>
   expect.poll(() => shapeOf(path).catch(String), { timeout: 15_000 }).toEqual(shape);
 
@@ -76,7 +73,7 @@ describe.each([
     await expect.poll(async () => (await inspectLock(session, path)).state.held).toBe(false);
   });
 
-  it('a lock is had as ever where zkd has left a minimum hold in it, which they do not know', async () => {
+  it('a lock is acquired as usual in spite of a minimum hold of zkd', async () => {
     const path = `/${name}/minimum-hold`;
     const first = program().take({ kind: 'mutex', path });
     expect(await first.had).toBe(true);
@@ -115,7 +112,7 @@ describe.each([
     const three = program().take({ kind: 'semaphore', path, permits: 2 });
     await seen(path, { recipe, holders: ['lease', 'lease'], waiters: ['lease 1 waits for 2'] });
     const { state } = await inspectLock(session, path);
-    // Curator keeps it nowhere.
+    // Curator does not store the capacity.
     expect(state.capacity).toBe(name === 'kazoo' ? 2 : null);
     await releaseAll(one, three, two);
   });
@@ -147,7 +144,7 @@ describe.each([
   );
 });
 
-describe('with Curator alone', () => {
+describe('with recipes that only Curator has', () => {
   it('a mutex of leases is a semaphore with one holder', async () => {
     const path = '/Curator/semaphore-mutex';
     const first = curator.take({ kind: 'semaphore-mutex', path });
@@ -174,12 +171,12 @@ describe('with Curator alone', () => {
   });
 });
 
-it('both in one path are listed separately, the first one on top, with a warning', async () => {
+it('a kazoo lock and a Curator lock in one path are listed separately, the older one first, with a warning', async () => {
   const path = '/mixed';
   const first = kazoo.take({ kind: 'mutex', path });
   await first.had;
   const second = curator.take({ kind: 'mutex', path });
-  // Neither sees the other: both hold.
+  // The recipes ignore each other, so both hold the lock.
   await seen(path, { recipe: 'kazoo-lock', holders: ['exclusive'], waiters: [] });
   const other = async () =>
     (await inspectLock(session, path)).others.map(({ recipe, holders }) => `${recipe} ${holders.length}`);

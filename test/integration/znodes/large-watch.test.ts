@@ -13,7 +13,7 @@ import { useEnsembles } from '../../support/story.js';
 import { openServerProxy } from '../zookeeper/proxy.js';
 
 const NODES = 5000;
-/** All their watches in one packet would be more than the 1 MB that servers take. */
+/** The watches of all these paths would exceed the 1 MB that servers accept in one packet. */
 const leaf = (number: number): string => `/large/${'n'.repeat(110)}-${number}`;
 const last = leaf(NODES - 1);
 const numbers = Array.from({ length: NODES }, (_, number) => number);
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => session.close());
 
-it('a large tree is watched to its end, and what happened while the connection was away is told', async () => {
+it('a large tree is watched completely, and changes during a lost connection are reported', async () => {
   const proxy = await openServerProxy(servers);
   const seen: string[] = [];
   const stop = new AbortController();

@@ -1,11 +1,11 @@
 /**
- * Many zkd that want one lock, while holders are killed and stopped, sessions are granted another time, the leader of
- * the ensemble dies and its network is cut.
+ * Many zkd processes contend for one lock, while holders are killed and stopped, session timeouts change, the leader of
+ * the ensemble dies, and followers are partitioned.
  */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { retryUntil, waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { readDeclaration } from '../../../src/sessions/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { openServerProxy } from '../../integration/zookeeper/proxy.js';
@@ -15,14 +15,14 @@ import { expectNoOverlap, makeTermLog } from '../term-log.js';
 import { startZkd } from '../zkd.js';
 
 const SESSION_MS = 6000;
-/** The least that leaves time to end a command in. */
+/** The shortest session timeout that leaves time to stop a command. */
 const SHORT_SESSION_MS = 4000;
-/** From a holder's end to the next one's beginning, with ticks of so long. */
+/** Returns the longest allowed time from a holder's failure to the start of the next holder. */
 const boundMs = (tickMs: number): number => SESSION_MS + 1.5 * tickMs + 1000;
-/** So long an election of the ensemble's own may take, and what came before it has been forgotten. */
+/** The longest time that an election of the ensemble may take, including its aftereffects. */
 const ELECTION_MS = 15_000;
 
-/** To whoever has the lock at that moment, or to the ensemble. */
+/** A fault that hits the current lock holder or the ensemble. */
 export type Blow =
   | 'kill the holder'
   | 'stop the holder'
@@ -35,10 +35,11 @@ export interface Contention {
   readonly cluster: Cluster;
   readonly tickMs: number;
   readonly contenders: number;
-  /** In this order; of those to holders each waits until the next one has the lock. */
+  /** The faults in order. After a fault of a holder, the scenario waits until the next contender has the lock. */
   readonly blows: Iterable<Blow>;
   /**
-   * Between two blows, when many have the lock for a moment each; where absent, nobody lets go before the last blow.
+   * The pause between two faults, during which many contenders hold the lock briefly. Without it, no holder releases
+   * the lock before the last fault.
    */
   readonly pauseMs?: number;
   /** What a busy machine may add to the time from one holder to the next. */
@@ -47,7 +48,7 @@ export interface Contention {
 
 export interface ContentionResult {
   readonly terms: number;
-  /** From the kill of a holder to the next one's beginning, where the ensemble was left alone meanwhile. */
+  /** The times from the kill of a holder to the start of the next one, if the ensemble was undisturbed meanwhile. */
   readonly handOversMs: readonly number[];
 }
 
@@ -94,14 +95,14 @@ export async function contend({
     }
   };
   const running = Array.from({ length: contenders }, contender);
-  // After a failure they would start again and again, through all later tests.
+  // After a failure, the contenders would otherwise keep restarting through all later tests.
   ensembles.later(async () => {
     isOver = true;
     await log.release();
   });
   const kills: number[] = [];
   const disturbances: number[] = [];
-  /** Who has the lock and runs: who was stopped is followed by the next one, however busy the machine is. */
+  /** Returns the pid of the lock holder, once its command has started and unless the holder was stopped. */
   const findHolder = async (): Promise<number | undefined> => {
     const { children } = await session.children(path);
     const [first = ''] = [...children].sort((a, b) => (a.slice(-10) < b.slice(-10) ? -1 : 1));
@@ -109,7 +110,7 @@ export async function contend({
     const pid = hasBegun ? readDeclaration((await session.get(`${path}/${first}`)).data)?.pid : undefined;
     return pid == null || stopped.has(pid) ? undefined : pid;
   };
-  /** Who is in the queue, and what state their processes are in. */
+  /** Describes the contenders in the queue, and the states of their processes. */
   const describeQueue = async (): Promise<string> => {
     const begun = new Set((await log.terms()).map(({ id }) => id));
     const { children } = await session.children(path);
@@ -136,17 +137,15 @@ export async function contend({
     const atMs = Date.now();
     signal(pid, name);
     if (name === 'SIGSTOP') stopped.add(pid);
-    const hasNext = async (): Promise<true | undefined> =>
-      (await log.terms()).some(({ firstMs }) => firstMs > atMs) || undefined;
-    if (!(await retryUntil(hasNext, { timeoutMs: boundMs(tickMs) + ELECTION_MS + toleranceMs, intervalMs: 50 })))
-      expect.fail('nobody follows');
-    // It goes on at the worst moment: somebody else has the lock.
+    const hasNext = async (): Promise<boolean> => (await log.terms()).some(({ firstMs }) => firstMs > atMs);
+    if (!(await waitUntil(hasNext, patience))) expect.fail('no other contender got the lock');
+    // The stopped holder continues at the worst time, when another contender has the lock.
     if (name === 'SIGSTOP') signal(pid, 'SIGCONT');
     return atMs;
   };
-  // Many that start at once may take a busy machine a minute. This is no hand-over.
-  const hasBegun = async (): Promise<true | undefined> => (await log.terms()).length > 0 || undefined;
-  expect(await retryUntil(hasBegun, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
+  // On a busy machine, many contenders may take a minute to start. That does not count as a hand-over.
+  const hasBegun = async (): Promise<boolean> => (await log.terms()).length > 0;
+  expect(await waitUntil(hasBegun, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
   for (const blow of blows) {
     if (pauseMs !== undefined) await sleep(pauseMs);
     if (blow === 'kill the holder') kills.push(await strike('SIGKILL'));
@@ -193,7 +192,7 @@ async function modesOf(cluster: Cluster) {
   };
 }
 
-/** It comes back when there is another one. */
+/** Kills the leader, and starts it again when another member leads. */
 async function killLeader(cluster: Cluster): Promise<void> {
   const { leader } = await modesOf(cluster);
   if (!leader) return;
@@ -214,6 +213,6 @@ function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }

@@ -9,24 +9,26 @@ export const LOCK = '/app/lock';
 export interface Asking {
   readonly session: ZooKeeperSession;
   readonly grant: Promise<AcquiredLock>;
-  /** Resolves with those before it, once it has to wait. */
+  /** Resolves with the contenders ahead of it, once it has to wait. */
   readonly waits: Promise<readonly string[]>;
 }
 
-/** Everything that can go on without further ado has done so. */
+/** Waits until all work that needs no timer or external event has finished. */
 export async function settled(): Promise<void> {
   for (let turn = 0; turn < 50; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
 export async function isWaiting(grant: Promise<AcquiredLock>): Promise<boolean> {
   let isOver = false;
-  const end = (): void => void (isOver = true);
+  const end = (): void => {
+    isOver = true;
+  };
   void grant.then(end, end);
   await settled();
   return !isOver;
 }
 
-/** For one test: what still queues when that ends gives up, so that its timers do not go on in the next tests. */
+/** The contenders of one test. Those still waiting at its end give up, so that their timers do not affect others. */
 export class Contention {
   readonly server = new FakeZooKeeper();
   readonly #over = new AbortController();
@@ -35,11 +37,13 @@ export class Contention {
     onTestFinished(() => this.#over.abort());
   }
 
-  /** Asks for the lock, a mutex where nothing else is wanted, in a session of its own. */
+  /** Requests the lock in a new session. By default it is a mutex. */
   async asking(given: Partial<AcquireRequest> = {}, options: Partial<SessionOptions> = {}): Promise<Asking> {
     const session = await openFakeSession(this.server, { servers: [], ...options });
     let onWait: AcquireRequest['onWait'] = () => undefined;
-    const waits = new Promise<readonly string[]>((resolve) => (onWait = ({ before }) => resolve(before)));
+    const waits = new Promise<readonly string[]>((resolve) => {
+      onWait = ({ before }) => resolve(before);
+    });
     const grant = acquire(session, {
       path: LOCK,
       contender: { kind: 'mutex' },
@@ -58,7 +62,7 @@ export class Contention {
     return { ...(await grant), session };
   }
 
-  /** Full paths of all that queue or hold anywhere, sorted. */
+  /** The sorted full paths of all contenders on the server. */
   get contenders(): readonly string[] {
     return this.server.tree.paths.filter((path) => /\d{10}$/.test(path));
   }

@@ -1,6 +1,6 @@
 /**
- * Commands about locks, leaders and sessions: an ensemble of three in memory whose members tell who is connected, and
- * containers that queue in it.
+ * The fakes for commands about locks, leaders and sessions: an ensemble of three whose members list their connections,
+ * and containers that queue in it.
  */
 import { randomUUID } from 'node:crypto';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -16,13 +16,13 @@ export interface LockWorld {
   readonly engine: FakeEngine;
   readonly members: FakeMembers;
   readonly watchdog: FakeWatchdog;
-  /** Where members are reached, in their order. */
+  /** The connection string, with the members in order. */
   readonly connect: string;
   /** Starts a container on the ensemble's network, which has a session with the second member. */
   client(name: string, labels?: Readonly<Record<string, string>>): Promise<ZooKeeperSession>;
   /** Runs `zkd <id> <argv>` with `ZKD_CONNECT`. */
   run(id: string, argv: readonly string[], options?: RunOptions): Promise<RunResult>;
-  /** The same with `--json`. */
+  /** Runs the command with `--json`. */
   json(
     id: string,
     argv: readonly string[],
@@ -30,7 +30,7 @@ export interface LockWorld {
   ): Promise<RunResult & { readonly document: Record<string, unknown> }>;
 }
 
-/** Fake host ports are to be in use. */
+/** Creates the fakes. The test file must call `useFakeHostPorts`. */
 export async function createLockWorld(): Promise<LockWorld> {
   const world = createWorld();
   const znodes = new FakeZooKeeper();
@@ -62,10 +62,10 @@ export async function createLockWorld(): Promise<LockWorld> {
   };
 }
 
-/** Queues as Curator's recipes do; answers the node. */
+/** Joins a queue as Curator's recipes do, and returns the path of the node. */
 export async function enqueue(session: ZooKeeperSession, path: string, marker = 'lock-', data = ''): Promise<string> {
   return session.create(`${path}/_c_${randomUUID()}-${marker}`, Buffer.from(data), { mode: 'ephemeral-sequential' });
 }
 
-/** A picture or a list, with the ages in it as one word. */
+/** Replaces each age in the output with the word AGE. */
 export const withoutAges = (text: string): string => text.replaceAll(/ \ds +/g, ' AGE  ');

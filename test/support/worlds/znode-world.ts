@@ -1,4 +1,4 @@
-/** Commands on a tree in memory, reached by `ZKD_CONNECT`: no engine is there to be opened. */
+/** The fakes for commands on a tree in memory. They connect through `ZKD_CONNECT`, so they need no engine. */
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { createWorld } from './ensemble-world.js';
 import { runCommand, runJson, type RunOptions, type RunResult } from '../run-command.js';
@@ -7,7 +7,7 @@ export interface ZnodeWorld {
   readonly znodes: FakeZooKeeper;
   /** Runs `zkd znode <id> <argv>`, or a command of the topic that was given. */
   run(id: string, argv: readonly string[], options?: RunOptions): Promise<RunResult>;
-  /** The same with `--json`. */
+  /** Runs the command with `--json`. */
   json(
     id: string,
     argv: readonly string[],

@@ -14,7 +14,7 @@ const kinds: readonly (readonly [string, ContenderKind])[] = [
   ['semaphore', { kind: 'semaphore', permits: 1 }],
 ];
 
-describe('a connection that is lost for a moment', () => {
+describe('after a brief loss of the connection, a contender', () => {
   it.each(kinds)('queues only once if the reply to the create is lost: %s', async (_, contender) => {
     world.server.put(`${LOCK}/leases`);
     world.server.put(`${LOCK}/locks`);
@@ -25,7 +25,7 @@ describe('a connection that is lost for a moment', () => {
     expect(world.contenders).toEqual([]);
   });
 
-  it('lets it queue again where the create was not done', async () => {
+  it('queues again if the create was not executed', async () => {
     world.server.failNext('create', 'connection-lost');
     const { node } = await world.holding();
     expect(world.contenders).toEqual([node]);
@@ -35,7 +35,7 @@ describe('a connection that is lost for a moment', () => {
     kinds.flatMap(([name, kind]) =>
       (['children', 'create', 'watchNode', 'delete'] as const).map((method) => [method, name, kind] as const),
     ),
-  )('does not end the queueing, and leaves no contender behind: %s of a %s', async (method, _, contender) => {
+  )('keeps waiting, and leaves no stale node: %s of a %s', async (method, _, contender) => {
     const first = await world.holding({ contender });
     world.server.failNext(method, 'connection-lost');
     const second = await world.asking({ contender });
@@ -45,13 +45,13 @@ describe('a connection that is lost for a moment', () => {
     expect(world.contenders).toEqual([node]);
   });
 
-  it('does not cost the lease that it has just got, and leaves no contender that blocks the others', async () => {
+  it('keeps the lease that it has just got, and leaves no node that blocks others', async () => {
     world.server.failNext('delete', 'connection-lost');
     const { node } = await world.holding({ contender: { kind: 'semaphore', permits: 2 } });
     expect(world.contenders).toEqual([node]);
   });
 
-  it('does not lose the lock that it got meanwhile', async () => {
+  it('keeps the lock that it got meanwhile', async () => {
     const first = await world.holding();
     const second = await world.asking();
     await second.waits;
@@ -65,7 +65,7 @@ describe('a connection that is lost for a moment', () => {
 });
 
 describe('a connection that does not come back', () => {
-  it('is not waited for longer than the lock is', async () => {
+  it('is not waited for longer than the lock', async () => {
     const { session, grant } = await world.asking({ waitMs: 30 }, { timeoutMs: 10 });
     world.server.disconnect(session);
     expect(await failureOf(grant)).toMatchObject({
@@ -75,8 +75,8 @@ describe('a connection that does not come back', () => {
   });
 });
 
-describe('a session that is over', () => {
-  it('ends the queueing with it', async () => {
+describe('an expired session', () => {
+  it('ends the wait for the lock', async () => {
     await world.holding();
     const { session, grant, waits } = await world.asking();
     await waits;
@@ -88,15 +88,15 @@ describe('a session that is over', () => {
     expect(world.contenders).toHaveLength(1);
   });
 
-  it('needs no release any more', async () => {
+  it('needs no release', async () => {
     const held = await world.holding();
     world.server.expire(held.session);
     await held.release();
   });
 });
 
-describe('a contender that somebody removes', () => {
-  it('is lost, not granted, when the ones before it change', async () => {
+describe('a contender whose node another client removes', () => {
+  it('is lost, and not granted the lock, when the contenders ahead change', async () => {
     const first = await world.holding();
     const second = await world.asking();
     await second.waits;
@@ -110,7 +110,7 @@ describe('a contender that somebody removes', () => {
     await first.release();
   });
 
-  it('is taken again, at the end, by who runs for leadership', async () => {
+  it('rejoins the queue at the end if it is a candidate for leadership', async () => {
     const contender: ContenderKind = { kind: 'latch' };
     const first = await world.holding({ contender });
     const second = await world.asking({ contender });
@@ -133,9 +133,9 @@ describe('a contender that somebody removes', () => {
   });
 });
 
-describe('giving up', () => {
+describe('an aborted contender', () => {
   it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
-    'leaves nothing behind, not even what is being made: after %i requests',
+    'leaves no node behind, even one that is being created: after %i requests',
     async (moment) => {
       const stop = new AbortController();
       world.server.onRequest = () => {

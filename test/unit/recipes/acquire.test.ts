@@ -18,7 +18,7 @@ describe('a free lock', () => {
     ['write', { kind: 'write' }, /^\/app\/lock\/_c_[0-9a-f-]{36}-__WRIT__0000000000$/],
     ['latch', { kind: 'latch' }, /^\/app\/lock\/_c_[0-9a-f-]{36}-latch-0000000000$/],
     ['semaphore', { kind: 'semaphore', permits: 2 }, /^\/app\/lock\/leases\/_c_[0-9a-f-]{36}-lease-0000000000$/],
-  ] as const)('is had at once, by one node as Curator names it: %s', async (_, contender, name) => {
+  ] as const)("is granted at once, with one node that has Curator's name format: %s", async (_, contender, name) => {
     const held = await world.holding({ contender });
     const { session, node } = held;
     expect(node).toMatch(name);
@@ -38,7 +38,7 @@ describe('a free lock', () => {
 });
 
 describe('a held lock', () => {
-  it('goes to the next one when it is released, and wakes nobody else', async () => {
+  it('passes to the next contender when it is released, and wakes no others', async () => {
     const first = await world.holding();
     const second = await world.asking();
     expect(await second.waits).toEqual([first.node]);
@@ -49,7 +49,7 @@ describe('a held lock', () => {
     await first.release();
     const held = await second.grant;
     expect(await isWaiting(third.grant)).toBe(true);
-    // A sign of life is nothing that it was woken for.
+    // Heartbeats do not count as waking up.
     const seen = world.server.requests
       .slice(asked)
       .filter(({ sessionId, method }) => sessionId === third.session.id && method !== 'exists');
@@ -58,7 +58,7 @@ describe('a held lock', () => {
     await third.grant;
   });
 
-  it('is waited for with signs of life as often as a holder gives them, by those that may be next', async () => {
+  it('is waited for with heartbeats at the rate of a holder by contenders that may be next', async () => {
     await world.holding();
     const { session, waits } = await world.asking({}, { sessionTimeoutMs: 600 });
     await waits;
@@ -69,13 +69,13 @@ describe('a held lock', () => {
         .slice(asked)
         .filter(({ sessionId, method }) => sessionId === session.id && method === 'exists');
     await expect.poll(() => signs().length).toBeGreaterThan(2);
-    // A new connection may be granted less time.
+    // A new connection may be granted a shorter timeout.
     world.server.disconnect(session);
     world.server.reconnect(session, { timeoutMs: 6 });
     await expect.poll(() => signs().length).toBeGreaterThan(30);
   });
 
-  it('is not had by who waits behind one that gives up while the holder stays', async () => {
+  it('is not granted to a waiter when the waiter ahead of it gives up', async () => {
     const first = await world.holding();
     const second = await world.asking();
     await second.waits;
@@ -87,14 +87,14 @@ describe('a held lock', () => {
     await third.grant;
   });
 
-  it('is not waited for longer than wanted; the error names the holder, and no contender is left', async () => {
+  it('is not waited for beyond the timeout; the error names the holder, and no node is left', async () => {
     const { node } = await world.holding();
     const error = await failureOf((await world.asking({ waitMs: 0 })).grant);
     expect(error).toMatchObject({ code: 'timeout', details: { reason: 'held', path: LOCK, holder: node, before: 1 } });
     expect(world.contenders).toEqual([node]);
   });
 
-  it('is waited for until the signal, with its reason, and no contender is left', async () => {
+  it('is waited for until the signal aborts, and no node is left', async () => {
     const { node } = await world.holding();
     const stop = new AbortController();
     const { grant, waits } = await world.asking({ signal: stop.signal });
@@ -104,7 +104,7 @@ describe('a held lock', () => {
     expect(world.contenders).toEqual([node]);
   });
 
-  it('by readers is shared with readers, and not had by a writer before all have gone', async () => {
+  it('by readers is shared with readers, and granted to a writer only when all have left', async () => {
     const read = { contender: { kind: 'read' } } as const;
     const readers = [await world.holding(read), await world.holding(read)];
     const writer = await world.asking({ contender: { kind: 'write' } });
@@ -115,7 +115,7 @@ describe('a held lock', () => {
     await writer.grant;
   });
 
-  it('by a reader names that one as the holder, also for a reader that waits for a writer', async () => {
+  it('by a reader names that reader as the holder, even to a reader that waits for a writer', async () => {
     const holder = await world.holding({ contender: { kind: 'read' } });
     const writer = await world.asking({ contender: { kind: 'write' } });
     await writer.waits;
@@ -125,7 +125,7 @@ describe('a held lock', () => {
     expect(waits).toEqual({ holder: holder.node, before: [expect.stringContaining('__WRIT__')] });
   });
 
-  it('by a writer of Curator that goes on as a reader is not had by the writer behind it', async () => {
+  it('by a Curator writer that continues as a reader is not granted to the writer behind it', async () => {
     const writer = `${LOCK}/${curator.write(0)}`;
     const reader = `${LOCK}/${curator.read(0)}`;
     world.server.put(writer);
@@ -143,7 +143,7 @@ describe('a held lock', () => {
 describe('a semaphore', () => {
   const contender = { kind: 'semaphore', permits: 2 } as const;
 
-  it('has as many holders as it has leases, and the next one comes when any of them goes', async () => {
+  it('has as many holders as leases, and admits the next one when any of them leaves', async () => {
     const holders = [await world.holding({ contender }), await world.holding({ contender })];
     const third = await world.asking({ contender });
     expect([...(await third.waits)].sort()).toEqual(holders.map(({ node }) => node).sort());
@@ -157,7 +157,7 @@ describe('a semaphore', () => {
     expect(world.contenders).toEqual([node, last.node].sort());
   });
 
-  it.each([8, 12])('gives all of 8 permits to %i contenders that come at once and do not wait', async (count) => {
+  it.each([8, 12])('grants all 8 permits if %i contenders arrive at once and do not wait', async (count) => {
     const request = { contender: { kind: 'semaphore', permits: 8 }, waitMs: 0 } as const;
     const all = await Promise.all(Array.from({ length: count }, () => world.asking(request)));
     const ends = await Promise.allSettled(all.map(({ grant }) => grant));
@@ -166,7 +166,7 @@ describe('a semaphore', () => {
     expect(world.contenders).toEqual(granted.sort());
   });
 
-  it.each([0, 5])('gives a free permit after %i ms although the first in the queue is stuck', async (waitMs) => {
+  it.each([0, 5])('grants a free permit after %i ms although the first in the queue is stuck', async (waitMs) => {
     world.server.put(`${LOCK}/locks/${curator.mutex(0)}`);
     const holders = [await world.holding({ contender, waitMs }), await world.holding({ contender, waitMs })];
     const error = await failureOf((await world.asking({ contender, waitMs })).grant);
@@ -183,13 +183,13 @@ describe('a semaphore', () => {
   });
 });
 
-describe('a path that another recipe queues in', () => {
+describe('a path with contenders of another recipe', () => {
   it.each([
     ['kazoo-lock', kazoo.lock(3)],
     ['curator-latch', curator.latch(3)],
     ['curator-read-write', curator.read(3)],
     ['curator-semaphore', `leases/${curator.lease(3)}`],
-  ])('is left alone, naming it: %s', async (recipe, name) => {
+  ])('is rejected without a write, and the error names the recipe: %s', async (recipe, name) => {
     world.server.put(`${LOCK}/${name}`);
     const error = await failureOf((await world.asking()).grant);
     expect(error).toMatchObject({
@@ -202,7 +202,7 @@ describe('a path that another recipe queues in', () => {
   it.each([
     ['mutex', { kind: 'mutex' }],
     ['semaphore', { kind: 'semaphore', permits: 1 }],
-  ] as const)('is left again where it came while zkd queued: %s', async (_, contender) => {
+  ] as const)('is left again if they arrive while zkd joins the queue: %s', async (_, contender) => {
     const other = `${LOCK}/${kazoo.lock(3)}`;
     world.server.onRequest = ({ method, path }) => {
       if (method === 'create' && path.endsWith('-')) world.server.put(other);
@@ -215,7 +215,7 @@ describe('a path that another recipe queues in', () => {
     expect(world.contenders).toEqual([other]);
   });
 
-  it('is not a path with other things in it', async () => {
+  it('is not confused with a path that has unrelated children', async () => {
     world.server.putAll([`${LOCK}/config`, `${LOCK}/leases`, `${LOCK}/queue-0000000001`]);
     await world.holding();
   });
@@ -227,19 +227,22 @@ describe('a path that another recipe queues in', () => {
     { kind: 'semaphore', permits: 1 },
   ];
   const pairs = kinds.flatMap((one) => kinds.filter((other) => other !== one).map((other) => [one, other] as const));
-  it.each(pairs)('is never held by both, whenever one comes while the other queues: %o, %o', async (one, other) => {
-    for (let moment = 0; moment < 12; moment += 1) {
-      world = new Contention();
-      let second: Promise<Asking> | undefined;
-      world.server.onRequest = () => {
-        if (world.server.requests.length === moment) second = world.asking({ contender: other });
-      };
-      const first = await world.asking({ contender: one });
-      const ends = [
-        await first.grant.then(() => 'held', String),
-        await (await second)?.grant.then(() => 'held', String),
-      ];
-      expect(ends, `after ${moment} requests`).not.toEqual(['held', 'held']);
-    }
-  });
+  it.each(pairs)(
+    'is never held by both recipes, at whatever step the second one arrives: %o, %o',
+    async (one, other) => {
+      for (let moment = 0; moment < 12; moment += 1) {
+        world = new Contention();
+        let second: Promise<Asking> | undefined;
+        world.server.onRequest = () => {
+          if (world.server.requests.length === moment) second = world.asking({ contender: other });
+        };
+        const first = await world.asking({ contender: one });
+        const ends = [
+          await first.grant.then(() => 'held', String),
+          await (await second)?.grant.then(() => 'held', String),
+        ];
+        expect(ends, `after ${moment} requests`).not.toEqual(['held', 'held']);
+      }
+    },
+  );
 });

@@ -46,7 +46,7 @@ const connection = {
   member: 1,
 };
 
-/** All that is needed to be certain, but for what a test takes away. */
+/** Assesses a holder that is certainly gone, except for the facts that a test overrides. */
 const weigh = (
   given: {
     holder?: Partial<QueuedNode>;
@@ -63,7 +63,7 @@ const weigh = (
   );
 
 describe('a holder', () => {
-  it.each(['exited', 'dead'])('is gone where its container is %s and its session has no connection', (state) => {
+  it.each(['exited', 'dead'])('is gone if its container is %s and its session has no connection', (state) => {
     expect(weigh({ clients: clientsOf({ state }) })).toEqual({
       isGone: true,
       why: 'container "job-1" has exited, and its session has no connection',
@@ -72,15 +72,15 @@ describe('a holder', () => {
 
   it.each<[string, Parameters<typeof weigh>[0], RegExp]>([
     ['its znode belongs to no session', { holder: { session: null } }, /no session/],
-    ['a member has not told who is connected', { view: { isComplete: false } }, /not every member/],
+    ['a member has not listed its connections', { view: { isComplete: false } }, /not every member/],
     [
-      'its session is connected, from wherever',
+      'its session is connected from any address',
       { view: { connections: new Map([['0x1', connection]]) } },
       /from 172.18.0.9:1/,
     ],
-    ['it says nothing of itself', { declared: null }, /does not name a container/],
-    ['it says only its host', { declared: { ...DECLARED, container: null } }, /does not name a container/],
-    ['no engine was asked', { clients: null }, /no container engine/],
+    ['it has not declared itself', { declared: null }, /does not name a container/],
+    ['it declares only its host', { declared: { ...DECLARED, container: null } }, /does not name a container/],
+    ['no engine was queried', { clients: null }, /no container engine/],
     ['the engine does not know its container', { clients: clientsOf({ id: 'b'.repeat(64) }) }, /is not on this engine/],
     ...['running', 'paused', 'restarting', 'created', 'removing', null].map(
       (state) =>
@@ -96,34 +96,34 @@ describe('a holder', () => {
       /exited before the holder joined/,
     ],
     [
-      'nobody knows when its container ended',
+      'the exit time of its container is unknown',
       { clients: clientsOf({ finishedAtMs: null }) },
       /exited before the holder joined/,
     ],
     [
-      'another container lives in the network of its own, by name',
+      'another container shares its network, by name',
       { clients: clientsOf({}, { id: 'b', name: 'side', state: 'running', networkOf: 'job-1' }) },
       /"side" runs in the same network/,
     ],
     [
-      'another container lives in the network of its own, by id',
+      'another container shares its network, by id',
       { clients: clientsOf({}, { id: 'b', name: 'side', state: 'paused', networkOf: ID }) },
       /"side" runs in the same network/,
     ],
-  ])('counts as alive where %s', (_, given, why) => {
+  ])('counts as alive if %s', (_, given, why) => {
     expect(weigh(given)).toEqual({ isGone: false, why: expect.stringMatching(why) as string });
   });
 
-  it('is gone although a neighbour in its network was there, and has ended as well', () => {
+  it('is gone if a container that shared its network has also exited', () => {
     expect(weigh({ clients: clientsOf({}, { id: 'b', name: 'side', networkOf: ID }) }).isGone).toBe(true);
   });
 });
 
-describe('breaking', () => {
+describe('breaking a lock', () => {
   const alive = { holder: HOLDER, evidence: { isGone: false, why: 'it lives' } };
   const gone = { holder: HOLDER, evidence: { isGone: true, why: 'it does not' } };
 
-  it('is refused as long as one holder may be alive, naming the way past it', async () => {
+  it('is refused while any holder may be alive, and the error suggests --force', async () => {
     expect(await failureOf(() => checkHoldersGone('/lock', [gone, alive]))).toMatchObject({
       code: 'refused',
       details: { flag: '--force', holders: [{ node: '/lock/n', session: '0x1', why: 'it lives' }] },
@@ -132,7 +132,7 @@ describe('breaking', () => {
     expect(() => checkHoldersGone('/lock', [gone])).not.toThrow();
   });
 
-  /** A lock with a holder in a session of its own, as it was looked at. */
+  /** Creates a lock with a holder in its own session, and inspects it. */
   async function held() {
     const server = new FakeZooKeeper();
     server.put('/lock');
@@ -144,13 +144,13 @@ describe('breaking', () => {
     return { server, owner, session, node, holder };
   }
 
-  it('removes the node that was looked at', async () => {
+  it('removes the inspected node', async () => {
     const { server, session, node, holder } = await held();
     expect(await removeHolder(session, holder)).toBe(true);
     expect(server.text(node)).toBeUndefined();
   });
 
-  it('is nothing to do where the node has gone by itself, at the last moment too', async () => {
+  it('does nothing if the node has disappeared, even just before the delete', async () => {
     const { server, owner, session, holder } = await held();
     server.onRequest = ({ method }) => {
       if (method === 'delete') server.expire(owner);
@@ -158,7 +158,7 @@ describe('breaking', () => {
     expect([await removeHolder(session, holder), await removeHolder(session, holder)]).toEqual([false, false]);
   });
 
-  it('leaves a node alone that is somebody else’s by now', async () => {
+  it('keeps a node that now belongs to another session', async () => {
     const { server, owner, session, node, holder } = await held();
     server.expire(owner);
     const next = await openFakeSession(server);
@@ -167,7 +167,7 @@ describe('breaking', () => {
     expect(server.text(node)).toBe('another');
   });
 
-  it('leaves a node alone that is written to at the last moment: somebody lives', async () => {
+  it('keeps a node that is written just before the delete', async () => {
     const { server, session, node, holder } = await held();
     server.onRequest = ({ method }) => {
       if (method === 'delete') server.put(node, { data: 'still here' });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createCommandWork } from '../../../src/recipes/hold/command-work.js';
 
-it('a command in front of the terminal is sent what is meant for it, and not again what the terminal has sent', async () => {
+it('a foreground command gets the signals that zkd sends, but not those that the terminal has already sent', async () => {
   const started = await createCommandWork({ command: ['sleep', '60'], env: process.env, hasOwnGroup: false }).start({});
   started.signal('SIGINT', { isForwarded: true });
   started.signal('SIGHUP');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { LockKind, LockState, QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { graphOf, toDot } from '../../../src/recipes/inspect/graph.js';
 
-/** A lock by the names of the sessions: those that hold it, and those that wait, each for the one before it. */
+/** Builds a lock from one-letter session names. Each waiter waits for the one before it. */
 function lock(path: string, holding: string, waiting: string, kind: LockKind = 'mutex'): LockState<QueuedNode> {
   const node = (session: string, index: number, waitsFor: readonly string[]): QueuedNode => ({
     node: `${path}/${index}${session}`,
@@ -39,8 +39,8 @@ function lock(path: string, holding: string, waiting: string, kind: LockKind = '
 const deadlocks = (...locks: LockState<QueuedNode>[]): string[] =>
   graphOf(locks).deadlocks.map((sessions) => sessions.join(''));
 
-describe('who waits for whom', () => {
-  it('is every waiter and the holders of its lock, each pair once', () => {
+describe('the wait graph', () => {
+  it('has one edge for each pair of a waiter and a holder of its lock', () => {
     expect(graphOf([lock('/x', 'ab', 'cdc', 'semaphore'), lock('/y', 'c', '')]).edges).toEqual([
       { waiter: 'c', holder: 'a', lock: '/x' },
       { waiter: 'c', holder: 'b', lock: '/x' },
@@ -58,43 +58,39 @@ describe('who waits for whom', () => {
   });
 });
 
-describe('a deadlock', () => {
+describe('deadlock detection', () => {
   it.each<[string, string[], LockState<QueuedNode>[]]>([
-    ['two that each hold what the other one wants', ['ab'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'a')]],
-    ['three in a circle', ['abc'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'c'), lock('/z', 'c', 'a')]],
-    ['not those that wait for one', ['ab'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'a'), lock('/z', 'a', 'd')]],
+    ['two sessions that each hold what the other needs', ['ab'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'a')]],
+    ['three sessions in a cycle', ['abc'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'c'), lock('/z', 'c', 'a')]],
+    ['a waiter outside the cycle', ['ab'], [lock('/x', 'a', 'b'), lock('/y', 'b', 'a'), lock('/z', 'a', 'd')]],
     [
-      'two at once',
+      'two deadlocks at once',
       ['ab', 'cd'],
       [lock('/1', 'a', 'b'), lock('/2', 'b', 'a'), lock('/3', 'c', 'd'), lock('/4', 'd', 'c')],
     ],
-    ['also of who stands in line between two of them', ['abc'], [lock('/x', 'c', 'ab'), lock('/y', 'b', 'c')]],
-    ['one of all holders of a semaphore', ['abc'], [lock('/x', 'ab', 'c', 'semaphore'), lock('/y', 'c', 'ab')]],
+    ['a waiter between two deadlocked ones', ['abc'], [lock('/x', 'c', 'ab'), lock('/y', 'b', 'c')]],
+    ['a semaphore whose holders all wait', ['abc'], [lock('/x', 'ab', 'c', 'semaphore'), lock('/y', 'c', 'ab')]],
+    ['a semaphore with one holder that can continue', [], [lock('/x', 'ab', 'c', 'semaphore'), lock('/y', 'c', 'a')]],
     [
-      'none where one holder of a semaphore can still go on',
-      [],
-      [lock('/x', 'ab', 'c', 'semaphore'), lock('/y', 'c', 'a')],
-    ],
-    [
-      'all readers have to go for a writer, so one is enough',
+      'a writer behind readers of which one is blocked',
       ['ac'],
       [lock('/x', 'ab', 'c', 'read-write'), lock('/y', 'c', 'a')],
     ],
-    ['none in a chain', [], [lock('/x', 'a', 'b'), lock('/y', 'b', 'c'), lock('/z', 'c', 'd')]],
-    ['none of a session with itself: it may have several threads', [], [lock('/x', 'a', 'a')]],
-    ['none if another session queues between its threads', [], [lock('/x', 'a', 'ba')]],
+    ['a chain without a cycle', [], [lock('/x', 'a', 'b'), lock('/y', 'b', 'c'), lock('/z', 'c', 'd')]],
+    ['a session that waits for itself', [], [lock('/x', 'a', 'a')]],
+    ['a session that queues between two threads of the holder', [], [lock('/x', 'a', 'ba')]],
     ['two readers that both want to write', ['ab'], [lock('/x', 'ab', 'ab', 'read-write')]],
-  ])('is: %s', (_, expected, locks) => {
+  ])('handles %s', (_, expected, locks) => {
     expect(deadlocks(...locks)).toEqual(expected);
   });
 
-  it('is found exactly where sessions with one mutex each wait in a circle', () => {
+  it('finds exactly the cycles among sessions that hold one mutex each', () => {
     const sessions = Array.from('abcdefgh');
-    // Each holds the lock of its own name, and wants that of another one, or nothing.
+    // Each session holds the lock with its own name, and waits for at most one other lock.
     fc.assert(
       fc.property(fc.array(fc.option(fc.nat(7)), { minLength: 8, maxLength: 8 }), (wants) => {
         const wanted = (one: string): string | undefined => sessions[wants[sessions.indexOf(one)] ?? -1];
-        // Only one waits for each, so that who is before in line plays no part.
+        // Each lock has at most one waiter, so that the order in the queue does not matter.
         const taken = new Set<string>();
         const waits = new Map<string, string>();
         for (const one of sessions) {
@@ -117,7 +113,7 @@ describe('a deadlock', () => {
     );
   });
 
-  it('is looked for in chains of any length', () => {
+  it('handles chains of any length', () => {
     const names = Array.from({ length: 20_000 }, (_, index) => String.fromCodePoint(0x10000 + index));
     const line = lock('/x', names[0] ?? '', names.slice(1).join(''));
     expect(deadlocks(line)).toEqual([]);
@@ -125,8 +121,8 @@ describe('a deadlock', () => {
   });
 });
 
-describe('the drawing', () => {
-  it('has the names, what is red, and nothing that ends a word too soon', () => {
+describe('the Graphviz output', () => {
+  it('has the labels, marks deadlocks in red, and escapes special characters', () => {
     const graph = graphOf([lock('/"x"', 'a', 'b'), lock('/y', 'b', 'ac')]);
     expect(toDot(graph, (session) => `${session}\\\n`)).toEqual([
       'digraph locks {',

@@ -9,22 +9,22 @@ const rules = (sessionMs: number, graceMs?: number, tickMs: number | null = 2000
   computeHoldRules({ sessionMs, tickMs, hasObservers, graceMs, connectedAt: at(0) });
 const at = (ms: number): Timestamp => ({ monotonicMs: ms, wallMs: ms });
 
-describe('how long a proof is good for', () => {
+describe('the validity of a proof', () => {
   it.each([
     // T, tick: h = min(T/6, 1 s); T - (tick/2 + h + 0.5 s)
     [30_000, 2000, { proofIntervalMs: 1000, renewMs: 2000, validMs: 27_500 }],
     [6000, 2000, { proofIntervalMs: 1000, validMs: 3500 }],
     [4200, 300, { proofIntervalMs: 700, validMs: 2850 }],
     [4200, null, { proofIntervalMs: 700, renewMs: 1750, validMs: 1950 }],
-  ])('of a session of %i ms, with ticks of %j ms', (sessionMs, tickMs, expected) => {
+  ])('is computed for a session of %i ms with ticks of %j ms', (sessionMs, tickMs, expected) => {
     expect(rules(sessionMs, undefined, tickMs)).toMatchObject(expected);
   });
 
-  it('is half a tick less where observers may report to a follower, which reports to the leader', () => {
+  it('is half a tick shorter if observers may report through a follower', () => {
     expect(rules(30_000, undefined, 2000, true)).toMatchObject({ renewMs: 3000, validMs: 26_500 });
   });
 
-  it('without a known tick is never longer than with the longest one possible', () => {
+  it('is never longer with an unknown tick than with the longest possible one', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 6000, max: 60_000 }),
@@ -38,7 +38,7 @@ describe('how long a proof is good for', () => {
     );
   });
 
-  it('leaves time to prove it again, and to end, before anybody else can have the lock', () => {
+  it('leaves time for another proof and for the grace period before another contender can get the lock', () => {
     const given = fc.record({
       sessionMs: fc.integer({ min: 1, max: 120_000 }),
       tickMs: fc.option(fc.integer({ min: 1, max: 20_000 })),
@@ -61,7 +61,7 @@ describe('how long a proof is good for', () => {
         expect(graceMs).toBeGreaterThanOrEqual(0);
         expect(validMs - graceMs).toBeGreaterThanOrEqual(2 * proofIntervalMs - 1e-9);
         expect(validMs + (asked.tickMs ?? 0) / 2).toBeLessThan(asked.sessionMs);
-        // A warning comes after a proof was missed, and before the end does.
+        // The warning comes after a proof was missed, and before the grace period.
         expect(suspendAfterMs).toBeGreaterThan(proofIntervalMs);
         expect(suspendAfterMs).toBeLessThan(validMs - graceMs);
       }),
@@ -69,51 +69,51 @@ describe('how long a proof is good for', () => {
   });
 });
 
-describe('what is believed after another connection, which was granted less', () => {
+describe('after a reconnect with a shorter session timeout, the lock', () => {
   const renewed = (provenAt: number, connectedAt: number, sessionMs = 10_000) =>
     applyNewTiming({ rules: rules(30_000), proof: at(provenAt) }, { sessionMs, connectedAt: at(connectedAt) });
 
-  it('goes by the new time in everything', () => {
+  it('uses the new timeout for all rules', () => {
     expect(renewed(0, 0).rules).toEqual(rules(10_000));
     expect(renewed(0, 0, 4000).rules).toEqual(rules(4000));
   });
 
   it.each([
-    ['from when that was asked for', 0, 12_000, 12_000 + 7500],
+    ['from the connection request', 0, 12_000, 12_000 + 7500],
     ['from a proof that was sent since', 12_500, 12_000, 12_500 + 7500],
-    ['never longer than before', 0, 25_000, 27_500],
-  ])('lasts %s', (_, provenAt, connectedAt, endsAt) => {
+    ['no longer than before', 0, 25_000, 27_500],
+  ])('is valid %s', (_, provenAt, connectedAt, endsAt) => {
     const { rules: now, proof } = renewed(provenAt, connectedAt);
     expect(proof.monotonicMs + now.validMs).toBe(endsAt);
   });
 
-  it('is nothing where the session has become too short to prove it', () => {
+  it('is lost if the session has become too short for a proof', () => {
     const { rules: now, proof } = renewed(0, 1000, 1500);
     expect(now.graceMs).toBe(0);
     expect(evaluateDeadline(now, proof, at(1000))).toBe('kill');
   });
 });
 
-describe('the grace', () => {
+describe('the grace period', () => {
   it('is five seconds, or a third of a short session', () => {
     expect([rules(30_000).graceMs, rules(12_000).graceMs]).toEqual([5000, 4000]);
   });
 
-  it('is what is asked for, up to a third of the session', () => {
+  it('is the requested one, up to a third of the session timeout', () => {
     expect([rules(30_000, 0).graceMs, rules(30_000, 10_000).graceMs]).toEqual([0, 10_000]);
   });
 
-  it('is refused above that, in figures that can be given', async () => {
+  it('is rejected above that, with valid values as suggestions', async () => {
     const error = await failureOf(() => rules(20_000, 7000));
     expect(error).toMatchObject({ code: 'usage', details: { graceMs: 7000, mostMs: 6666 } });
     expect(error.message).toBe('The session timeout is 20 s: --grace can be at most 6.7 s, not 7 s');
     expect(error.suggestions).toEqual(['--grace 6666ms', '--session-timeout 21s']);
     expect(rules(20_000, 6666).graceMs).toBe(6666);
-    // Servers grant twenty ticks.
+    // Servers grant at most twenty ticks.
     expect(await failureOf(() => rules(30_000, 20_000))).toMatchObject({ suggestions: ['--grace 10000ms'] });
   });
 
-  it('cannot be had of a session that is too short to prove anything in', async () => {
+  it('is rejected if the session is too short for any proof', async () => {
     expect(await failureOf(() => rules(4000, 0, 4000))).toMatchObject({
       code: 'usage',
       suggestions: ['--session-timeout 30s'],

@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 const signal = new AbortController().signal;
 
-/** Every recipe, each in a path of its own, and things that are none. */
+/** Creates every recipe in its own path, and some znodes that belong to no recipe. */
 function putEverything(): void {
   server.putAll([
     `/a/mutex/${curator.mutex(1)}`,
@@ -48,8 +48,8 @@ const summaryOf = ({
   readonly states: readonly { readonly path: string; readonly recipe: string }[];
 }): string[] => states.map(({ path, recipe }) => `${path} ${recipe}`);
 
-describe('what is found below a path', () => {
-  it('is every lock once, also those that elections look like', async () => {
+describe('a search below a path', () => {
+  it('finds every lock once, including those with the same names as elections', async () => {
     putEverything();
     expect(summaryOf(await findLocks(session, { root: '/', signal }))).toEqual([
       '/a/go go-zookeeper-lock',
@@ -64,7 +64,7 @@ describe('what is found below a path', () => {
     ]);
   });
 
-  it('is every election once, also those that locks look like', async () => {
+  it('finds every election once, including those with the same names as locks', async () => {
     putEverything();
     expect(summaryOf(await findElections(session, { root: '/a', signal }))).toEqual([
       '/a/controller kafka-controller',
@@ -77,14 +77,14 @@ describe('what is found below a path', () => {
     ]);
   });
 
-  it('is no election where all contenders are commands of "lock run"', async () => {
+  it('finds no election if all contenders are "lock run" commands', async () => {
     for (const path of ['/own', '/mixed']) server.put(`${path}/${curator.mutex(1)}`, { data: '{"zkd":{"pid":7}}' });
     server.put(`/mixed/${curator.mutex(2)}`);
     expect(summaryOf(await findElections(session, { root: '/', signal }))).toEqual(['/mixed curator-selector']);
   });
 });
 
-describe('looking at one path', () => {
+describe('inspecting one path', () => {
   it('distinguishes an empty lock from other znodes and from a missing one', async () => {
     server.putAll(['/free', '/none/config']);
     expect((await inspectLock(session, '/free')).state).toMatchObject({ held: false, recipe: 'unknown' });
@@ -100,7 +100,7 @@ describe('looking at one path', () => {
     }
   });
 
-  it('leaves out who goes meanwhile', async () => {
+  it('omits contenders that leave meanwhile', async () => {
     server.putAll([`/lock/${curator.mutex(1)}`, `/lock/${curator.mutex(2)}`]);
     server.onRequest = ({ method, path }) => {
       if (method === 'get' && path.endsWith('1')) server.remove(path);
@@ -108,7 +108,7 @@ describe('looking at one path', () => {
     expect((await inspectLock(session, '/lock')).state).toMatchObject({ holders: [{ sequence: 2 }], waiters: [] });
   });
 
-  it('finds the same holders without reading those that wait', async () => {
+  it('finds the same holders without reading the waiters', async () => {
     putEverything();
     for (const path of ['/a/mutex', '/a/rw', '/a/sem', '/a/two', '/a/go', '/a/ksem']) {
       const nodesOf = (found: readonly { readonly node: string }[]): string[] => found.map(({ node }) => node);
@@ -122,12 +122,12 @@ describe('looking at one path', () => {
   });
 });
 
-describe('watching who holds', () => {
+describe('watching the holders', () => {
   let stop: AbortController;
   let seen: string[];
   let opened: ZooKeeperSession[];
   let watching: Promise<void>;
-  /** Sessions last so long. */
+  /** The session timeout of the watch. */
   const watch = (sessionTimeoutMs = 30_000): void => {
     stop = new AbortController();
     seen = [];
@@ -160,7 +160,7 @@ describe('watching who holds', () => {
   };
   const last = (): ZooKeeperSession => opened.at(-1) ?? session;
 
-  it('reports each change, through the end of the lock and its return', async () => {
+  it('reports each change, even if the lock is removed and created again', async () => {
     watch();
     server.putAll([`/lock/${curator.mutex(1)}`, `/lock/${curator.mutex(2)}`]);
     await sees('acquired 1');
@@ -176,8 +176,8 @@ describe('watching who holds', () => {
 
   it.each([
     ['expires', () => server.expire(last())],
-    ['is away for longer than it lives', () => server.disconnect(last())],
-  ])('goes on in another session where the first one %s, with what has changed meanwhile', async (_, lose) => {
+    ['is disconnected beyond its timeout', () => server.disconnect(last())],
+  ])('continues in a new session if the first one %s, and reports what has changed meanwhile', async (_, lose) => {
     server.putAll([`/lock/${curator.mutex(1)}`, `/lock/${curator.mutex(2)}`]);
     watch(100);
     await sees('acquired 1');
@@ -192,7 +192,7 @@ describe('watching who holds', () => {
     expect(last().state).toBe('closed');
   });
 
-  it('ends where no other session can be had', async () => {
+  it('fails if no new session can be opened', async () => {
     watch();
     server.put('/lock');
     await expect.poll(() => opened.length).toBe(1);
@@ -202,7 +202,7 @@ describe('watching who holds', () => {
   });
 });
 
-describe('asking a leader to let go', () => {
+describe('a request to resign', () => {
   const node = `/latch/${curator.latch(1)}`;
   const leader = async () => {
     server.put(node, { data: 'me' });
@@ -211,7 +211,7 @@ describe('asking a leader to let go', () => {
     return found;
   };
 
-  it('is done when its node has gone', async () => {
+  it('resolves when the node of the leader is gone', async () => {
     const asking = requestResignation(session, await leader(), { waitMs: 5000, signal });
     await expect.poll(() => server.text(node), { interval: 5 }).toBe('__REVOKE__');
     server.remove(node);
@@ -219,7 +219,7 @@ describe('asking a leader to let go', () => {
     await requestResignation(session, { node } as Awaited<ReturnType<typeof leader>>, { waitMs: 0, signal });
   });
 
-  it('ends as a wait does where it does not', async () => {
+  it('times out if the node stays', async () => {
     expect(await failureOf(requestResignation(session, await leader(), { waitMs: 1, signal }))).toMatchObject({
       code: 'timeout',
       details: { node },

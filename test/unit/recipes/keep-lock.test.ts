@@ -19,7 +19,7 @@ beforeEach(async () => {
   server.put('/lock');
   session = await openFakeSession(server);
   await session.create(NODE, Buffer.alloc(0), { mode: 'ephemeral' });
-  // All clocks but the round trips of the fake.
+  // Fake all clocks, but not the round trips of the fake server.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'hrtime'] });
 });
 afterEach(() => {
@@ -30,7 +30,7 @@ afterEach(() => {
 const begin = async (events: HeldLockEvents = {}): Promise<HeldLock> =>
   (holding = await keepLock(session, NODE, { ...RULES, connectedAt: session.connectedAt }, events));
 
-/** Time passes, and what is answered meanwhile is answered. */
+/** Advances the time, and lets the responses arrive meanwhile. */
 async function pass(ms: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += 100) {
     vi.advanceTimersByTime(100);
@@ -38,13 +38,13 @@ async function pass(ms: number): Promise<void> {
   }
 }
 
-/** What it has come to; undefined while it holds. */
+/** Returns the reason of the loss, or undefined while the lock is held. */
 async function lossOf({ lost }: HeldLock): Promise<string | undefined> {
   return Promise.race([lost, new Promise<undefined>((resolve) => setImmediate(() => resolve(undefined)))]);
 }
 
 describe('a holder', () => {
-  it('believes it as long as the quorum answers, however long that is', async () => {
+  it('keeps the lock as long as the quorum responds', async () => {
     const proofs: number[] = [];
     const held = await begin({ onProof: ({ wallMs }) => proofs.push(wallMs) });
     await pass(60_000);
@@ -52,14 +52,14 @@ describe('a holder', () => {
     expect(proofs.length).toBeGreaterThanOrEqual(59);
   });
 
-  it('proves it by writes only: reads are answered by who is cut off, too', async () => {
+  it('uses only writes as proofs, because a partitioned server also serves reads', async () => {
     await begin();
     const asked = server.requests.length;
     await pass(5000);
     expect(new Set(server.requests.slice(asked).map(({ method }) => method))).toEqual(new Set(['create']));
   });
 
-  it('gives up a grace before the deadline, counted from when the last answered proof was sent', async () => {
+  it('gives up one grace period before the deadline, counted from when the last successful proof was sent', async () => {
     const held = await begin();
     await pass(3000);
     const sentAt = held.proof.wallMs;
@@ -70,7 +70,7 @@ describe('a holder', () => {
     expect(held.isHeld()).toBe(false);
   });
 
-  it('does not believe again in what it has given up', async () => {
+  it('does not regain a lock that it has given up', async () => {
     const held = await begin();
     server.disconnect(session);
     await pass(7000);
@@ -79,7 +79,7 @@ describe('a holder', () => {
     expect([await lossOf(held), held.isHeld()]).toEqual(['unproven', false]);
   });
 
-  it('is proven again before it begins where the first proof took too long', async () => {
+  it('sends another proof before it starts if the first one took too long', async () => {
     server.disconnect(session);
     const beginning = begin();
     await pass(RULES.validMs);
@@ -90,14 +90,14 @@ describe('a holder', () => {
     expect(await lossOf(held)).toBeUndefined();
   });
 
-  it('is lost as soon as it says so, whatever proof comes then', async () => {
+  it('stays lost once it has reported the loss, even if a proof succeeds later', async () => {
     const held = await begin();
     vi.setSystemTime(Date.now() + RULES.validMs);
     expect(held.isHeld()).toBe(false);
     expect(await lossOf(held)).toBe('unproven');
   });
 
-  it('gives up at once where the machine has slept', async () => {
+  it('gives up at once after the machine was suspended', async () => {
     const held = await begin();
     vi.setSystemTime(Date.now() + 3_600_000);
     expect(held.isHeld()).toBe(false);
@@ -105,11 +105,11 @@ describe('a holder', () => {
     expect(await lossOf(held)).toBe('unproven');
   });
 
-  it('does not count on the first proofs after it was stopped: the leader may not have heard of them yet', async () => {
+  it('does not count the first proofs after it was stopped, because the leader may not have received them yet', async () => {
     const held = await begin();
     await pass(1000);
     const before = held.proof;
-    // Nothing of it runs, its timers neither.
+    // While the process is stopped, its timers do not run either.
     vi.setSystemTime(Date.now() + 2500);
     await pass(2000);
     expect(held.proof).toEqual(before);
@@ -118,7 +118,7 @@ describe('a holder', () => {
     expect(await lossOf(held)).toBeUndefined();
   });
 
-  it('counts on the first proof after a lost connection: the leader was asked for the session', async () => {
+  it('counts the first proof after a reconnect, because the leader has just validated the session', async () => {
     const held = await begin();
     server.disconnect(session);
     await pass(4500);
@@ -127,7 +127,7 @@ describe('a holder', () => {
     expect(Date.now() - held.proof.wallMs).toBeLessThan(1000);
   });
 
-  it('has gained nothing where the clock is set back', async () => {
+  it('gains no time if the clock is set back', async () => {
     const held = await begin();
     server.disconnect(session);
     vi.setSystemTime(Date.now() - 3_600_000);
@@ -135,7 +135,7 @@ describe('a holder', () => {
     expect(await lossOf(held)).toBe('unproven');
   });
 
-  it('is told once for each time that the proofs stay away', async () => {
+  it('is notified once each time that the proofs fall behind', async () => {
     const onSuspend = vi.fn();
     await begin({ onSuspend });
     for (const times of [1, 2]) {
@@ -147,7 +147,7 @@ describe('a holder', () => {
     }
   });
 
-  it('takes no refusal for a proof that a server can give alone, as one that checks access before it asks the leader', async () => {
+  it('does not accept as a proof an error that a server can return without the leader', async () => {
     const held = await begin();
     const { proof } = held;
     for (let count = 0; count < 10; count += 1) server.failNext('create', 'no-auth');
@@ -155,14 +155,14 @@ describe('a holder', () => {
     expect([await lossOf(held), held.proof]).toEqual(['unproven', proof]);
   });
 
-  it('needs nothing but its own node: all else may be closed to it', async () => {
+  it('needs permissions only for its own node', async () => {
     server.put('/zkd', { acl: [{ scheme: 'digest', id: 'somebody:else', permissions: ['read'] }] });
     const held = await begin();
     await pass(20_000);
     expect(await lossOf(held)).toBeUndefined();
   });
 
-  it('goes by the shorter time that another connection was granted, and has its watchdog do so', async () => {
+  it('uses the shorter timeout of a new connection, and passes it to its watchdog', async () => {
     const onProof = vi.fn<NonNullable<HeldLockEvents['onProof']>>();
     const held = await begin({ onProof });
     await pass(2000);
@@ -178,7 +178,7 @@ describe('a holder', () => {
     expect(Date.now() - grantedAt).toBeLessThan(now.validMs);
   });
 
-  it('asks after each connection by which tick the servers count, and goes by that', async () => {
+  it('reads the tick time of the servers after each reconnect, and uses it', async () => {
     const readTicks = vi.fn(async () => ({ tickMs: 2000, hasObservers: true }));
     const held = await begin({ readTicks });
     await pass(1000);
@@ -193,7 +193,7 @@ describe('a holder', () => {
     expect([await lossOf(held), readTicks.mock.calls.length]).toEqual([undefined, 1]);
   });
 
-  it('outlives a reconnect that took longer than the new time lasts', async () => {
+  it('survives a reconnect that took longer than the new timeout', async () => {
     const held = await begin();
     server.disconnect(session);
     await pass(5500);
@@ -203,27 +203,27 @@ describe('a holder', () => {
   });
 });
 
-describe('the end of a hold', () => {
-  it('is known at once where the session has expired', async () => {
+describe('a held lock', () => {
+  it('is lost at once if the session has expired', async () => {
     const held = await begin();
     server.expire(session);
     await pass(100);
     expect(await lossOf(held)).toBe('expired');
   });
 
-  it('is known at once where somebody removes the node', async () => {
+  it('is lost at once if another client removes the node', async () => {
     const held = await begin();
     server.remove(NODE);
     await pass(100);
     expect(await lossOf(held)).toBe('removed');
   });
 
-  it('is known before it begins where the node is gone by then', async () => {
+  it('is lost before the start if the node is already gone', async () => {
     server.remove(NODE);
     expect(await failureOf(begin())).toMatchObject({ code: 'lost', details: { reason: 'removed', node: NODE } });
   });
 
-  it('is none where somebody asks for it, until the holder lets go', async () => {
+  it('stays held after a revoke request, until the holder releases it', async () => {
     const held = await begin();
     let isAsked = false;
     void held.revoked.then(() => (isAsked = true));
@@ -235,14 +235,14 @@ describe('the end of a hold', () => {
     expect([isAsked, await lossOf(held)]).toEqual([true, undefined]);
   });
 
-  it('asked for before the holder looked is heard as well', async () => {
+  it('notices a revoke request that was written before its first read', async () => {
     server.put(NODE, { data: REVOKE_REQUEST });
     await (
       await begin()
     ).revoked;
   });
 
-  it('by itself leaves nothing running', async () => {
+  it('leaves nothing running after it is stopped', async () => {
     (await begin()).stop();
     const asked = server.requests.length;
     await pass(5000);

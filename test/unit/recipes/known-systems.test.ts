@@ -43,12 +43,12 @@ const SYSTEMS: readonly (readonly [
 ];
 
 describe('the leader node of a well-known system', () => {
-  it.each(SYSTEMS)('is known by its path and its data: %s at %s', (recipe, path, data, name, candidates) => {
+  it.each(SYSTEMS)('is recognized by its path and its data: %s at %s', (recipe, path, data, name, candidates) => {
     expect(readLeader(path, Buffer.from(data))).toMatchObject({ recipe, name, candidates });
     expect(looksLikeLeader(path)).toBe(true);
   });
 
-  it.each(SYSTEMS)('is known below what the system has before it: %s at %s', (recipe, path, data, name, candidates) => {
+  it.each(SYSTEMS)('is recognized below any prefix: %s at %s', (recipe, path, data, name, candidates) => {
     const below = candidates === null ? null : `/prod/a${candidates}`;
     expect(readLeader(`/prod/a${path}`, Buffer.from(data))).toMatchObject({ recipe, name, candidates: below });
   });
@@ -64,11 +64,11 @@ describe('the leader node of a well-known system', () => {
     ['/service/leader', 'pg-1'],
     ['/loadbalance/leader', 'text'],
     ['/my/master', 'x'],
-  ])('is not mistaken: %s with %j', (path, data) => {
+  ])('is not recognized in %s with %j', (path, data) => {
     expect(readLeader(path, Buffer.from(data))).toBeUndefined();
   });
 
-  it('may be one whose data is nobody’s to read', () => {
+  it('is recognized even if its data cannot be read', () => {
     expect(readLeader('/controller', null)).toBeUndefined();
     expect(readLeader('/hbase/master', null)).toMatchObject({ recipe: 'hbase-master', name: null });
   });
@@ -76,7 +76,7 @@ describe('the leader node of a well-known system', () => {
 
 describe('an election of such a system', () => {
   it.each([undefined, '/prod'])(
-    'has the leader, and who would be next, by paths as they were asked for: chroot %s',
+    'has the leader and the next candidates, with paths relative to the chroot %s',
     async (chroot) => {
       const server = new FakeZooKeeper();
       const open = (): ReturnType<typeof openFakeSession> =>
@@ -100,7 +100,7 @@ describe('an election of such a system', () => {
     },
   );
 
-  it('of Solr’s overseer has the next ones in their order, with their names', async () => {
+  it('lists the candidates for Solr’s overseer in order, with their names', async () => {
     const server = new FakeZooKeeper();
     server.put('/overseer_elect/election');
     for (const [session, number] of [
@@ -134,7 +134,7 @@ describe('an election of such a system', () => {
 });
 
 describe('the leader of a system that writes protocol buffers', () => {
-  /** A field of a message: a text, a message in it, or a number. */
+  /** Encodes a field of a message: a string, a nested message, or a number. */
   const field = (id: number, value: string | Buffer | number): Buffer => {
     const varint = (rest: number): number[] =>
       rest < 128 ? [rest] : [(rest % 128) + 128, ...varint(Math.floor(rest / 128))];
@@ -153,12 +153,12 @@ describe('the leader of a system that writes protocol buffers', () => {
   ])('%s has its name', (path, parts, name) => {
     const data = Buffer.concat(parts);
     expect(readLeader(path, data)?.name).toBe(name);
-    // Whatever else is there, the election is still recognised.
+    // The election is recognized even if the data has another form.
     for (let length = 0; length < data.length; length += 1)
       expect([null, name]).toContain(readLeader(path, data.subarray(0, length))?.name);
   });
 
-  it('has the names of the masters of HBase that would be next', async () => {
+  it('is followed by the named backup masters of HBase', async () => {
     const server = new FakeZooKeeper();
     const active = await openFakeSession(server);
     const backup = await openFakeSession(server);

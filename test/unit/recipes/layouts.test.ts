@@ -35,11 +35,11 @@ describe('the name of a contender', () => {
     ['Hive: shared', others.hiveShared(7), 'hive-lock', 'read'],
     ["Ruby's zk: exclusive", others.rubyExclusive(7), 'ruby-lock', 'exclusive'],
     ["Ruby's zk: shared", others.rubyShared(7), 'ruby-lock', 'read'],
-  ])('tells its recipe, its mode and its number: %s', (_, name, family, mode) => {
+  ])('yields its recipe, its mode and its number: %s', (_, name, family, mode) => {
     expect(parseContenderName(name)).toEqual({ name, family, mode, number: '0000000007' });
   });
 
-  it('of a lease of kazoo has no number', () => {
+  it('has no number for a kazoo lease', () => {
     expect(parseContenderName(kazooLease('0'))).toMatchObject({ family: 'kazoo-lease', mode: 'lease', number: null });
   });
 
@@ -60,11 +60,11 @@ describe('the name of a contender', () => {
     `${kazooLease('0')}0`,
     `${kazooLease('0')}__party__`,
     kazooLease('0').toUpperCase(),
-  ])('is not seen in %j', (name) => {
+  ])('is not recognized in %j', (name) => {
     expect(parseContenderName(name)).toBeUndefined();
   });
 
-  it('is read whatever number the server gave', () => {
+  it('is parsed with any sequence number', () => {
     const writers = [
       ...Object.values(curator),
       ...Object.values(kazoo),
@@ -79,7 +79,7 @@ describe('the name of a contender', () => {
   });
 });
 
-/** What each client does with the names it lists, in its own words. */
+/** The ways in which the clients themselves sort the names. */
 const behind = (marker: string) => (name: string) => name.slice(name.lastIndexOf(marker) + marker.length);
 const byText = (key: (name: string) => string) => (one: string, other: string) => (key(one) < key(other) ? -1 : 1);
 const byValue = (key: (name: string) => string) => (one: string, other: string) =>
@@ -93,8 +93,8 @@ describe('the order of contenders', () => {
     ["ZooKeeper's lock in Java, which takes a minus for the dash", zookeeper.javaLock, byValue(behind('-'))],
     ["ZooKeeper's election", zookeeper.election, byValue(behind('n_'))],
     ["Mesos' election", others.mesos, byValue(behind('info_'))],
-  ])('is that of the program itself, also when the numbers have wrapped: %s', (_, write, compare) => {
-    // -2^31 is no number to ZooKeeper's lock, once it has lost its sign.
+  ])('is that of the client itself, even after the numbers have overflowed: %s', (_, write, compare) => {
+    // ZooKeeper's lock cannot parse -2^31 after it has dropped the sign.
     const numbers = fc.uniqueArray(anyNumber, { minLength: 2, selector: Math.abs });
     fc.assert(
       fc.property(numbers, (drawn) => {
@@ -105,7 +105,7 @@ describe('the order of contenders', () => {
     );
   });
 
-  it('does not depend on who they are', () => {
+  it('does not depend on their unique prefixes', () => {
     const names = [curator.mutex(3, 'a'), curator.mutex(1, 'f'), curator.mutex(2, '0')];
     expect(
       groupByFamily(names)
@@ -114,7 +114,7 @@ describe('the order of contenders', () => {
     ).toEqual([1, 2, 3]);
   });
 
-  it('has a writer before itself as a reader, which has its number', () => {
+  it('puts a writer before the reader with the same number', () => {
     const names = [curator.read(4, 'a'), curator.write(4, 'b'), curator.read(5), curator.write(3)];
     const read = (listed: readonly string[]) =>
       groupByFamily(listed)
@@ -149,7 +149,7 @@ describe('the children of a path', () => {
     );
   });
 
-  it('have wrapped numbers where one is below zero', () => {
+  it('count as overflowed if one number is negative', () => {
     const wrapped = (...numbers: number[]) =>
       hasOverflowed(numbers.flatMap((number) => parseContenderName(curator.mutex(number)) ?? []));
     expect([wrapped(1, 2 ** 31 - 1), wrapped(2 ** 31 - 1, -(2 ** 31)), wrapped(-1)]).toEqual([false, true, true]);

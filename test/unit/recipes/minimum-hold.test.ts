@@ -13,17 +13,17 @@ useQuickTime();
 
 const NODE = `${LOCK}/${MINIMUM_HOLD_NODE}`;
 const MINUTE_MS = 60_000;
-/** One look more than needed. */
+/** An allowance for one additional poll. */
 const SLACK_MS = 1500;
 
 let world: Contention;
-/** Called by each test itself: the clock can advance between a hook and its test. */
+/** Starts a minimum hold. Each test calls this itself, because the clock can advance between a hook and its test. */
 function holdForAMinute(): void {
   world = new Contention();
   world.server.put(NODE, { data: declareSelf({}, undefined, MINUTE_MS) });
 }
 
-/** Gets the lock, and waits for the end of the minimum hold; answers how long that has taken. */
+/** Acquires the lock, waits for the end of the minimum hold, and returns how long that took. */
 async function outwait(given: Partial<MinimumHoldWait> = {}) {
   const acquired = await world.holding();
   const startedAt = performance.now();
@@ -41,8 +41,8 @@ async function outwait(given: Partial<MinimumHoldWait> = {}) {
   return { acquired, tookMs };
 }
 
-describe('who gets a lock with a minimum hold', () => {
-  it('waits until that is over by the clock of the servers, and removes it', async () => {
+describe('a contender for a lock with a minimum hold', () => {
+  it('waits until it expires by the clock of the servers, and removes it', async () => {
     holdForAMinute();
     const { acquired, tookMs } = await outwait();
     expect(await tookMs).toBeGreaterThan(MINUTE_MS - SLACK_MS);
@@ -51,7 +51,7 @@ describe('who gets a lock with a minimum hold', () => {
     expect(world.contenders).toEqual([acquired.node]);
   });
 
-  it('does not wait for what has passed while it queued', async () => {
+  it('counts the time that it has spent in the queue', async () => {
     holdForAMinute();
     const queuedAt = performance.now();
     const holder = await world.holding();
@@ -71,7 +71,7 @@ describe('who gets a lock with a minimum hold', () => {
     expect(performance.now() - gotAt).toBeLessThan(10_000 + SLACK_MS);
   });
 
-  it('goes on soon after it is broken', async () => {
+  it('continues soon after the minimum hold is broken', async () => {
     holdForAMinute();
     const { tookMs } = await outwait();
     await sleep(5000);
@@ -79,7 +79,7 @@ describe('who gets a lock with a minimum hold', () => {
     expect(await tookMs).toBeLessThan(5000 + SLACK_MS);
   });
 
-  it.each([0, 5000])('gives the lock up after the %i ms that it has', async (waitMs) => {
+  it.each([0, 5000])('releases the lock after its timeout of %i ms', async (waitMs) => {
     holdForAMinute();
     const { tookMs } = await outwait({ waitUntil: performance.now() + waitMs });
     await expect(tookMs).rejects.toMatchObject({
@@ -89,7 +89,7 @@ describe('who gets a lock with a minimum hold', () => {
     expect(world.contenders).toEqual([NODE]);
   });
 
-  it('has lost the lock where somebody removes its own node meanwhile', async () => {
+  it('loses the lock if another client removes its node meanwhile', async () => {
     holdForAMinute();
     const { acquired, tookMs } = await outwait();
     await sleep(2000);
@@ -97,7 +97,7 @@ describe('who gets a lock with a minimum hold', () => {
     await expect(tookMs).rejects.toMatchObject({ code: 'lost' });
   });
 
-  it('goes by the last run, also where the answer of its start was lost', async () => {
+  it('waits for the hold of the last run, even if the response to its write was lost', async () => {
     holdForAMinute();
     const { session } = await world.holding();
     await sleep(50_000);
@@ -108,10 +108,10 @@ describe('who gets a lock with a minimum hold', () => {
   });
 });
 
-it('its node is no contender, and comes after all of them for clients that sort by the number at the end', () => {
+it('the node of a minimum hold is not a contender, and sorts last for clients that sort by the trailing number', () => {
   const own = curator.mutex(5);
   expect(blockersOf('mutex', own, [MINIMUM_HOLD_NODE, own])).toEqual([]);
   expect(groupByFamily([MINIMUM_HOLD_NODE])).toEqual({ groups: new Map(), others: [MINIMUM_HOLD_NODE] });
-  // go-zookeeper fails where that is no number.
+  // go-zookeeper fails if the suffix is not a number.
   expect(Number(MINIMUM_HOLD_NODE.split('-').at(-1))).toBe(2 ** 31 - 1);
 });

@@ -7,7 +7,7 @@ import { curator, kazoo, kazooLease, others, zookeeper } from '../../support/con
 
 const lined = (...names: string[]): QueueEntry[] => [...groupByFamily(names).groups.values()].flatMap(buildQueue);
 const order = (names: readonly string[]): ContenderName[] => [...groupByFamily(names).groups.values()].flat();
-/** Who waits for whom, by number; holders wait for nobody. */
+/** Formats who waits for whom, by sequence number. Holders wait for nobody. */
 const asText = (entries: readonly QueueEntry[]): string =>
   entries
     .map(({ contender, position, waitsFor }) => {
@@ -16,7 +16,7 @@ const asText = (entries: readonly QueueEntry[]): string =>
     })
     .join(' ');
 
-describe('a line', () => {
+describe('a queue', () => {
   it.each([
     [
       'of a mutex: the first one holds, each waits for the one before',
@@ -39,7 +39,7 @@ describe('a line', () => {
       [curator.read(1), curator.write(2), curator.write(3)],
       'r1@0 w2@1<1 w3@2<2',
     ],
-    ['readers of kazoo pass each other too', [kazoo.read(1), kazoo.lock(2), kazoo.read(3)], 'r1@0 e2@1<1 r3@2<2'],
+    ['a kazoo reader waits behind a writer', [kazoo.read(1), kazoo.lock(2), kazoo.read(3)], 'r1@0 e2@1<1 r3@2<2'],
     [
       'a writer that reads as well holds twice, and lets no other reader in',
       [curator.write(1, 'f'), curator.read(1, '0'), curator.read(2), curator.write(3)],
@@ -65,7 +65,7 @@ describe('a line', () => {
     others.mesos,
   ];
 
-  it('without readers has exactly one holder, and everybody waits for the one right before', () => {
+  it('without readers has exactly one holder, and each waiter waits for the one right before it', () => {
     fc.assert(
       fc.property(fc.constantFrom(...writers), fc.uniqueArray(fc.nat(), { minLength: 1 }), (write, numbers) => {
         const line = lined(...numbers.map((number) => write(number)));
@@ -77,7 +77,7 @@ describe('a line', () => {
     );
   });
 
-  it('has every waiter wait for earlier ones only, and lets it end: nobody waits in a circle', () => {
+  it('lets each waiter wait only for earlier contenders, so that it has no cycle', () => {
     const contender = fc.tuple(fc.constantFrom(curator.read, curator.write), anyNumber);
     fc.assert(
       fc.property(fc.uniqueArray(contender, { selector: ([, number]) => number }), (drawn) => {
@@ -93,7 +93,7 @@ describe('a line', () => {
     );
   });
 
-  it('is the one that zkd itself stands in: it is granted when the line says so', () => {
+  it('agrees with the blockers that zkd itself waits for', () => {
     const kinds: Record<string, QueueKind> = { exclusive: 'mutex', read: 'read', write: 'write', leader: 'latch' };
     const line = fc.oneof(
       fc.uniqueArray(anyNumber).map((numbers) => numbers.map((number) => curator.mutex(number))),
@@ -106,7 +106,7 @@ describe('a line', () => {
       fc.property(line, (names) => {
         for (const { contender, waitsFor } of lined(...names)) {
           const before = blockersOf(kinds[contender.mode] ?? 'mutex', contender.name, names);
-          // What it watches is among those that it waits for.
+          // The contender that zkd watches is among those that it waits for.
           expect(before.length > 0).toBe(waitsFor.length > 0);
           if (waitsFor.length > 0) expect(waitsFor).toContain(before.at(-1));
         }
@@ -115,8 +115,8 @@ describe('a line', () => {
   });
 });
 
-describe('zkd in a line', () => {
-  it('sees neither other recipes nor what only looks like a contender', () => {
+describe('a zkd contender', () => {
+  it('ignores other recipes and names that only resemble a contender', () => {
     const names = [
       kazoo.lock(1),
       curator.latch(1),
@@ -149,25 +149,25 @@ describe('the leases of a semaphore', () => {
       }),
     );
 
-  it('are all held; who is in line waits for one of them, the rest for who is before', () => {
+  it('are all held; the first waiter waits for any of them, and the others for the waiter ahead', () => {
     const leases = [of(curator.lease(1), 'a'), of(curator.lease(2), 'b')];
     const line = [of(curator.mutex(7), 'c'), of(curator.mutex(8), 'd')];
     expect(leased(2, leases, line)).toBe('l1@0 l2@0 e7@1<1+2 e8@2<7');
   });
 
-  it('are not held by the newest one while there are too many and it is still in line', () => {
+  it('exclude the newest one while there are too many and its contender is still in the queue', () => {
     const leases = [of(curator.lease(1), 'a'), of(curator.lease(2), 'b'), of(curator.lease(3), 'c')];
     const line = [of(curator.mutex(7), 'c'), of(curator.mutex(8), 'd')];
     expect(leased(2, leases, line)).toBe('l1@0 l2@0 l3@1<1+2 e8@2<3');
   });
 
-  it('are all held where there are not too many, also by one that is in line (again, or still)', () => {
+  it('are all held if there are not too many, even by a session that is also in the queue', () => {
     expect(leased(2, [of(curator.lease(1), 'a'), of(curator.lease(2), 'b')], [of(curator.mutex(7), 'b')])).toBe(
       'l1@0 l2@0 e7@1<1+2',
     );
   });
 
-  it('of kazoo, which have no number, are held in the order they are given', () => {
+  it('of kazoo, which have no number, are held in the given order', () => {
     const names = [kazooLease('b'), kazooLease('a')].map(
       (name) => ({ name, family: 'kazoo-lease', mode: 'lease', number: null }) as const,
     );

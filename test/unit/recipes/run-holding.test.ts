@@ -14,7 +14,7 @@ import { Contention, LOCK, settled } from '../../support/worlds/fake-contention.
 import { signalsFromNow } from '../../support/signals.js';
 
 const DONE: ChildExit = { exitCode: 0, startError: null };
-/** Another user's: it runs on whatever this process does. */
+/** A process of another user, which this process cannot stop. */
 const SUDO: OtherUserProcess = { pid: 7, name: 'sudo', user: 'root', startedAt: '1' };
 const KILLED: ChildExit = { exitCode: 137, startError: null };
 
@@ -24,7 +24,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-/** Work that runs until the test ends it, and a watchdog that only listens. */
+/** Starts work that runs until the test ends it, with a watchdog that only records messages. */
 async function running(
   given: Partial<GuardedRunRequest> & {
     readonly endsAt?: NodeJS.Signals;
@@ -110,7 +110,7 @@ async function running(
 }
 
 describe('work that runs while a lock is held', () => {
-  it('is guarded before it begins, knows of its lock, and ends as it does', async () => {
+  it('is guarded before it starts, gets the lock variables, and determines the outcome', async () => {
     const work = await running();
     const { node, session } = work.acquired;
     const czxid = world.server.tree.stat(node)?.czxid ?? '';
@@ -135,7 +135,7 @@ describe('work that runs while a lock is held', () => {
   it.each([
     ['removed', (node: string) => world.server.remove(node)],
     ['expired', (_: string, session: { readonly id: string }) => world.server.expire(session)],
-  ] as const)('is killed at once where somebody else may have the lock already: %s', async (loss, lose) => {
+  ] as const)('is killed at once if another contender may already have the lock: %s', async (loss, lose) => {
     const work = await running();
     lose(work.acquired.node, work.acquired.session);
     expect(await work.run).toMatchObject({ ...KILLED, loss });
@@ -144,13 +144,13 @@ describe('work that runs while a lock is held', () => {
     expect(work.messages).toContain('end');
   });
 
-  it('is killed where its watchdog is gone', async () => {
+  it('is killed if its watchdog has exited', async () => {
     const work = await running();
     work.vanish();
     expect(await work.run).toMatchObject({ ...KILLED, loss: 'unguarded' });
   });
 
-  it('has until the deadline to end where the watchdog has told it to', async () => {
+  it('has until the deadline to exit after the watchdog has asked it to', async () => {
     const work = await running();
     work.warn();
     await settled();
@@ -159,26 +159,26 @@ describe('work that runs while a lock is held', () => {
     expect(await work.run).toMatchObject({ ...DONE, loss: 'unproven' });
   });
 
-  it('has lost its lock where it ended while nobody proved it: zkd was stopped, and its watchdog was not', async () => {
+  it('counts as lost if it exited while zkd was stopped and sent no proofs', async () => {
     const work = await running();
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3_600_000 });
     work.end();
     expect(await work.run).toMatchObject({ ...DONE, loss: 'unproven' });
   });
 
-  it('is killed at the deadline where it does not, watchdog or not', async () => {
+  it('is killed at the deadline if it does not exit, even without the watchdog', async () => {
     const work = await running({ validMs: 300 });
     world.server.disconnect(work.acquired.session);
     expect(await work.run).toMatchObject({ ...KILLED, loss: 'unproven' });
   });
 
-  it('is told to end where somebody asks the holder to let go', async () => {
+  it('is asked to exit if another client asks the holder to release the lock', async () => {
     const work = await running({ endsAt: 'SIGTERM' });
     world.server.put(work.acquired.node, { data: REVOKE_REQUEST });
     expect(await work.run).toMatchObject({ exitCode: 143, loss: null, wasRevoked: true });
   });
 
-  it('gets the signals that are meant for it, and is killed at the third', async () => {
+  it('gets forwarded signals, and is killed at the third', async () => {
     const deliver = signalsFromNow();
     const work = await running();
     for (const signal of ['SIGINT', 'SIGHUP', 'SIGINT'] as const) deliver(signal);
@@ -188,14 +188,14 @@ describe('work that runs while a lock is held', () => {
 });
 
 describe('work that this process may not signal', () => {
-  it('is told of soon after its start, and as running on where the lock is lost', async () => {
+  it('is reported soon after its start, and as still running if the lock is lost', async () => {
     const work = await running({ isForeign: true });
     await expect.poll(() => work.notes).toEqual(['process 7 ("sudo" as root)']);
     world.server.remove(work.acquired.node);
     expect(await work.run).toMatchObject({ loss: 'removed', survivors: [SUDO] });
   });
 
-  it('is left to itself where signals do not help, and that is told', async () => {
+  it('is abandoned with an error if signals have no effect', async () => {
     const deliver = signalsFromNow();
     const work = await running({ isForeign: true });
     for (let count = 0; count < 3; count += 1) deliver('SIGTERM');
@@ -207,7 +207,7 @@ describe('work that this process may not signal', () => {
   });
 });
 
-describe('work whose lock is over before it begins', () => {
+describe('work whose lock is lost before it starts', () => {
   const failProofs = (andThen: () => void = () => undefined): void => {
     world.server.onRequest = ({ path }) => {
       if (!path.endsWith('/proof')) return;
@@ -216,28 +216,28 @@ describe('work whose lock is over before it begins', () => {
     };
   };
 
-  it('is never started where the session cannot be proven', async () => {
+  it('is never started if the session cannot be confirmed', async () => {
     failProofs();
     const work = await running();
     expect(await work.run).toMatchObject({ loss: 'unproven', token: null });
     expect([work.variables, work.messages]).toEqual([{}, ['over']]);
   });
 
-  it('is never started where somebody has removed its node', async () => {
+  it('is never started if another client has removed its node', async () => {
     world.server.onRequest = ({ method, path }) => {
       if (method === 'watchNode') world.server.remove(path);
     };
     expect(await (await running()).run).toMatchObject({ loss: 'removed', token: null });
   });
 
-  it('tells of a signal that came meanwhile: nobody else has heard it', async () => {
+  it('reports a signal that arrived meanwhile, because no command has received it', async () => {
     const deliver = signalsFromNow();
     failProofs(() => deliver('SIGTERM'));
     expect(await (await running()).run).toMatchObject({ loss: 'unproven', token: null, forwardedSignal: 'SIGTERM' });
   });
 });
 
-it('a fencing token is a decimal number that does not lose a digit', () => {
+it('a fencing token is a decimal number with full precision', () => {
   expect([fencingToken('0x100000003'), fencingToken('0x7fffffffffffffff')]).toEqual([
     '4294967299',
     '9223372036854775807',

@@ -46,7 +46,7 @@ describe.each([LAST, OVERFLOWED])('a contender with the number %i', (number) => 
   });
 });
 
-describe('the fix for a used-up counter', () => {
+describe('the fix for an exhausted counter', () => {
   it('removes the minimum hold first', async () => {
     world.server.put(`${LOCK}/zkd-hold-2147483647`);
     world.server.tree.setCreations(LOCK, LAST);
@@ -129,7 +129,7 @@ describe('inspecting contenders of other clients', () => {
     expect(state.warnings[0]).toEqual(EXHAUSTED);
   });
 
-  it('warns of a used-up counter when nobody is in the queue', async () => {
+  it('warns about an exhausted counter even if the queue is empty', async () => {
     setCounter(LOCK, LAST);
     const session = await openFakeSession(world.server);
     expect((await inspectLock(session, LOCK)).state.warnings).toEqual([EXHAUSTED]);

@@ -8,12 +8,12 @@ const START = Date.parse('2026-01-01T00:00:00.000Z');
 
 interface Given {
   readonly data?: string | Buffer;
-  /** Null: of no session. */
+  /** The owning session, or null for a persistent node. */
   readonly session?: string | null;
   readonly czxid?: string;
 }
 
-/** Contenders in the order they came, a second apart. */
+/** Returns contenders in the order of arrival, one second apart. */
 function nodesOf(path: string, given: Readonly<Record<string, Given>>): SnapshotNode[] {
   return Object.entries(given).map(([name, { data = '', session = '0x1', czxid = '0x1' }], index) => ({
     path: `${path}/${name}`,
@@ -81,7 +81,7 @@ describe('a lock', () => {
     ['bookkeeper-auditor', 'bookkeeper-auditor', others.bookkeeper(1)],
     ['hive-lock', 'hive-lock', others.hiveShared(1)],
     ['ruby-zk-lock', 'ruby-zk-lock', others.rubyExclusive(1)],
-  ])('is called %s, as an election %s, where the name is %s', (lock, election, name) => {
+  ])('has the recipe %s, or %s as an election, for the name %s', (lock, election, name) => {
     expect(lockOf({ [name]: {} })?.state.recipe).toBe(lock);
     expect(electionOf({ [name]: {} })?.state.recipe).toBe(election);
   });
@@ -91,12 +91,12 @@ describe('a lock', () => {
     ['yarn-resource-manager', '/yarn-leader-election/prod', 'rm1'],
     ['curator-latch', '/leaders/cron', '10.0.0.1:8080'],
     ['curator-latch', '/marathon/leader-curator', '{"zkd":{"pid":1}}'],
-  ])('is called %s where Curator elects a leader in %s with the data %s', (recipe, path, data) => {
+  ])('has the recipe %s for a Curator latch in %s with the data %s', (recipe, path, data) => {
     const children = nodesOf(path, { [curator.latch(1)]: { data }, [curator.latch(2)]: {} });
     expect(electionOf({}, { path, children })?.state).toMatchObject({ recipe, leader: { data } });
   });
 
-  it('of readers and writers of kazoo has writers, not exclusive ones', () => {
+  it('of kazoo with readers shows its exclusive contenders as writers', () => {
     const { state } = lockOf({ [kazoo.read(1)]: {}, [kazoo.lock(2)]: {} }) ?? {};
     expect(state).toMatchObject({
       kind: 'read-write',
@@ -106,14 +106,14 @@ describe('a lock', () => {
     });
   });
 
-  it('is none where nothing below it is a contender', () => {
+  it('is not found if no child is a contender', () => {
     expect(lockOf({ config: {}, 'queue-0000000001': {} })).toBeUndefined();
     expect(electionOf({})).toBeUndefined();
   });
 });
 
-describe('what is odd in a path', () => {
-  it('a contender that belongs to no session holds for ever, with a warning', () => {
+describe('an unusual path', () => {
+  it('a contender that belongs to no session holds the lock forever, with a warning', () => {
     const { state } = lockOf({ [kazoo.lock(1)]: { session: null }, [kazoo.lock(2)]: {} }) ?? {};
     expect(state).toMatchObject({
       holders: [{ session: null }],
@@ -124,7 +124,7 @@ describe('what is odd in a path', () => {
   it.each([
     ['Curator', curator.mutex],
     ['kazoo', kazoo.lock],
-  ])('after the greatest number both hold: who came first, and the newcomer whom clients of %s let in', (_, write) => {
+  ])('after an overflow both the first holder and the newcomer that clients of %s admit hold the lock', (_, write) => {
     const last = 2 ** 31 - 1;
     const { state } = lockOf({ [write(last)]: {}, [write(last - 1)]: {}, [write(-(2 ** 31))]: {} }) ?? {};
     expect(state?.holders.map(({ sequence }) => sequence)).toEqual([-(2 ** 31), last - 1]);
@@ -132,7 +132,7 @@ describe('what is odd in a path', () => {
     expect(state?.warnings).toEqual([expect.stringContaining('several clients may hold the lock at once')]);
   });
 
-  it('nodes that are no contenders are named, the first three of them, and change nothing', () => {
+  it('the first three nodes that are not contenders are named in a warning', () => {
     const { state } = lockOf({ a: {}, b: {}, c: {}, d: {}, [curator.mutex(1)]: {} }) ?? {};
     expect(state).toMatchObject({
       holders: [{ sequence: 1 }],
@@ -165,7 +165,7 @@ describe('what is odd in a path', () => {
     expect(electionOf(both)).toMatchObject({ state: { recipe: 'curator-latch', leader: { mode: 'leader' } } });
   });
 
-  it('a writer that may also read has a warning: only its program knows whether it does', () => {
+  it('a writer that may also read has a warning, because only its program knows whether it does', () => {
     const names = {
       [curator.write(1)]: { session: '0xa' },
       [curator.read(2)]: { session: '0xa' },
@@ -176,7 +176,7 @@ describe('what is odd in a path', () => {
 });
 
 describe('a semaphore', () => {
-  it('of Curator has as many leases as zkd says in one of them, else nobody knows', () => {
+  it('of Curator has the capacity that a zkd declares in its lease, or an unknown one', () => {
     const semaphore = (data: string) => ({
       leases: nodesOf('/lock/leases', {
         [curator.lease(1)]: { session: '0xa', data },
@@ -196,7 +196,7 @@ describe('a semaphore', () => {
     expect(lockOf(folders, { semaphore: semaphore('10.0.0.1') })?.state.capacity).toBeNull();
   });
 
-  it('of kazoo has its leases in the order they were taken, and the line beside it', () => {
+  it('of kazoo has its leases in the order of creation, and its waiters in a sibling node', () => {
     const leases = {
       [kazooLease('a')]: { czxid: '0x10' },
       [kazooLease('b')]: { czxid: '0x9' },
@@ -211,7 +211,7 @@ describe('a semaphore', () => {
     });
   });
 
-  it('is not seen in names of 32 digits that nobody has said to be leases', () => {
+  it('is not recognized from names of 32 digits without a stored capacity', () => {
     expect(lockOf({ [kazooLease('a')]: {} }, { data: 'text' })).toBeUndefined();
   });
 });
@@ -230,7 +230,7 @@ describe('an election', () => {
     });
   });
 
-  it('of Solr is of its overseer or of a shard, by its path', () => {
+  it('of Solr belongs to the overseer or to a shard, depending on its path', () => {
     const recipeAt = (path: string) => electionOf({ [others.solr(1)]: {} }, { path })?.state.recipe;
     expect([recipeAt('/overseer_elect/election'), recipeAt('/collections/c/leader_elect/shard1/election')]).toEqual([
       'solr-overseer',
@@ -238,7 +238,7 @@ describe('an election', () => {
     ]);
   });
 
-  it('of Solr names its candidates as their znodes do, which have no data', () => {
+  it('of Solr takes the names of its candidates from their znodes, which have no data', () => {
     const names = {
       '216176321082753026-10.0.0.1:8983_solr-n_0000000003': { data: '' },
       '144118674796969986-10.0.0.2:8983_solr-n_0000000004': { data: '' },

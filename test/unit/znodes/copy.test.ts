@@ -43,7 +43,7 @@ test('copies data, kinds and times to live, within an ensemble and to another on
   expect([there.tree.stat('/from/b')?.kind, there.tree.stat('/from/mine')?.kind]).toEqual(['container', 'persistent']);
 });
 
-test('refuses to copy into itself, to mirror a part over the whole, and ZooKeeper itself', async () => {
+test('refuses to copy a tree into itself, to mirror a subtree onto its parent, and to copy /zookeeper', async () => {
   const { server, session } = await world();
   const copy = (from: string, to: string, mode: 'create' | 'mirror' = 'create'): Promise<unknown> =>
     copyTree({ session, path: from }, { session, path: to }, { mode });
@@ -63,7 +63,7 @@ test('refuses to copy into itself, to mirror a part over the whole, and ZooKeepe
   expect(below(server, '/from-2')).toHaveLength(4);
 });
 
-test('sees through other connections and other chroots that it would be copied into itself', async () => {
+test('detects a copy into itself across different connections and chroots', async () => {
   const { server } = await world();
   server.putAll(['/from/b/1/deep']);
   const place = async (chroot: string, path: string) => ({
@@ -107,11 +107,11 @@ test('sees through other connections and other chroots that it would be copied i
   expect(server.tree.paths).toEqual(before);
 });
 
-test('copies to the same path, and into it, where that is on another ensemble', async () => {
+test('copies to the same path, and into it, on another ensemble', async () => {
   const { server, session } = await world();
   server.putAll(['/from/plain/1']);
   const there = new FakeZooKeeper();
-  // Born with another change than here, even within the same millisecond.
+  // The other tree gets a different creation zxid, even within the same millisecond.
   there.putAll(['/earlier', '/from/b']);
   const other = await openFakeSession(there);
   const chrooted = await openFakeSession(there, { servers: [], chroot: '/from' });
@@ -127,7 +127,7 @@ test('copies to the same path, and into it, where that is on another ensemble', 
   });
 });
 
-test('lists what it may not read and copies everything else; writes what vanishes meanwhile not at all', async () => {
+test('lists what it may not read, copies everything else, and skips nodes that vanish meanwhile', async () => {
   const { server, session } = await world();
   server.put('/from/secret', { acl: HIDDEN });
   server.put('/from/secret/below');
@@ -145,7 +145,7 @@ test('lists what it may not read and copies everything else; writes what vanishe
   ).toBe('not-found');
 });
 
-test('a mirror makes the other tree the same, and a diff says so', async () => {
+test('a mirror makes the target equal to the source, and a diff confirms it', async () => {
   const { server, session } = await world();
   server.putAll(['/to/a', '/to/b/1', '/to/c/d']);
   server.put('/to/b/1', { data: 'x' });
@@ -173,7 +173,7 @@ test('a mirror makes the other tree the same, and a diff says so', async () => {
   expect(failure).toMatchObject({ code: 'partial', details: { compared: 5, different: 0, failedCount: 1 } });
 });
 
-test('a mirror removes nothing, and a diff claims nothing, below what may not be read in the original', async () => {
+test('a mirror removes nothing, and a diff reports nothing, below an unreadable node of the source', async () => {
   const { server, session } = await world();
   server.put('/from/secret', { acl: HIDDEN });
   server.putAll(['/from/secret/both', '/to/extra', '/to/secret/both', '/to/secret/more/deep', '/to/secrets']);
@@ -193,7 +193,7 @@ test('a mirror removes nothing, and a diff claims nothing, below what may not be
   }
 });
 
-test('makes nothing where there is nothing to copy', async () => {
+test('creates nothing if the source is missing', async () => {
   const { server, session } = await world();
   const before = server.tree.paths;
   const error = await failureOf(
@@ -203,7 +203,7 @@ test('makes nothing where there is nothing to copy', async () => {
   expect(server.tree.paths).toEqual(before);
 });
 
-test('takes "/zookeeper" below a chroot for what it is, a node as any other', async () => {
+test('treats "/zookeeper" below a chroot as an ordinary node', async () => {
   const { server } = await world();
   server.putAll(['/from/zookeeper', '/from/zookeeper/x']);
   const session = await openFakeSession(server, { servers: [], chroot: '/from' });

@@ -126,7 +126,7 @@ describe('sequence counters', () => {
     expect(target.requests.filter(({ method }) => method === 'exists' || method === 'setAcl')).toHaveLength(2);
   });
 
-  it('are raised on request, also in an existing copy, and as the dry run says', async () => {
+  it('are raised on request, also in an existing copy, as the dry run predicts', async () => {
     const preview = await imported({ counters: 'all', dryRun: true });
     expect(target.tree.zxid).toBe(new FakeZooKeeper().tree.zxid);
     await imported();
@@ -175,7 +175,7 @@ describe('sequence counters', () => {
     expect(stateOf(target)).toEqual(stateOf(source));
   });
 
-  it('are reported if the servers refuse to raise them, or another client took a number first', async () => {
+  it('are reported if the servers reject the raise, or another client took a number first', async () => {
     const session = await connect(target);
     target.failNext('transact', 'no-auth', { path: '/app/empty/zkd-counter' });
     target.onRequest = ({ path }) => {
@@ -293,7 +293,7 @@ describe('null data', () => {
     expect([isNull('/app/null'), isNull('/app/empty')]).toEqual([true, false]);
   });
 
-  it('matches the empty data of a file that does not tell them apart', async () => {
+  it('matches the empty data of a file that does not distinguish them', async () => {
     await imported();
     const older = (await exported()).replaceAll(/"isNull":\w+,/g, '');
     expect(await differences(older)).toEqual([]);

@@ -5,7 +5,7 @@ import { failureOf } from '../../support/failure-of.js';
 
 const data = Buffer.from('x');
 
-test('makes the parents that are missing, also where those that are there may not be written to', async () => {
+test('creates missing parents, even if the existing ones may not be written to', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.put('/closed/mine');
@@ -16,7 +16,7 @@ test('makes the parents that are missing, also where those that are there may no
   expect((await failureOf(createNode(session, { path: '/closed/other/a', data, parents: true }))).code).toBe('denied');
 });
 
-test('gives up where the nodes above it go again, or where its chroot is missing', async () => {
+test('fails if its parents keep disappearing, or if its chroot is missing', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.onRequest = ({ method, path }) => {

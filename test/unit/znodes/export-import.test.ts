@@ -54,7 +54,7 @@ async function serverWith(
   return { server, session: await openFakeSession(server) };
 }
 
-test('what was exported and imported again is no different, whatever the tree is like', async () => {
+test('any tree is unchanged after an export and an import', async () => {
   await fc.assert(
     fc.asyncProperty(records, async (all) => {
       const here = new FakeZooKeeper();
@@ -86,7 +86,7 @@ test('what was exported and imported again is no different, whatever the tree is
 });
 
 describe('export', () => {
-  test('writes a header, the nodes in the order of a walk, and an end that counts them', async () => {
+  test('writes a header, the nodes in tree order, and a last line that counts them', async () => {
     const { session } = await serverWith(['/app/b', '/app/a/1']);
     const zxids = ['0x1', '0x99'];
     const text = await exported(session, '/app', { readZxid: async () => zxids.shift() ?? null });
@@ -99,7 +99,7 @@ describe('export', () => {
     expect(lines.at(-1)).toEqual({ end: true, nodes: 4, denied: 0, newestZxid: '0x8', lastZxid: '0x99' });
   });
 
-  test("leaves ephemeral nodes out unless asked, and ZooKeeper's own always", async () => {
+  test("omits ephemeral nodes unless requested, and always omits ZooKeeper's own", async () => {
     const { session } = await serverWith(['/app']);
     await session.create('/app/mine', Buffer.from('x'), { mode: 'ephemeral' });
     const paths = (text: string): string[] => [...text.matchAll(/"path":"([^"]+)"/g)].map(([, path]) => path ?? '');
@@ -125,7 +125,7 @@ describe('export', () => {
     expect(whole).toContain('"path":"/secret/below"');
   });
 
-  test('without the complete ACLs is written with --ignore-acl only, and says so', async () => {
+  test('with incomplete ACLs can be imported only with --ignore-acl, which the error suggests', async () => {
     const { server, session } = await serverWith(['/app']);
     const readers = [...BOBS, { scheme: 'world', id: 'anyone', permissions: ['read'] as const }];
     server.put('/app/shown', { data: 's', acl: readers });
@@ -145,7 +145,7 @@ describe('export', () => {
     expect(await imported(session, text, '/copy', { ignoreAcl: true })).toMatchObject({ created: 1 });
   });
 
-  test('passes over a node that is deleted while it is read', async () => {
+  test('skips a node that is deleted while it is read', async () => {
     const { server, session } = await serverWith(['/app/a', '/app/b/1', '/app/c']);
     server.onRequest = ({ method, path }) => {
       if (method === 'get' && path === '/app/b/1') server.remove('/app/b');
@@ -158,7 +158,7 @@ describe('export', () => {
     ]);
   });
 
-  test('waits for whoever takes what it writes, and reads no further meanwhile', async () => {
+  test('waits for a slow consumer, and stops reading meanwhile', async () => {
     const server = new FakeZooKeeper();
     for (let index = 0; index < 3000; index += 1) server.put(`/app/n${index}`, { data: 'x'.repeat(200) });
     const session = await openFakeSession(server);
@@ -172,7 +172,7 @@ describe('export', () => {
     expect(read).toBeLessThan(2000);
   });
 
-  test('has no last line where the session ends in between', async () => {
+  test('has no last line if the session ends midway', async () => {
     const { server, session } = await serverWith(Array.from({ length: 500 }, (_, index) => `/app/${index}`));
     let text = '';
     server.onRequest = () => server.requests.length === 400 && server.expire(session);
@@ -185,7 +185,7 @@ describe('export', () => {
 describe('import', () => {
   const PATHS = ['/app/a', '/app/b/1', '/app/b/2'];
 
-  test('leaves alone what is there in mode create, and writes over it in mode overwrite', async () => {
+  test('keeps existing nodes in the mode create, and updates them in the mode overwrite', async () => {
     const { server, session } = await serverWith(PATHS);
     const text = await exported(session, '/app');
     server.put('/app/a', { data: 'other' });
@@ -212,7 +212,7 @@ describe('import', () => {
     expect(below(server, '/app')).toContain('/app/extra');
   });
 
-  test('removes in mode mirror what the file does not have, but for what others hold', async () => {
+  test('removes nodes that are not in the file in the mode mirror, except for ephemeral ones', async () => {
     const { server, session } = await serverWith(PATHS);
     const text = await exported(session, '/app');
     server.putAll(['/app/a/new/1', '/app/a/new/2', '/app/zz']);
@@ -236,7 +236,7 @@ describe('import', () => {
     expect(below(server, '/app')).toEqual(['/app/a', '/app/b', '/app/b/1', '/app/b/2', '/app/held']);
   });
 
-  test('writes nothing in a dry run and says what it would', async () => {
+  test('writes nothing in a dry run, and reports what it would do', async () => {
     const { server, session } = await serverWith(PATHS);
     const text = await exported(session, '/app');
     server.requests.length = 0;
@@ -245,7 +245,7 @@ describe('import', () => {
     expect(server.text('/other')).toBeUndefined();
   });
 
-  test('writes ephemeral nodes only when asked, as ones that stay', async () => {
+  test('writes ephemeral nodes only on request, as persistent ones', async () => {
     const { server, session } = await serverWith(['/app']);
     await session.create('/app/mine', Buffer.from('x'), { mode: 'ephemeral' });
     const text = await exported(session, '/app', { ephemerals: true });
@@ -264,7 +264,7 @@ describe('import', () => {
     expect(await differences(readTree(session, '/app'), readTree(session, '/to'))).toEqual([]);
   });
 
-  test('changes no kind of a node, and says so', async () => {
+  test('does not change the kind of a node, and reports the conflict', async () => {
     const { server, session } = await serverWith(['/app/a']);
     const text = await exported(session, '/app');
     server.put('/to/a', { mode: 'container', data: '/app/a' });
@@ -275,7 +275,7 @@ describe('import', () => {
     ]);
   });
 
-  test('finishes when it is run again after its session ended, with 64 requests under way at most', async () => {
+  test('finishes when it is run again after its session ended, with at most 64 requests in flight', async () => {
     const paths = Array.from({ length: 6000 }, (_, index) => `/app/d${index % 7}/n${index}`);
     const { server, session } = await serverWith(paths);
     const text = await exported(session, '/app');
@@ -299,7 +299,7 @@ describe('import', () => {
   });
 
   test.each([true, false])(
-    'loses and doubles nothing where the reply to a transaction is lost (done: %s)',
+    'neither loses nor duplicates nodes if the reply to a transaction is lost (applied: %s)',
     async (applied) => {
       const { server, session } = await serverWith(
         Array.from({ length: 50 }, (_, index) => `/app/d${index % 3}/n${index}`),
@@ -311,7 +311,7 @@ describe('import', () => {
     },
   );
 
-  test('writes what it may around nodes that are refused, and lists these', async () => {
+  test('writes the other nodes if some are rejected, and lists those', async () => {
     const { server, session } = await serverWith(
       Array.from({ length: 60 }, (_, index) => `/app/d${index % 3}/n${index}`),
     );
@@ -325,7 +325,7 @@ describe('import', () => {
     });
   });
 
-  test('asks for hardly any create that is refused where the tree is there already', async () => {
+  test('sends few failing creates if the tree already exists', async () => {
     const { server, session } = await serverWith(Array.from({ length: 300 }, (_, index) => `/app/${index}`));
     const text = await exported(session, '/app');
     server.requests.length = 0;
@@ -333,7 +333,7 @@ describe('import', () => {
     expect(server.requests.filter(({ method }) => method === 'create').length).toBeLessThan(70);
   });
 
-  test('finishes a node that was made and not filled when it was interrupted', async () => {
+  test('finishes a node that an interrupted run created but did not fill', async () => {
     const { server, session } = await serverWith([]);
     server.put('/app/a', { data: 'secret', acl: BOBS });
     const bob = await openFakeSession(server, BOB);
@@ -344,7 +344,7 @@ describe('import', () => {
     expect([server.text('/to/a'), (await bob.getAcl('/to/a')).acl]).toEqual(['secret', BOBS]);
   });
 
-  test('finishes a node that a killed run with the same credentials left closed, with nothing or all in it', async () => {
+  test('finishes an empty or filled node that a killed run with the same credentials left closed', async () => {
     const { server, session } = await serverWith([]);
     const theirs = [...BOBS, { scheme: 'world', id: 'anyone', permissions: ['read' as const] }];
     for (const [name, acl] of [
@@ -368,7 +368,7 @@ describe('import', () => {
   });
 
   test.each([{ outcome: 'unknown' }, { left: '/to' }])(
-    'counts a node as created that it has left half made itself: %j',
+    'counts a node as created if its own create was incomplete: %j',
     async (told) => {
       const server = new FakeZooKeeper();
       server.put('/app', { data: 'secret', acl: BOBS });
@@ -392,7 +392,7 @@ describe('import', () => {
     },
   );
 
-  test('recreates what a killed run left closed, where it may write over things, and leaves other closed nodes alone', async () => {
+  test('recreates a node that a killed run left closed if it may overwrite, and keeps other closed nodes', async () => {
     const { server, session } = await serverWith(['/to/other']);
     server.tree.hidesStats = false;
     server.put('/app', { data: '' });
@@ -422,7 +422,7 @@ describe('import', () => {
     expect(unseen.details['failed']).toMatchObject([{ path: '/to/a' }, { path: '/to/other' }]);
   });
 
-  test('survives a lost connection: what nobody knows the outcome of is looked at, and counted once', async () => {
+  test('survives a lost connection by reading nodes with an unknown outcome, and counts each once', async () => {
     const { server, session } = await serverWith(['/app/a', '/app/b', '/app/c']);
     const text = await exported(session, '/app');
     server.failNext('create', 'connection-lost', { path: '/to/a', applied: true });
@@ -435,7 +435,7 @@ describe('import', () => {
     expect(server.text('/to/c')).toBe('/app/c');
   });
 
-  test('removes nothing for a file that was cut off', async () => {
+  test('removes nothing if the file is truncated', async () => {
     const { server, session } = await serverWith(PATHS);
     const text = await exported(session, '/app');
     server.putAll(['/to/b/2', '/to/b/3', '/to/extra']);
@@ -452,7 +452,7 @@ describe('import', () => {
     );
   });
 
-  test('ends with the reason of the signal', async () => {
+  test('rejects with the reason of the signal', async () => {
     const { server, session } = await serverWith(Array.from({ length: 6000 }, (_, index) => `/app/${index}`));
     const text = await exported(session, '/app');
     const abort = new AbortController();
@@ -464,7 +464,7 @@ describe('import', () => {
   });
 });
 
-describe('a file that was put together by hand', () => {
+describe('a hand-edited file', () => {
   const stat = {
     czxid: '0x1',
     mzxid: '0x1',
@@ -483,7 +483,7 @@ describe('a file that was put together by hand', () => {
       '',
     ].join('\n');
 
-  test('can be written without its access control, which opens new nodes only', async () => {
+  test('can be imported without its ACLs, which opens only new nodes', async () => {
     const { session } = await serverWith([]);
     const closed = [{ scheme: 'world', id: 'anyone', permissions: ['read', 'write', 'create'] }] as const;
     await session.create('/to', Buffer.from('secret'), { acl: closed });
@@ -493,13 +493,13 @@ describe('a file that was put together by hand', () => {
     expect((await session.getAcl('/to')).acl).toEqual(closed);
     expect((await session.getAcl('/to/a')).acl).toEqual(OPEN_ACL);
     expect(await imported(session, text, '/to', options)).toMatchObject({ created: 0, changed: 0, unchanged: 2 });
-    // Whoever made the export was not allowed to read the access control.
+    // The user who made the export was not allowed to read the ACL.
     const unread = text.replaceAll(/"acl":\[.*?\](?=,")/g, '"acl":null');
     expect(unread).not.toBe(text);
     expect(await imported(session, unread, '/to', options)).toMatchObject({ unchanged: 2 });
   });
 
-  test('is refused at a node without the one above it', async () => {
+  test('is rejected at a node without its parent', async () => {
     const { session } = await serverWith([]);
     const error = await failureOf(imported(session, file('/', '/a', '/z/a', '/zz'), '/to'));
     expect(error).toMatchObject({
@@ -513,7 +513,7 @@ describe('a file that was put together by hand', () => {
     });
   });
 
-  test('is refused where something comes after its end', async () => {
+  test('is rejected if a line follows its end', async () => {
     const { session } = await serverWith([]);
     const whole = file('/', '/a');
     expect(await failureOf(imported(session, `${whole}${whole}`, '/to'))).toMatchObject({
@@ -523,7 +523,7 @@ describe('a file that was put together by hand', () => {
   });
 });
 
-test('an export ends with 3 where its root goes while it is read', async () => {
+test('an export fails with exit code 3 if its root is removed meanwhile', async () => {
   const { server, session } = await serverWith(['/app/a', '/app/b']);
   server.onRequest = ({ method, path }) => {
     if (method === 'get' && path === '/app/b') for (const gone of ['/app/a', '/app/b', '/app']) server.remove(gone);
@@ -534,7 +534,7 @@ test('an export ends with 3 where its root goes while it is read', async () => {
   });
 });
 
-test('an import without a quorum gives up once the session could not live any longer, and says how to go on', async () => {
+test('an import without a quorum gives up after the session timeout, and suggests how to continue', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server, { servers: [], sessionTimeoutMs: 300, timeoutMs: 100 });
   const { session: from } = await serverWith(['/app/a', '/app/b']);

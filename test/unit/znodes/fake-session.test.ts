@@ -1,11 +1,11 @@
-/** What the fake does that no contract can ask of the real thing: the means of the tests themselves. */
+/** The features of the fake session that only tests use, and that no contract can require of a real one. */
 import { expect, test } from 'vitest';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
 const NOTHING = Buffer.alloc(0);
 
-test('a session that expires takes its ephemerals along, and says so to requests and watches', async () => {
+test('an expired session loses its ephemeral nodes, and its requests and watches fail', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   const other = await openFakeSession(server);
@@ -19,7 +19,7 @@ test('a session that expires takes its ephemerals along, and says so to requests
   expect((await failureOf(session.get('/mine'))).details).toEqual({ reason: 'session-expired', path: '/mine' });
 });
 
-test('a request waits for the connection, and a watch tells what it missed', async () => {
+test('a request waits for the connection, and a watch reports what it missed', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.put('/a', { data: 'old' });
@@ -32,7 +32,7 @@ test('a request waits for the connection, and a watch tells what it missed', asy
   expect([await watch.next(), await watch.next(), await watch.next()]).toEqual(['disconnected', 'connected', 'fired']);
 });
 
-test('a call fails with or without its effect, as the test says', async () => {
+test('a call fails with or without its effect, as the test specifies', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.failNext('create', 'connection-lost', { path: '/b' });
@@ -42,7 +42,7 @@ test('a call fails with or without its effect, as the test says', async () => {
   expect([await session.exists('/b'), (await session.exists('/a'))?.version]).toEqual([null, 0]);
 });
 
-test('counts what is under way, and lets a test change something before a request is answered', async () => {
+test('counts the requests in flight, and lets a test change something before a response', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server, { servers: [], chroot: '/app' });
   server.putAll(['/app/one', '/app/two']);

@@ -52,7 +52,7 @@ describe('a confirmed removal', () => {
     return () => removeTree(session, root, { planned: revisions });
   }
 
-  it('removes an unchanged tree, and accepts that a znode has gone', async () => {
+  it('removes an unchanged tree, and accepts that a znode is already gone', async () => {
     server.putAll(['/app/a/1/x', '/app/a/2', '/app/b/1']);
     const remove = await confirm();
     server.remove('/app/c');
@@ -134,7 +134,7 @@ describe('a confirmed restore', () => {
     expect([server.text('/app/a'), server.text('/app/b')]).toEqual(['theirs', undefined]);
   });
 
-  it('reports each difference that has arisen since, and leaves it alone', async () => {
+  it('reports each difference that has arisen since, and skips it', async () => {
     const past = await remember('/app');
     server.put('/app/extra');
     const { write } = await planRevert(session, '/app', past, options);
@@ -157,7 +157,7 @@ describe('a confirmed restore', () => {
     expect(texts).toEqual(['/app/a', 'busy', undefined, 'busy', '']);
   });
 
-  it('finishes a znode after a lost reply, without taking its own write for a conflict', async () => {
+  it('finishes a znode after a lost reply, without mistaking its own write for a conflict', async () => {
     const past = await remember('/app');
     server.put('/app/a', { data: 'wrong' });
     await other.setAcl('/app/a', parseAcl('world:anyone:rwa'));
@@ -166,7 +166,7 @@ describe('a confirmed restore', () => {
     expect(await write({})).toMatchObject({ changed: 1, unchanged: 3 });
   });
 
-  it('creates a parent with its old ACL, but writes nothing below one that somebody else has created', async () => {
+  it('creates a parent with its old ACL, but writes nothing below one that another client has created', async () => {
     const past = await remember('/app/a');
     server.remove('/app');
     const { write } = await planRevert(session, '/app/a', past, options);
@@ -255,7 +255,7 @@ describe('a copy to another ensemble', () => {
     });
   });
 
-  it('creates a chroot that is missing, as its dry run says', async () => {
+  it('creates a missing chroot, as its dry run predicts', async () => {
     const second = new FakeZooKeeper();
     target = await openFakeSession(second, { servers: [{ host: 'fake', port: 2181 }], chroot: '/new' });
     const preview = await copy('/a', { dryRun: true });

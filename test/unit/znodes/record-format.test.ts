@@ -51,7 +51,7 @@ describe('the format of an export', () => {
     expect(formatEnd(END)).toBe('{"end":true,"nodes":0,"denied":0,"newestZxid":"0xff","lastZxid":null}');
   });
 
-  test('gives back every node that was put into it', () => {
+  test('round-trips every node', () => {
     fc.assert(
       fc.property(records, (all) => {
         for (const record of all) expect(parseLine(formatRecord(record), 2)).toEqual({ type: 'node', record });
@@ -63,7 +63,7 @@ describe('the format of an export', () => {
     expect(parseLine(formatEnd(END), 9)).toEqual({ type: 'end', ...END });
   });
 
-  test('is read the same wherever the bytes are cut', async () => {
+  test('is read the same regardless of the chunk boundaries', async () => {
     await fc.assert(
       fc.asyncProperty(records, fc.integer({ min: 1, max: 40 }), async (all, size) => {
         const bytes = Buffer.from(fileOf(all));
@@ -111,7 +111,7 @@ describe('the format of an export', () => {
   });
 });
 
-describe('a file that is not whole', () => {
+describe('an invalid file', () => {
   const stat = { czxid: '0x1', mzxid: '0x2', version: 3, aversion: 0, mtime: HEADER.exportedAt, ephemeralOwner: null };
   const record = (path: string): TreeRecord => ({
     path,
@@ -135,7 +135,7 @@ describe('a file that is not whole', () => {
     ['of something else', '{"name":"x"}\n', /is not the header of a zkd export/],
     ['of a later version', lines[0]?.replace('"version":1', '"version":2') ?? '', /format version 2; this zkd reads 1/],
     ['with two headers', `${lines[0] ?? ''}\n${lines[0] ?? ''}\n`, /has no/],
-  ])('is refused: one %s', async (_, text, message) => {
+  ])('is rejected if it is a file %s', async (_, text, message) => {
     const failure = await failureOf(read(text));
     expect(failure.code).toBe('usage');
     expect(failure.message).toMatch(message);
@@ -152,7 +152,7 @@ describe('a file that is not whole', () => {
     ['"acl":null', '"acl":[]', /no "acl"/],
     ['"acl":null', '"acl":[{"scheme":"world","id":"anyone","permissions":["fly"]}]', /invalid "acl"/],
     ['"czxid":"0x1"', '"czxid":1', /incomplete "stat"/],
-  ])('is refused with %s made %s', async (was, is, message) => {
+  ])('is rejected if %s is replaced with %s', async (was, is, message) => {
     const failure = await failureOf(
       read(lines.map((line, index) => (index === 2 ? line.replace(was, is) : line)).join('\n')),
     );
@@ -160,18 +160,18 @@ describe('a file that is not whole', () => {
     expect(failure.message).toMatch(message);
   });
 
-  test('is refused if it is compressed', async () => {
+  test('is rejected if it is compressed', async () => {
     expect((await failureOf(read([gzipSync(lines.join('\n'))]))).message).toMatch(
       /compressed: decompress it with gunzip/,
     );
   });
 
-  test('is refused where it is not UTF-8', async () => {
+  test('is rejected if it is not UTF-8', async () => {
     expect((await failureOf(read([Buffer.from([0x7b, 0xff, 0xfe])]))).message).toMatch(/neither UTF-8/);
   });
 });
 
-test('paths are in the order of a walk', () => {
+test('paths are compared in tree order', () => {
   const sorted = ['/', '/B', '/a', '/b', '/b/1', '/b/1/x', '/b/2', '/b c', '/b-c', '/b-c/x', '/b.d', '/é'];
   fc.assert(
     fc.property(fc.shuffledSubarray(sorted), (some) => {

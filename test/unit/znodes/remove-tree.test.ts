@@ -9,7 +9,7 @@ const READ_ONLY = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }] as 
 const left = (server: FakeZooKeeper): string[] =>
   server.tree.paths.filter((path) => path !== '/' && !path.startsWith('/zookeeper'));
 
-test('counts what would go', async () => {
+test('counts the nodes that would be removed', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.putAll(['/t/a/1', '/t/b']);
@@ -17,7 +17,7 @@ test('counts what would go', async () => {
   expect(await planTreeRemoval(session, '/t')).toEqual({ nodes: 5, ephemerals: 1 });
 });
 
-test('removes a tree from the leaves up, with at most 64 requests under way and one for many leaves', async () => {
+test('removes a tree from the leaves up, in batches, with at most 64 requests in flight', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.putAll(Array.from({ length: 5000 }, (_, index) => `/t/d${index % 5}/n${index}`));
@@ -39,7 +39,7 @@ test('removes deep and narrow trees too', async () => {
   expect(left(server)).toEqual([]);
 });
 
-test('goes on where nodes are gone already, and takes newcomers along', async () => {
+test('continues if nodes are already gone, and also removes new ones', async () => {
   const server = new FakeZooKeeper();
   server.putAll(['/t/a/1', '/t/a/2', '/t/b/1']);
   let newcomers = 3;
@@ -53,7 +53,7 @@ test('goes on where nodes are gone already, and takes newcomers along', async ()
   expect(newcomers).toBeLessThanOrEqual(0);
 });
 
-test('gives up on a node that gets new children for ever', async () => {
+test('gives up on a node that keeps getting new children', async () => {
   const server = new FakeZooKeeper();
   server.putAll(['/t/a', '/t/b/1']);
   let count = 0;
@@ -67,7 +67,7 @@ test('gives up on a node that gets new children for ever', async () => {
   ]);
 });
 
-test('removes all but what is denied, and lists that', async () => {
+test('removes everything that is not denied, and lists the rest', async () => {
   const server = new FakeZooKeeper();
   server.put('/t/locked', { acl: READ_ONLY });
   server.put('/t/hidden', { acl: [{ scheme: 'digest', id: 'bob:x9yQ', permissions: ['read'] }] });
@@ -79,7 +79,7 @@ test('removes all but what is denied, and lists that', async () => {
   expect(left(server)).toEqual(['/t', '/t/hidden', '/t/hidden/1', '/t/locked', '/t/locked/1', '/t/locked/2']);
 });
 
-test('rejects as a single delete does where only one node is concerned', async () => {
+test('rejects like a single delete if only one node is affected', async () => {
   const server = new FakeZooKeeper();
   server.put('/locked', { acl: READ_ONLY });
   server.put('/locked/t');
@@ -96,13 +96,13 @@ test('rejects as a single delete does where only one node is concerned', async (
   });
 });
 
-test.each(['/', '/zookeeper'])('refuses %s without asking', async (path) => {
+test.each(['/', '/zookeeper'])('refuses to remove %s without sending a request', async (path) => {
   const server = new FakeZooKeeper();
   expect((await failureOf(removeTree(await openFakeSession(server), path))).code).toBe('refused');
   expect(server.requests).toEqual([]);
 });
 
-test('stops when told to or when the session ends, and finishes when run again', async () => {
+test('stops at an abort or when the session ends, and finishes when run again', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.putAll(Array.from({ length: 5000 }, (_, index) => `/t/d${index % 5}/n${index}`));
@@ -113,7 +113,7 @@ test('stops when told to or when the session ends, and finishes when run again',
       onProgress: (removed) => removed === 200 && abort.abort(new Error('enough')),
     }),
   ).rejects.toThrow('enough');
-  // What was asked before is still answered.
+  // The requests that were already sent still get their responses.
   await expect.poll(() => server.inFlight).toBe(0);
   expect(left(server).length).toBeGreaterThan(3500);
   const progress = (removed: number): void => {
@@ -126,7 +126,7 @@ test('stops when told to or when the session ends, and finishes when run again',
   expect(left(server)).toEqual([]);
 });
 
-test('removes newcomers below leaves that go together', async () => {
+test('removes new children of leaves that are deleted in one batch', async () => {
   const server = new FakeZooKeeper();
   server.putAll(Array.from({ length: 100 }, (_, index) => `/t/d/n${index}`));
   server.onRequest = ({ method }) => {
@@ -137,7 +137,7 @@ test('removes newcomers below leaves that go together', async () => {
   expect(left(server)).toEqual([]);
 });
 
-test.each([true, false])('counts what a lost transaction removed (done: %s)', async (applied) => {
+test.each([true, false])('counts what a transaction with a lost reply has removed (applied: %s)', async (applied) => {
   const server = new FakeZooKeeper();
   server.putAll(Array.from({ length: 30 }, (_, index) => `/t/n${index}`));
   server.failNext('transact', 'connection-lost', { applied });

@@ -18,7 +18,7 @@ const drawn = ({ name, children, leftOut }: TreeViewNode): string =>
   `${name}${leftOut > 0 ? `+${leftOut}` : ''}${children.length > 0 ? `(${children.map(drawn).join(' ')})` : ''}`;
 
 describe('a view of a tree', () => {
-  test('is the tree, with what is known of each node', async () => {
+  test('has each node with its properties', async () => {
     const { session } = await world();
     await session.create('/t/a/m', Buffer.from('12'), { mode: 'ephemeral' });
     const view = await viewTree(session, '/t');
@@ -32,7 +32,7 @@ describe('a view of a tree', () => {
     });
   });
 
-  test('says what it left out, by depth, by width and by permission', async () => {
+  test('counts the nodes that it omits because of depth, width or permissions', async () => {
     const { server, session } = await world();
     expect(drawn((await viewTree(session, '/t', { depth: 1 })).root)).toBe('t(a+3 b c+1)');
     const narrow = await viewTree(session, '/t', { width: 2 });
@@ -63,7 +63,7 @@ describe('usage', () => {
     expect((await measureUsage(session, '/t', { depth: 0 })).entries).toEqual([]);
   });
 
-  test('says where it could not count', async () => {
+  test('names the nodes below which it could not count', async () => {
     const { server, session } = await world();
     server.put('/t/d', { data: 'xx', acl: HIDDEN });
     server.put('/t/d/below');
@@ -80,7 +80,7 @@ describe('finding', () => {
     return found;
   };
 
-  test('goes by name, data, kind, owner and depth, and by all of them at once', async () => {
+  test('matches by name, data, kind, owner and depth, and by all of them at once', async () => {
     const { server, session } = await world();
     server.put('/t/b', { data: 'needle\nhay' });
     await session.create('/t/a/m', Buffer.from('needle'), { mode: 'ephemeral' });
@@ -92,13 +92,13 @@ describe('finding', () => {
     expect(await find(session, { data: /needle/, name: /^m/, kind: 'persistent' })).toEqual([]);
   });
 
-  test('reads no data where none is asked about', async () => {
+  test('reads no data unless the query needs it', async () => {
     const { server, session } = await world();
     await find(session, { name: /x/ });
     expect(server.requests.filter(({ method }) => method === 'get')).toEqual([]);
   });
 
-  test('lists at the end what it could not look into', async () => {
+  test('lists the unreadable nodes at the end', async () => {
     const { server, session } = await world();
     server.put('/t/d', { data: 'needle', acl: HIDDEN });
     const failure = await failureOf(find(session, { data: /needle/ }));

@@ -14,7 +14,7 @@ async function walked(server: FakeZooKeeper, root: string, options: WalkOptions 
 const paths = (nodes: readonly WalkedNode[]): string[] => nodes.map(({ path }) => path);
 
 describe('a walk', () => {
-  test('hands out parents before children, and children by code point, whatever their names sort like as paths', async () => {
+  test('yields parents before children, and children by code point, regardless of how their paths sort', async () => {
     const server = new FakeZooKeeper();
     server.putAll(['/t/b/2', '/t/b/1', '/t/b-c/x', '/t/a', '/t/b c', '/t/é', '/t/B']);
     const nodes = await walked(server, '/t');
@@ -33,7 +33,7 @@ describe('a walk', () => {
     expect(nodes.map(({ depth }) => depth)).toEqual([0, 1, 1, 1, 2, 2, 1, 1, 2, 1]);
   });
 
-  test('reads data and ACLs where it is told to, and asks for nothing that is not wanted', async () => {
+  test('reads data and ACLs only on request', async () => {
     const server = new FakeZooKeeper();
     server.putAll(['/t/a', '/t/b']);
     const [, a] = await walked(server, '/t', { withData: true, withAcl: true });
@@ -48,7 +48,7 @@ describe('a walk', () => {
     ]);
   });
 
-  test('goes as deep as it is told to, and not into what it is to skip', async () => {
+  test('respects the depth limit, and does not enter skipped nodes', async () => {
     const server = new FakeZooKeeper();
     server.putAll(['/t/a/b/c', '/t/d/e']);
     expect(paths(await walked(server, '/t', { depth: 1 }))).toEqual(['/t', '/t/a', '/t/d']);
@@ -56,7 +56,7 @@ describe('a walk', () => {
     expect(paths(await walked(server, '/', { depth: 1 }))).toEqual(['/', '/t', '/zookeeper']);
   });
 
-  test('leaves out what vanishes on the way, before it is read and before it is listed', async () => {
+  test('omits nodes that vanish before they are read or listed', async () => {
     const server = new FakeZooKeeper();
     server.putAll(['/t/a/1', '/t/b/1', '/t/c/1']);
     server.onRequest = ({ method, path }) => {
@@ -65,7 +65,7 @@ describe('a walk', () => {
     expect(paths(await walked(server, '/t'))).toEqual(['/t', '/t/c', '/t/c/1']);
   });
 
-  test('says which nodes are denied, with what can be known of them, and goes on', async () => {
+  test('marks denied nodes, with what is known of them, and continues', async () => {
     const server = new FakeZooKeeper();
     server.put('/t/a', { data: 'secret', acl: HIDDEN });
     server.putAll(['/t/a/below', '/t/b/1']);
@@ -85,7 +85,7 @@ describe('a walk', () => {
     expect(nodes[1]).toMatchObject({ isDenied: true, data: null, acl: null, stat: { dataLength: 6, numChildren: 1 } });
   });
 
-  test('rejects where the root is missing or denied, and when the session ends', async () => {
+  test('rejects if the root is missing or denied, or if the session ends', async () => {
     const server = new FakeZooKeeper();
     server.put('/t', { acl: HIDDEN });
     server.put('/t/a');
@@ -96,7 +96,7 @@ describe('a walk', () => {
     expect((await failureOf(walked(server, '/u'))).details).toMatchObject({ reason: 'session-expired' });
   });
 
-  test('ends with the reason of the signal', async () => {
+  test('rejects with the reason of the signal', async () => {
     const server = new FakeZooKeeper();
     server.putAll(Array.from({ length: 500 }, (_, index) => `/t/${index}`));
     const abort = new AbortController();
@@ -115,7 +115,7 @@ describe('reading ahead', () => {
     'many small ones': Array.from({ length: 2000 }, (_, index) => `/t/d${Math.floor(index / 2)}/n${index}`),
     binary: Array.from({ length: 1023 }, (_, index) => `/t/${(index + 1).toString(2).replaceAll(/\B/g, '/')}`),
   };
-  test.each(Object.entries(shapes))('has 64 requests under way and no more, in a tree that is %s', async (_, all) => {
+  test.each(Object.entries(shapes))('has exactly 64 requests in flight, in a tree that is %s', async (_, all) => {
     const server = new FakeZooKeeper();
     server.putAll(all);
     let busy = 0;
@@ -128,7 +128,7 @@ describe('reading ahead', () => {
     expect(busy).toBeGreaterThan(nodes.length / 2);
   });
 
-  test('reads no further ahead than it may while nobody takes anything', async () => {
+  test('stops at its limit while the consumer takes nothing', async () => {
     const server = new FakeZooKeeper();
     server.putAll(Array.from({ length: 3000 }, (_, index) => `/t/n${index}`));
     const nodes = walk(await openFakeSession(server), '/t', { withData: true });

@@ -10,7 +10,7 @@ beforeEach(() => {
   server.putAll(['/app', '/app/a', '/app/a/deep', '/app/b']);
 });
 
-/** A watch, what it has told so far in short, and the sessions it made. */
+/** Starts a watch, and returns its events so far in short form, and the sessions that it has opened. */
 function watching(path: string, recursive: boolean, differing: Partial<WatchContext> = {}) {
   const seen: string[] = [];
   const events: ZnodeEvent[] = [];
@@ -48,12 +48,12 @@ function watching(path: string, recursive: boolean, differing: Partial<WatchCont
     sessions,
     end,
     stop: () => stop.abort(new ZkdError('interrupted', 'stop')),
-    /** Waits until so much was told, and answers it. */
+    /** Waits until this many events were reported, and returns them. */
     told: async (...wanted: string[]) => {
-      // Reading a large tree takes as long as the processor needs, which is not what is limited here.
+      // Reading a large tree takes CPU time, which this test does not limit.
       if (wanted.includes('start')) await begun;
       await expect.poll(() => seen.slice().sort(), { timeout: 2000, interval: 5 }).toEqual(wanted.slice().sort());
-      // What would come too much has had its time.
+      // Give unexpected additional events time to arrive.
       await settled();
       expect(seen.slice().sort()).toEqual(wanted.slice().sort());
       seen.length = 0;
@@ -66,7 +66,7 @@ const settled = async (): Promise<void> => {
 };
 
 describe('one node', () => {
-  it('is told of when its data, its children or its existence change, again and again', async () => {
+  it('is reported each time its data, its children or its existence change', async () => {
     const watch = watching('/app', false);
     await watch.told('start');
     for (const data of ['one', 'two']) {
@@ -95,7 +95,7 @@ describe('one node', () => {
     expect(watch.sessions.map(({ state }) => state)).toEqual(['closed']);
   });
 
-  it('that is not there yet is waited for', async () => {
+  it('that does not exist yet is waited for', async () => {
     const watch = watching('/later', false);
     await watch.told('start: not there');
     server.put('/later', { data: 'x' });
@@ -109,13 +109,13 @@ describe('one node', () => {
   });
 });
 
-/** Those from 3.6 on watch whole trees. */
+/** Servers from 3.6 on have recursive watches. */
 const SERVERS = [{ hasTreeWatches: true }, { hasTreeWatches: false }];
 
 describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
   beforeEach(() => void (server.hasTreeWatches = hasTreeWatches));
 
-  it('is told of node by node, new ones included', async () => {
+  it('is reported node by node, including new nodes', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     server.put('/app/a/deep', { data: 'deeper' });
@@ -133,7 +133,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
     watch.stop();
   });
 
-  it('does not take a node that may not be read any more for one that is gone', async () => {
+  it('does not report a node that has become unreadable as deleted', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     const other = await openFakeSession(server);
@@ -143,7 +143,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
     watch.stop();
   });
 
-  it('goes on without the parts that may not be read', async () => {
+  it('is watched without the parts that may not be read', async () => {
     server.put('/app/secret', { data: 'x', acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     const watch = watching('/app', true);
     await watch.told('start', 'denied /app/secret');
@@ -152,7 +152,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
     watch.stop();
   });
 
-  it('tells of what could not be read when it can, and when it is gone', async () => {
+  it('reports an unreadable node when it becomes readable, and when it is gone', async () => {
     const acl = [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] as const;
     server.putAll(['/app/left', '/app/opened']);
     for (const name of ['left', 'opened']) {
@@ -171,7 +171,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
     watch.stop();
   });
 
-  it('says once what may not be read, however often it comes across it', async () => {
+  it('reports an unreadable node only once', async () => {
     server.put('/app/secret', { data: 'x', acl: [{ scheme: 'digest', id: 'a:b', permissions: ['read'] }] });
     const watch = watching('/app', true);
     await watch.told('start', 'denied /app/secret');
@@ -182,7 +182,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
     watch.stop();
   });
 
-  it('tells a node that was replaced behind its back as gone and made', async () => {
+  it('reports a node that was replaced unnoticed as deleted and created', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     server.remove('/app/b');
@@ -195,7 +195,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
 describe.each(SERVERS)('a lost connection of a server with %o', ({ hasTreeWatches }) => {
   beforeEach(() => void (server.hasTreeWatches = hasTreeWatches));
 
-  it('hides nothing that lasts: the difference is told when it is back', async () => {
+  it('hides no lasting change: the difference is reported after the reconnect', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     const [session] = watch.sessions;
@@ -213,7 +213,7 @@ describe.each(SERVERS)('a lost connection of a server with %o', ({ hasTreeWatche
     watch.stop();
   });
 
-  it('that lasts longer than the session takes it along: a new one is made', async () => {
+  it('that outlasts the session leads to a new session', async () => {
     const open = async () => {
       const session = await openFakeSession(server, { servers: [], sessionTimeoutMs: 60 });
       opened.push(session);
@@ -233,7 +233,7 @@ describe.each(SERVERS)('a lost connection of a server with %o', ({ hasTreeWatche
 describe.each(SERVERS)('a lost session of a server with %o', ({ hasTreeWatches }) => {
   beforeEach(() => void (server.hasTreeWatches = hasTreeWatches));
 
-  it('is recreated, and the difference is told', async () => {
+  it('is recreated, and the difference is reported', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     server.put('/app/b', { data: 'seen' });
@@ -257,7 +257,7 @@ describe.each(SERVERS)('a lost session of a server with %o', ({ hasTreeWatches }
     watch.stop();
   });
 
-  it('that cannot be recreated ends the watch with exit 6', async () => {
+  it('that cannot be recreated ends the watch with exit code 6', async () => {
     const watch = watching('/app', true);
     await watch.told('start');
     server.unreachable = 'No server answers';
@@ -271,7 +271,7 @@ describe('a large tree', () => {
   const last = leaf(4199);
   beforeEach(() => server.putAll(['/large', ...Array.from({ length: 4200 }, (_, number) => leaf(number))]));
 
-  it('is watched before it is read, and what happens to a node that was not read yet is told', async () => {
+  it('is watched before it is read, and changes of nodes that were not read yet are reported', async () => {
     const changed = leaf(4000);
     const deleted = leaf(4001);
     const replaced = leaf(4002);
@@ -303,7 +303,7 @@ describe('a large tree', () => {
     expect(watch.sessions.map(({ state }) => state)).toEqual(['closed']);
   });
 
-  it('is said to be watched when all of it is, where each node has watches of its own', async () => {
+  it('is reported as watched only when every node has its own watches', async () => {
     server.hasTreeWatches = false;
     let watched = 0;
     const watch = watching('/large', true, {
