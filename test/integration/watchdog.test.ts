@@ -28,21 +28,21 @@ afterEach(() => {
 function watchdog(env: NodeJS.ProcessEnv = process.env) {
   const child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'pipe', 'inherit'], detached: true, env });
   started.push(child);
-  const words: string[] = [];
+  const reports: string[] = [];
   const reportedPids = new Set<number>();
   createInterface({ input: child.stdout }).on('line', (line) => {
     const report = JSON.parse(line) as WatchdogReport;
-    if (report.kind === 'ending') words.push(report.kind);
+    if (report.kind === 'ending') reports.push(report.kind);
     if (report.kind !== 'findings') return;
     const { members, uncertainty } = report.findings;
     for (const { pid } of members) reportedPids.add(pid);
-    if (uncertainty !== null) words.push(uncertainty);
+    if (uncertainty !== null) reports.push(uncertainty);
   });
   return {
     child,
-    words,
+    reports,
     reportedPids,
-    tell: (...messages: readonly WatchdogMessage[]) =>
+    send: (...messages: readonly WatchdogMessage[]) =>
       void child.stdin.write(messages.map((message) => `${JSON.stringify(message)}\n`).join('')),
   };
 }
@@ -79,13 +79,13 @@ describe('the watchdog', () => {
   it('asks a command to exit one grace period before the deadline, and kills it at the deadline', async () => {
     const [polite, stubborn] = await Promise.all([guarded(POLITE), guarded(STUBBORN)]);
     const end = async (command: typeof polite, leftMs: number): Promise<readonly [unknown, string | undefined]> => {
-      const { tell, words } = watchdog();
+      const { send, reports } = watchdog();
       const proof = currentTimestamp();
       const rules = { validMs: 500 + GRACE_MS, graceMs: GRACE_MS };
-      tell({ kind: 'guard', target: command.target, rules, proof }, { kind: 'started', pid: command.pid });
-      const how = await command.end;
+      send({ kind: 'guard', target: command.target, rules, proof }, { kind: 'started', pid: command.pid });
+      const exit = await command.end;
       expect(currentTimestamp().monotonicMs - proof.monotonicMs).toBeGreaterThanOrEqual(leftMs);
-      return [how, words[0]];
+      return [exit, reports[0]];
     };
     expect(await Promise.all([end(polite, 500), end(stubborn, 500 + GRACE_MS)])).toEqual([
       [[9, null], 'ending'],
@@ -95,50 +95,50 @@ describe('the watchdog', () => {
 
   it('lets the command run while proofs arrive, and leaves it alone after the work is over', async () => {
     const command = await guarded(STUBBORN);
-    const { tell, words, child } = watchdog();
+    const { send, reports, child } = watchdog();
     const rules = { validMs: 60_000, graceMs: 100 };
     const first = currentTimestamp();
     // With this proof alone, the command would be asked to exit in 400 ms.
     const proof = { monotonicMs: first.monotonicMs - 59_500, wallMs: first.wallMs - 59_500 };
-    tell(
+    send(
       { kind: 'guard', target: command.target, rules, proof },
       { kind: 'started', pid: command.pid },
       { kind: 'proof', proof: first, rules },
     );
     await new Promise((resolve) => setTimeout(resolve, 1000));
-    expect(words).toEqual([]);
-    tell({ kind: 'over' });
+    expect(reports).toEqual([]);
+    send({ kind: 'over' });
     child.stdin.end();
     expect(await once(child, 'exit')).toEqual([0, null]);
     // The tree may also contain a process that the shell has just started.
-    expect([words, markedProcesses(command.mark).includes(command.pid)]).toEqual([[], true]);
+    expect([reports, markedProcesses(command.mark).includes(command.pid)]).toEqual([[], true]);
   });
 
   it('uses the newest proof, even if it reads the earlier ones late', async () => {
     const command = await guarded(POLITE);
-    const { tell } = watchdog();
+    const { send } = watchdog();
     const newest = currentTimestamp();
     const before = { monotonicMs: newest.monotonicMs - 60_000, wallMs: newest.wallMs - 60_000 };
     const rules = { validMs: 1000 + GRACE_MS, graceMs: GRACE_MS };
-    tell({ kind: 'guard', target: command.target, rules, proof: before }, { kind: 'started', pid: command.pid });
-    tell({ kind: 'proof', proof: newest, rules });
+    send({ kind: 'guard', target: command.target, rules, proof: before }, { kind: 'started', pid: command.pid });
+    send({ kind: 'proof', proof: newest, rules });
     expect(await command.end).toEqual([9, null]);
     expect(currentTimestamp().monotonicMs - newest.monotonicMs).toBeGreaterThanOrEqual(1000);
   });
 
   it('uses the rules of the newest proof', async () => {
     const command = await guarded(POLITE);
-    const { tell } = watchdog();
+    const { send } = watchdog();
     const proof = currentTimestamp();
-    tell({ kind: 'guard', target: command.target, rules: LONG, proof }, { kind: 'started', pid: command.pid });
-    tell({ kind: 'proof', proof, rules: { validMs: GRACE_MS, graceMs: GRACE_MS } });
+    send({ kind: 'guard', target: command.target, rules: LONG, proof }, { kind: 'started', pid: command.pid });
+    send({ kind: 'proof', proof, rules: { validMs: GRACE_MS, graceMs: GRACE_MS } });
     expect(await command.end).toEqual([9, null]);
   });
 
   it('kills the command and its detached processes if zkd exits without a message', async () => {
     const command = await guarded(`setsid sleep 60 & ${STUBBORN}`);
-    const { tell, child } = watchdog();
-    tell(
+    const { send, child } = watchdog();
+    send(
       { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );
@@ -152,8 +152,8 @@ describe('the watchdog', () => {
   it('kills a process whose parent has ended earlier, on a system that hides its mark', async () => {
     const command = await guarded(`sh -c 'sleep 60 & echo $$ $!; wait' & ${STUBBORN.replace('echo on; ', '')}`);
     const [parent = NaN, orphan = NaN] = command.output.split(' ').map(Number);
-    const { tell, child, reportedPids } = watchdog(LIKE_MACOS);
-    tell(
+    const { send, child, reportedPids } = watchdog(LIKE_MACOS);
+    send(
       { kind: 'guard', target: { ...command.target, hasOwnGroup: false }, rules: LONG, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );
@@ -168,21 +168,21 @@ describe('the watchdog', () => {
     'reports that ps has failed when it stops a command with a grace period of %i ms',
     async (graceMs) => {
       const command = await guarded(POLITE);
-      const { tell, words } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
-      tell(
+      const { send, reports } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
+      send(
         { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
         { kind: 'started', pid: command.pid },
         { kind: 'end', graceMs },
       );
       await command.end;
-      await expect.poll(() => words).toContain('ps exited with 1');
+      await expect.poll(() => reports).toContain('ps exited with 1');
     },
   );
 
   it('ignores the terminating signals of a terminal', async () => {
     const command = await guarded(POLITE);
-    const { tell, child } = watchdog();
-    tell(
+    const { send, child } = watchdog();
+    send(
       { kind: 'guard', target: command.target, rules: { ...LONG, graceMs: GRACE_MS }, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );

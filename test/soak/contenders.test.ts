@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { contend, type Blow } from '../support/stories/contention.js';
+import { contend, type ContentionFault } from '../support/stories/contention.js';
 import { IMAGE, up, useEnsembles } from '../support/story.js';
 
 const ensembles = useEnsembles();
@@ -7,8 +7,8 @@ const ensembles = useEnsembles();
 const TOLERANCE_MS = 5000;
 
 /** Faults that leave the ensemble alone. Only then is the time of a hand-over guaranteed. */
-const QUIET: readonly Blow[] = ['kill the holder', 'stop the holder', 'kill the holder'];
-const LOUD: readonly Blow[] = [
+const HOLDER_FAULTS: readonly ContentionFault[] = ['kill the holder', 'stop the holder', 'kill the holder'];
+const MIXED_FAULTS: readonly ContentionFault[] = [
   'kill the leader',
   'kill the holder',
   'stop the holder',
@@ -20,8 +20,8 @@ const LOUD: readonly Blow[] = [
  * Yields the quiet faults first, because a kill right after an election says nothing about hand-over times. Then it
  * repeats all faults for this many minutes.
  */
-function* blowsFor(minutes: number): Generator<Blow> {
-  yield* QUIET;
+function* faultsFor(minutes: number): Generator<ContentionFault> {
+  yield* HOLDER_FAULTS;
   const endsAt = Date.now() + minutes * 60_000;
   while (Date.now() < endsAt)
     yield* ['change the session time', 'stop the holder', 'cut a follower off', 'kill the holder', 'kill the leader'];
@@ -34,7 +34,7 @@ it('twelve contenders hold the lock one at a time for ten minutes, through chang
     cluster,
     tickMs: 2000,
     contenders: 12,
-    blows: blowsFor(10),
+    faults: faultsFor(10),
     pauseMs: 2000,
     toleranceMs: TOLERANCE_MS,
   });
@@ -44,13 +44,13 @@ it('twelve contenders hold the lock one at a time for ten minutes, through chang
 
 it('fifty contenders that are killed and stopped for two minutes hold the lock one at a time, and in order', async () => {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto');
-  const blows = [...QUIET, ...QUIET, ...LOUD, ...LOUD];
+  const faults = [...HOLDER_FAULTS, ...HOLDER_FAULTS, ...MIXED_FAULTS, ...MIXED_FAULTS];
   const result = await contend({
     ensembles,
     cluster,
     tickMs: 2000,
     contenders: 50,
-    blows,
+    faults,
     pauseMs: 4000,
     toleranceMs: TOLERANCE_MS,
   });

@@ -30,12 +30,12 @@ const IN_EACH = 200;
  * The data of the tree by relative path. The names are like those of sequential creates, and every fifth node has its
  * own ACL.
  */
-const wanted = new Map<string, string>([['', 'root']]);
+const expectedTree = new Map<string, string>([['', 'root']]);
 for (let folder = 0; folder < FOLDERS; folder += 1) {
   const name = `/folder-${`${folder}`.padStart(2, '0')}`;
-  wanted.set(name, name);
+  expectedTree.set(name, name);
   for (let job = 0; job < IN_EACH; job += 1)
-    wanted.set(`${name}/job-${`${job * 3}`.padStart(10, '0')}`, `${folder} ${job}`);
+    expectedTree.set(`${name}/job-${`${job * 3}`.padStart(10, '0')}`, `${folder} ${job}`);
 }
 const OPEN_ACL = parseAcl('world:anyone:cdrwa');
 const CLOSED_ACL = parseAcl(`digest:${digestId('alice:secret')}:cdrwa`);
@@ -57,11 +57,11 @@ const ensembles = useEnsembles();
 let cluster: Cluster;
 let folder: string;
 let file: string;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-interrupted-'));
   file = join(folder, 'tree.jsonl');
-  const records = Array.from(wanted, ([path, text]) =>
+  const records = Array.from(expectedTree, ([path, text]) =>
     formatRecord({
       path: path || '/',
       data: Buffer.from(text),
@@ -80,7 +80,7 @@ beforeAll(async () => {
   const end = formatEnd({ nodes: records.length, denied: 0, newestZxid: '0x1', lastZxid: null });
   await writeFile(file, [header, ...records, end, ''].join('\n'));
   ({ cluster } = await ensembles.share(3));
-  only = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
 });
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -88,7 +88,7 @@ afterAll(() => rm(folder, { recursive: true }));
  * Starts an import, and waits until a part of it is done. It gets a few lines at a time, and the last folder only after
  * `feedAll`, so that a fault before that call always hits a running import.
  */
-async function partOfAnImport(target: string, ...flags: string[]) {
+async function startPartialImport(target: string, ...flags: string[]) {
   const lines = (await readFile(file, 'utf8')).split('\n');
   let isFedAll = false;
   async function* feed() {
@@ -99,7 +99,10 @@ async function partOfAnImport(target: string, ...flags: string[]) {
     }
   }
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  const child = startZkd(['znode', 'import', '-', target, ...flags], { ...only, input: Readable.from(feed()) });
+  const child = startZkd(['znode', 'import', '-', target, ...flags], {
+    ...connectOptions,
+    input: Readable.from(feed()),
+  });
   const isPartlyDone = async (): Promise<boolean> => (await session.exists(`${target}/folder-03`)) !== null;
   expect(await waitUntil(isPartlyDone, { timeoutMs: 60_000, intervalMs: 5 })).toBe(true);
   await session.close();
@@ -111,45 +114,48 @@ async function partOfAnImport(target: string, ...flags: string[]) {
 
 /** Runs the import again, and expects it to succeed. */
 async function importAgain(target: string): Promise<{ readonly created: number; readonly unchanged: number }> {
-  return succeed(['znode', 'import', file, target], only);
+  return succeed(['znode', 'import', file, target], connectOptions);
 }
 
 /** Expects that no node is lost or duplicated, and that no sequence number has changed. */
-async function expectWhole(target: string): Promise<void> {
-  expect(await zkd(['znode', 'diff', `file:${file}`, target], only)).toMatchObject({ exitCode: 0, stdout: '' });
+async function expectComplete(target: string): Promise<void> {
+  expect(await zkd(['znode', 'diff', `file:${file}`, target], connectOptions)).toMatchObject({
+    exitCode: 0,
+    stdout: '',
+  });
 }
 
 describe('an import', () => {
   it('finishes if the leader is killed midway, and creates every node once', async () => {
     const { leader } = (await look(cluster.name)).cluster;
-    const { child, feedAll } = await partOfAnImport('/leader-killed', '--json', '--timeout', '60s');
+    const { child, feedAll } = await startPartialImport('/leader-killed', '--json', '--timeout', '60s');
     await docker('kill', `zkd-${cluster.name}-${leader}`);
     feedAll();
     const { exitCode, stdout } = endOf(await child);
     expect(exitCode, stdout).toBe(0);
-    expect(JSON.parse(stdout)).toMatchObject({ created: wanted.size, changed: 0, kept: 0 });
-    await expectWhole('/leader-killed');
+    expect(JSON.parse(stdout)).toMatchObject({ created: expectedTree.size, changed: 0, kept: 0 });
+    await expectComplete('/leader-killed');
     const kazoo = await openKazoo(cluster.connect, ALICE);
-    expect(new Map(Object.entries(await kazoo.tree('/leader-killed')))).toEqual(wanted);
+    expect(new Map(Object.entries(await kazoo.tree('/leader-killed')))).toEqual(expectedTree);
     await kazoo.end();
     await succeed(['cluster', 'start', cluster.name]);
   });
 
   it('that was killed continues when it is run again', async () => {
-    const { child, feedAll } = await partOfAnImport('/killed');
+    const { child, feedAll } = await startPartialImport('/killed');
     child.kill('SIGKILL');
     feedAll();
     expect(endOf(await child).exitCode).toBe(137);
     const { created, unchanged } = await importAgain('/killed');
     expect(unchanged).toBeGreaterThan(IN_EACH);
     expect(created).toBeGreaterThan(IN_EACH);
-    await expectWhole('/killed');
-    expect(await importAgain('/killed')).toMatchObject({ created: 0, changed: 0, unchanged: wanted.size });
+    await expectComplete('/killed');
+    expect(await importAgain('/killed')).toMatchObject({ created: 0, changed: 0, unchanged: expectedTree.size });
   });
 });
 
 /** Whether an export to this file has written something. */
-async function hasBegun(target: string): Promise<boolean> {
+async function hasStarted(target: string): Promise<boolean> {
   const stats = await stat(`${target}.part`).catch(() => undefined);
   return stats !== undefined && stats.size > 0;
 }
@@ -159,15 +165,17 @@ describe('an export', () => {
     const target = join(folder, 'killed.jsonl');
     const proxy = await openServerProxy(parseConnectString(cluster.connect).servers, { freezesAfter: 150_000 });
     const { host, port } = proxy.address;
-    const child = startZkd(['znode', 'export', '/killed', target, '--connect', `${host}:${port}`], only);
-    expect(await waitUntil(() => hasBegun(target), { timeoutMs: 60_000, intervalMs: 10 })).toBe(true);
+    const child = startZkd(['znode', 'export', '/killed', target, '--connect', `${host}:${port}`], connectOptions);
+    expect(await waitUntil(() => hasStarted(target), { timeoutMs: 60_000, intervalMs: 10 })).toBe(true);
     child.kill('SIGKILL');
     expect(endOf(await child).exitCode).toBe(137);
     await proxy.close();
     expect(await readdir(folder)).toEqual(['killed.jsonl.part', 'tree.jsonl']);
     const half = { exitCode: 2, code: 'usage', says: [/is truncated|is not JSON/] };
-    await expectFailure(['znode', 'diff', `file:${target}.part`, '/killed'], half, only);
-    expect(await succeed(['znode', 'export', '/killed', target], only)).toMatchObject({ nodes: wanted.size });
+    await expectFailure(['znode', 'diff', `file:${target}.part`, '/killed'], half, connectOptions);
+    expect(await succeed(['znode', 'export', '/killed', target], connectOptions)).toMatchObject({
+      nodes: expectedTree.size,
+    });
     expect(await readdir(folder)).toEqual(['killed.jsonl', 'tree.jsonl']);
   });
 });
@@ -198,7 +206,7 @@ describe('without a quorum', () => {
     await Promise.all(
       commands.map(async (command) => {
         const startedAt = performance.now();
-        const result = await zkd(['znode', ...command.split(' '), ...timeout], only);
+        const result = await zkd(['znode', ...command.split(' '), ...timeout], connectOptions);
         expect(performance.now() - startedAt, command).toBeLessThan(TIMEOUT_MS + TOLERANCE_MS);
         const says = [' is up but has no quorum', ...stopped.map(({ address }) => `${address} refuses connections`)];
         expectJsonFailure(result, { exitCode: 6, code: 'zookeeper-unavailable', says });

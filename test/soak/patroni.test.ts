@@ -56,17 +56,17 @@ it('zkd shows the Patroni primary, its replica, their sessions, the reduced time
   if (!existsSync('/usr/bin/patroni') || !existsSync('/usr/lib/postgresql'))
     await execa('apt-get', ['install', '--yes', '--no-install-recommends', 'patroni', 'python3-kazoo', 'postgresql']);
   const { connect } = await runPlainServers(ensembles, 1);
-  const says = (...args: string[]) =>
+  const pollOutput = (...args: string[]) =>
     expect.poll(async () => (await zkd([...args, '--connect', connect])).stdout, { timeout: 90_000, interval: 500 });
   const stopFirst = await startPatroni('pg1', connect);
-  await says('leader', 'ls').toMatch(/^\/databases\/shop\/leader +patroni .*"pg1"/m);
+  await pollOutput('leader', 'ls').toMatch(/^\/databases\/shop\/leader +patroni .*"pg1"/m);
   await startPatroni('pg2', connect);
-  await says('znode', 'get', '/databases/shop/members/pg2').toContain('"running"');
-  await says('leader', 'inspect', '/databases/shop/leader').toMatch(/led by pg1\n.*\n +1 +candidate .*"pg2"/);
-  await says('session', 'ls').toMatch(/ 40s +2 /);
+  await pollOutput('znode', 'get', '/databases/shop/members/pg2').toContain('"running"');
+  await pollOutput('leader', 'inspect', '/databases/shop/leader').toMatch(/led by pg1\n.*\n +1 +candidate .*"pg2"/);
+  await pollOutput('session', 'ls').toMatch(/ 40s +2 /);
   expect(await readDoctorFindings(['--connect', connect])).toMatchObject(
     objectMatching({ 'session-timeouts': /^warn: .*maxSessionTimeout/ }),
   );
   await stopFirst();
-  await says('leader', 'inspect', '/databases/shop/leader').toContain('led by pg2');
+  await pollOutput('leader', 'inspect', '/databases/shop/leader').toContain('led by pg2');
 });

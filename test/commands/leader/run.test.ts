@@ -15,7 +15,7 @@ useFakeHostPorts();
 const PATH = '/leaders/cron';
 const ON_TARGET = '(on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)';
 const number = expect.any(Number) as number;
-const own = expect.stringMatching(/^\/leaders\/cron\/_c_[\da-f-]{36}-latch-\d{10}$/) as string;
+const ownNode = expect.stringMatching(/^\/leaders\/cron\/_c_[\da-f-]{36}-latch-\d{10}$/) as string;
 
 let world: LockWorld;
 let folder: string;
@@ -37,8 +37,8 @@ const THIS_PROCESS = { host: hostname(), pid: String(process.pid) };
 describe('leader run', () => {
   it('runs one term with --once, between its hooks, and exits with the code of the command', async () => {
     const log = join(folder, 'log');
-    const say = (word: string): string => `echo ${word} $ZKD_LOCK_PATH >>${log}`;
-    const lines = ['--on-elected', say('elected'), '--on-lost', `${say('lost')}; exit 4`];
+    const logLine = (label: string): string => `echo ${label} $ZKD_LOCK_PATH >>${log}`;
+    const lines = ['--on-elected', logLine('elected'), '--on-lost', `${logLine('lost')}; exit 4`];
     const { exitCode, stdout, stderr } = await run([
       '--once',
       '--result',
@@ -47,17 +47,17 @@ describe('leader run', () => {
       '--',
       'sh',
       '-c',
-      `${say('leads')}; exit 5`,
+      `${logLine('leads')}; exit 5`,
     ]);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr).toBe(`Elected as leader of "${PATH}": starting "sh" ${ON_TARGET}
 No longer the leader of "${PATH}": "sh" exited with code 5
-Warning: "${say('lost')}; exit 4" exited with code 4
+Warning: "${logLine('lost')}; exit 4" exited with code 4
 `);
     expect(await readFile(log, 'utf8')).toBe(`elected ${PATH}\nleads ${PATH}\nlost ${PATH}\n`);
     const held = {
       path: PATH,
-      node: own,
+      node: ownNode,
       acquiredMs: number,
       heldMs: number,
       token: expect.stringMatching(/^\d+$/) as string,
@@ -211,7 +211,7 @@ describe('leader run --container', () => {
     ['whose zkd process of an earlier release still runs', THIS_PROCESS, 'running'],
     ['whose process id has been reused', { ...THIS_PROCESS, 'pid-start': 'earlier' }, 'exited'],
     ['whose zkd still runs', { guard: 'left', 'guard-start': 'now' }, 'running'],
-  ])('kills the container of an earlier term only if that term is over: a record %s', async (_, differing, state) => {
+  ])('kills the container of an earlier term only if that term is over: a record %s', async (_, overrides, state) => {
     const { engine, znodes } = world;
     await create();
     await engine.startContainer(await engine.createContainer({ name: 'left', image: 'cron:1' }));
@@ -219,7 +219,7 @@ describe('leader run --container', () => {
     znodes.put(PATH, {});
     const stat = await (await openFakeSession(znodes, { servers: [] })).exists(PATH);
     const term = { path: PATH, election: `${stat?.czxid} ${stat?.ctime}`, node: `${PATH}/gone`, container: 'left' };
-    const labels = Object.entries({ ...term, ...differing }).map(([key, value]) => [`zkd.term.${key}`, value] as const);
+    const labels = Object.entries({ ...term, ...overrides }).map(([key, value]) => [`zkd.term.${key}`, value] as const);
     await engine.createVolume('earlier', { 'zkd.term': '1', ...Object.fromEntries(labels) });
     const running = run(['--once', '--container', 'cron']);
     await expect.poll(() => engine.container('cron').state, { timeout: 10_000 }).toBe('running');
@@ -315,13 +315,13 @@ describe('leader run --container', () => {
   });
 
   it('requires either a command or a container', async () => {
-    for (const [argv, says] of [
+    for (const [argv, message] of [
       [[], 'Nothing to run: '],
       [['--'], 'Nothing to run: '],
       [['--container', 'cron', '--', 'true'], '--container cannot be used with a command'],
     ] as const) {
       const { exitCode, stderr } = await run([...argv]);
-      expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says)]);
+      expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
     }
     expect((await run(['--container', 'cron', '--on-suspend', 'USR1'])).exitCode).toBe(2);
   });

@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => void vi.useRealTimers());
 
 const run = async (...argv: string[]) => (await world.run('lock:run', [PATH, '--no-wait', ...argv])).exitCode;
-const later = (ms: number) => void vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + ms });
+const advanceClock = (ms: number) => void vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + ms });
 
 describe('a lock with a minimum hold', () => {
   it('stays held after the command has exited, and is free after that time', async () => {
@@ -29,7 +29,7 @@ describe('a lock with a minimum hold', () => {
     ]);
     expect((await world.run('lock:hold', [PATH, '--no-wait'])).exitCode).toBe(7);
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
-    later(61_000);
+    advanceClock(61_000);
     expect(await run('--', 'true')).toBe(0);
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 0 });
   });
@@ -91,7 +91,7 @@ describe('a minimum hold', () => {
     expect((await world.run('lock:inspect', [PATH])).stdout).toMatch(
       /^\/jobs\/report {2}curator-mutex, held, 0 of 1|Held until/,
     );
-    later(61_000);
+    advanceClock(61_000);
     expect((await world.json('lock:inspect', [PATH, '--check'])).exitCode).toBe(0);
     expect((await world.json('lock:ls', [])).document).toEqual({ locks: [] });
   });

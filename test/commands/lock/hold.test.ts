@@ -9,7 +9,7 @@ import { signalsFromNow } from '../../support/signals.js';
 useFakeHostPorts();
 
 const PATH = '/locks/job';
-const own = expect.stringMatching(/^\/locks\/job\/_c_[\da-f-]{36}-lock-\d{10}$/) as string;
+const ownNode = expect.stringMatching(/^\/locks\/job\/_c_[\da-f-]{36}-lock-\d{10}$/) as string;
 const time = expect.stringMatching(/^\d{4}-.*Z$/) as string;
 
 let world: LockWorld;
@@ -42,7 +42,7 @@ describe('lock hold', () => {
     );
     expect({ exitCode, stdout: stdout.trimEnd(), stderr, sessionStates }).toEqual({
       exitCode: code,
-      stdout: own,
+      stdout: ownNode,
       stderr: '',
       sessionStates: ['closed'],
     });
@@ -59,7 +59,7 @@ describe('lock hold', () => {
     expect(lines(stdout)).toEqual([
       {
         path: PATH,
-        node: own,
+        node: ownNode,
         session,
         token: expect.stringMatching(/^\d+$/) as string,
         acquiredMs: expect.any(Number) as number,

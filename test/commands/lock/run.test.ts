@@ -12,9 +12,9 @@ useFakeHostPorts();
 
 const PATH = '/locks/job';
 const ON_TARGET = '(on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)';
-const OWN = (code: number): string => `zkd: exit code ${code} is zkd's own, not the command's\n`;
+const ownCodeLine = (code: number): string => `zkd: exit code ${code} is zkd's own, not the command's\n`;
 const number = expect.any(Number) as number;
-const own = expect.stringMatching(/^\/locks\/job\/_c_[\da-f-]{36}-lock-\d{10}$/) as string;
+const ownNode = expect.stringMatching(/^\/locks\/job\/_c_[\da-f-]{36}-lock-\d{10}$/) as string;
 const token = expect.stringMatching(/^\d+$/) as string;
 
 let world: LockWorld;
@@ -59,7 +59,7 @@ describe('lock run', () => {
     });
     expect(sessions[0]).toMatchObject({ sessionTimeoutMs: 30_000 });
     const [path, node, session, fencing] = (await readFile(file, 'utf8')).split('\n');
-    expect([path, node, session, fencing]).toEqual([PATH, own, expect.stringMatching(/^0x[\da-f]+$/), token]);
+    expect([path, node, session, fencing]).toEqual([PATH, ownNode, expect.stringMatching(/^0x[\da-f]+$/), token]);
     const held = { path, node, acquiredMs: number, heldMs: number, token: fencing };
     expect(await readResult()).toEqual({ ...held, source: 'child', code: 42, reason: 'ended' });
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ kind: 'container', numChildren: 0 });
@@ -167,10 +167,10 @@ describe('a lock that is held', () => {
     expect(stderr).toBe(`${isWaitedFor ? waiting : ''}\
 Error: "${PATH}" is held by "10.0.0.1"${isWaitedFor ? ', and the wait timed out' : ''}
 Try:   zkd lock inspect ${PATH}
-${OWN(7)}`);
-    const facts = { path: PATH, node: null, acquiredMs: null, heldMs: 0, token: null };
+${ownCodeLine(7)}`);
+    const lockFields = { path: PATH, node: null, acquiredMs: null, heldMs: 0, token: null };
     expect(await readResult()).toEqual({
-      ...facts,
+      ...lockFields,
       source: 'zkd',
       code: 7,
       reason: 'timeout',
@@ -199,7 +199,7 @@ ${OWN(7)}`);
     await hold();
     const argv = [PATH, '--no-wait', '--quiet', '--', 'false'];
     const { exitCode, stderr, document } = await world.json('lock:run', argv, { env: { ZKD_OWN_EXIT_BASE: '40' } });
-    expect({ exitCode, stderr }).toEqual({ exitCode: 47, stderr: OWN(47) });
+    expect({ exitCode, stderr }).toEqual({ exitCode: 47, stderr: ownCodeLine(47) });
     expect(document).toEqual({
       error: {
         code: 'timeout',
@@ -209,7 +209,7 @@ ${OWN(7)}`);
         details: {
           reason: 'held',
           path: PATH,
-          holder: own,
+          holder: ownNode,
           before: 1,
           name: expect.stringContaining('-lock-') as string,
         },
@@ -236,7 +236,7 @@ ${OWN(7)}`);
       ['--result', result, '--', 'false'],
       stepByStep(() => signal(name)),
     );
-    expect([exitCode, stderr.endsWith(OWN(code))]).toEqual([code, true]);
+    expect([exitCode, stderr.endsWith(ownCodeLine(code))]).toEqual([code, true]);
     expect(await readResult()).toMatchObject({ node: null, source: 'zkd', code, reason });
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
   });
@@ -245,7 +245,7 @@ ${OWN(7)}`);
     ['__READ__', [], 'curator-read-write', 'curator-mutex'],
     ['lock-', ['--mode', 'write'], 'curator-mutex', 'curator-read-write'],
     ['latch-', ['--permits', '2'], 'curator-latch', 'curator-semaphore'],
-  ])('by another recipe, %s, causes exit code 4 for %j', async (marker, argv, recipe, wanted) => {
+  ])('by another recipe, %s, causes exit code 4 for %j', async (marker, argv, recipe, ownRecipe) => {
     await hold(marker);
     const { exitCode, document } = await world.json('lock:run', [PATH, ...argv, '--', 'false']);
     expect([exitCode, document]).toMatchObject([
@@ -254,7 +254,7 @@ ${OWN(7)}`);
         error: {
           code: 'conflict',
           message: expect.stringContaining(`"${PATH}" is already used by the recipe ${recipe}`) as string,
-          details: { reason: 'other-recipe', path: PATH, recipe, wanted, contenders: 1 },
+          details: { reason: 'other-recipe', path: PATH, recipe, wanted: ownRecipe, contenders: 1 },
         },
       },
     ]);
@@ -283,7 +283,7 @@ describe('a lock that is lost', () => {
     ['expired', 'the session expired', () => world.znodes.expire(ownSession())],
     ['unproven', 'no quorum responded in time', () => world.watchdog.end()],
     ['unguarded', 'the watchdog process that guards the command exited', () => world.watchdog.die()],
-  ])('for the reason %s stops the command, and causes exit code 8', async (reason, why, lose) => {
+  ])('for the reason %s stops the command, and causes exit code 8', async (reason, cause, lose) => {
     const started = world.watchdog.waitForMessage('started');
     const running = run(['--session-timeout', '3s', '--result', result, '--', 'sleep', '60']);
     await started;
@@ -291,12 +291,12 @@ describe('a lock that is lost', () => {
     const { exitCode, stdout, stderr } = await running;
     expect({ exitCode, stdout }).toEqual({ exitCode: 8, stdout: '' });
     expect(stderr).toContain(
-      `Error: "${PATH}" was lost while the command was running, and the command was stopped: ${why}\n`,
+      `Error: "${PATH}" was lost while the command was running, and the command was stopped: ${cause}\n`,
     );
-    expect(stderr.endsWith(OWN(8))).toBe(true);
+    expect(stderr.endsWith(ownCodeLine(8))).toBe(true);
     expect(await readResult()).toMatchObject({
       path: PATH,
-      node: own,
+      node: ownNode,
       acquiredMs: number,
       heldMs: number,
       token,
@@ -355,11 +355,11 @@ describe('lock run reports errors before the start:', () => {
     [['--permits', '0', '--', 'true'], 'Number of permits'],
     [['--on-suspend', 'NONE', '--', 'true'], 'Signal "NONE" is not known'],
     [['--result', '/no/such/folder/result', '--', 'true'], 'The file of --result cannot be written'],
-  ])('%j exits with 2', async (argv, says) => {
+  ])('%j exits with 2', async (argv, message) => {
     const { exitCode, stdout, stderr } = await run(argv);
     expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });
-    expect(stderr).toContain(says);
-    expect(stderr.endsWith(OWN(2))).toBe(true);
+    expect(stderr).toContain(message);
+    expect(stderr.endsWith(ownCodeLine(2))).toBe(true);
     expect(world.znodes.tree.stat(PATH)?.numChildren ?? 0).toBe(0);
   });
 

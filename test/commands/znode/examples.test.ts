@@ -45,8 +45,8 @@ it.each(examples)('znode %s: %s', async (id, text) => {
   );
   // This stands in for a nano that is closed without a change.
   const editor = env['VISUAL'] === undefined ? env : { VISUAL: 'true' };
-  const [typed = ''] = after.split(/ [|>] /);
-  const argv = shellWords(typed).slice(1 + id.split(':').length);
+  const [commandLine = ''] = after.split(/ [|>] /);
+  const argv = shellWords(commandLine).slice(1 + id.split(':').length);
   const isWatch = id === 'watch';
   let isChanged = false;
   const onOutput: RunOptions['onOutput'] = ({ stderr }) => {
@@ -54,12 +54,14 @@ it.each(examples)('znode %s: %s', async (id, text) => {
     isChanged = true;
     world.znodes.put('/app/config', { data: 'x' });
   };
-  const cut = argv.indexOf('--');
+  const separatorIndex = argv.indexOf('--');
   // The command ends the watch by failing with 42, but only after the example's script has succeeded.
   const ending =
-    isWatch && cut !== -1 ? [...argv.slice(0, cut), '--', 'sh', '-c', `${argv.at(-1) ?? ''} && exit 42`] : argv;
+    isWatch && separatorIndex !== -1
+      ? [...argv.slice(0, separatorIndex), '--', 'sh', '-c', `${argv.at(-1) ?? ''} && exit 42`]
+      : argv;
   const leaves = isWatch ? { readerLeavesAfter: 0 } : {};
   const { exitCode, stderr } = await world.run(id, ending, { env: editor, onOutput, ...leaves });
   expect(stderr).not.toMatch(/^Error/m);
-  expect(exitCode).toBe(cut === -1 ? 0 : 42);
+  expect(exitCode).toBe(separatorIndex === -1 ? 0 : 42);
 });

@@ -18,9 +18,9 @@ it.each([
   ['2023-11-14', '2023-11-14T00:00:00.000Z'],
   ['2023-11-14T10:00+02:00', '2023-11-14T08:00:00.000Z'],
   ['2023-11-14 10:00', new Date(2023, 10, 14, 10).toISOString()],
-])('the time %s is printed in UTC', async (typed, resolved) => {
-  expect(await stderrOf('history', '--since', typed)).toContain(`--since ${typed} is ${resolved} (UTC)\n`);
-  expect(await stderrOf('restore', '--before', typed)).toContain(`--before ${typed} is ${resolved} (UTC)\n`);
+])('the time %s is printed in UTC', async (input, resolved) => {
+  expect(await stderrOf('history', '--since', input)).toContain(`--since ${input} is ${resolved} (UTC)\n`);
+  expect(await stderrOf('restore', '--before', input)).toContain(`--before ${input} is ${resolved} (UTC)\n`);
 });
 
 it.each([
@@ -28,10 +28,10 @@ it.each([
   ['202311142213', '2023-11-14T22:13:00'],
   ['1699999994', '2023-11-14T22:13:14.000Z'],
   ['1699999994000', '2023-11-14T22:13:14.000Z'],
-])('the number %s stays a zxid, with a warning that names the time %s', async (typed, time) => {
-  const zxid = `0x${BigInt(typed).toString(16)}`;
-  expect(await stderrOf('history', '--until', typed)).toContain(
-    `--until ${typed} looks like a time, but counts as the zxid ${zxid}. For the time, use ${time}\n`,
+])('the number %s stays a zxid, with a warning that names the time %s', async (input, time) => {
+  const zxid = `0x${BigInt(input).toString(16)}`;
+  expect(await stderrOf('history', '--until', input)).toContain(
+    `--until ${input} looks like a time, but counts as the zxid ${zxid}. For the time, use ${time}\n`,
   );
 });
 
@@ -45,6 +45,6 @@ it('a period that starts before the oldest log gets a warning, unless that log i
   expect(await stderrOf('history', '--since', '2001-01-01')).not.toContain('Warning');
 });
 
-it.each(['0x20231114', '4294967303', '20231399', '7'])('the zxid %s needs no explanation', async (typed) => {
-  expect(await stderrOf('history', '--until', typed)).not.toContain('--until');
+it.each(['0x20231114', '4294967303', '20231399', '7'])('the zxid %s needs no explanation', async (input) => {
+  expect(await stderrOf('history', '--until', input)).not.toContain('--until');
 });

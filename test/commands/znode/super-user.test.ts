@@ -11,7 +11,7 @@ useFakeHostPorts();
 useQuickTime();
 
 const ALICE = `digest:${digestId('alice:secret')}`;
-const FOREIGN = 'foreign.example:2181';
+const EXTERNAL_SERVER = 'foreign.example:2181';
 
 async function createClosedTree(size = 1) {
   const world = { ...createWorld(), znodes: new FakeZooKeeper() };
@@ -69,19 +69,19 @@ describe('--super-user', () => {
 
   it('rejects external servers, even if ZKD_CLUSTER names an ensemble', async () => {
     const { run } = await createClosedTree();
-    const result = await run(`get /shop --super-user --connect ${FOREIGN}`, { ZKD_CLUSTER: 'zk' });
+    const result = await run(`get /shop --super-user --connect ${EXTERNAL_SERVER}`, { ZKD_CLUSTER: 'zk' });
     expect(result).toMatchObject({ exitCode: 2, sessions: [] });
   });
 
   it('takes only the ensemble and the chroot from a connection string', async () => {
     const { run } = await createClosedTree();
-    const { stdout, sessions } = await run(`get /orders --super-user --connect ${FOREIGN},localhost:2181/shop`);
+    const { stdout, sessions } = await run(`get /orders --super-user --connect ${EXTERNAL_SERVER},localhost:2181/shop`);
     expect([stdout, sessions.map(({ servers }) => servers)]).toEqual(['x', [[{ host: '127.0.0.1', port: 2181 }]]]);
   });
 
   it('sends no credentials to the second ensemble', async () => {
     const { run } = await createClosedTree();
-    const { sessions } = await run(`diff /shop /shop --super-user --to-connect ${FOREIGN}`);
+    const { sessions } = await run(`diff /shop /shop --super-user --to-connect ${EXTERNAL_SERVER}`);
     expect(sessions.map(({ auth }) => auth?.length)).toEqual([1, undefined]);
   });
 
@@ -113,7 +113,7 @@ describe('a denied request', () => {
   );
 
   it('does not name --super-user for other servers', async () => {
-    const { exitCode, stderr } = await (await createClosedTree()).run(`get /shop --connect ${FOREIGN}`);
+    const { exitCode, stderr } = await (await createClosedTree()).run(`get /shop --connect ${EXTERNAL_SERVER}`);
     expect([exitCode, stderr]).toEqual([11, expect.not.stringContaining('--super-user')]);
   });
 

@@ -347,8 +347,8 @@ describe('a tree that is larger than the read-ahead', () => {
     async (id, argv, lines) => {
       const read = () => new Set(world.znodes.requests.map(({ path }) => path)).size;
       let atFirst = 0;
-      const whole = await world.run(id, argv, { onWrite: () => (atFirst ||= read()) > 0 });
-      expect(whole.stdout.trimEnd().split('\n')).toHaveLength(lines);
+      const complete = await world.run(id, argv, { onWrite: () => (atFirst ||= read()) > 0 });
+      expect(complete.stdout.trimEnd().split('\n')).toHaveLength(lines);
       expect(atFirst).toBeLessThan(800);
       world.znodes.requests.length = 0;
       const { stdout } = await world.run(id, argv, { readerLeavesAfter: 1 });

@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 
 /** Expects a usage error with and without --json, and returns the text on stderr. */
-async function refused(id: string, argv: readonly string[]): Promise<string> {
+async function expectUsageError(id: string, argv: readonly string[]): Promise<string> {
   const human = await world.run(id, argv);
   expect(human, human.stderr).toMatchObject({ exitCode: 2, stdout: '', openings: [], sessions: [] });
   expect(human.stderr).toMatch(/^Error: /);
@@ -42,32 +42,33 @@ describe.each(ids)('znode %s', (id) => {
   const needed = [...(id === 'import' ? ['-'] : ['/a']), ...(REST[id] ?? [])];
 
   it('rejects an unknown flag, and points to the help', async () => {
-    const words = await refused(id, [...needed, '--frobnicate']);
-    expect(words).toContain('--frobnicate');
-    expect(words).toContain(`zkd znode ${id.replaceAll(':', ' ')} --help`);
+    const stderrText = await expectUsageError(id, [...needed, '--frobnicate']);
+    expect(stderrText).toContain('--frobnicate');
+    expect(stderrText).toContain(`zkd znode ${id.replaceAll(':', ' ')} --help`);
   });
 
   it('rejects too many arguments', async () => {
-    await refused(id, ['/a', '/b', '/c', '/d']);
+    await expectUsageError(id, ['/a', '/b', '/c', '/d']);
   });
 
   it('rejects missing arguments', async () => {
-    if (!OPTIONAL_PATH.includes(id)) await refused(id, []);
+    if (!OPTIONAL_PATH.includes(id)) await expectUsageError(id, []);
   });
 
   it('rejects arguments after --, except for watch', async () => {
-    if (id !== 'watch') expect(await refused(id, [...needed, '--', 'ls'])).toContain('"--" cannot be used here');
+    if (id !== 'watch')
+      expect(await expectUsageError(id, [...needed, '--', 'ls'])).toContain('"--" cannot be used here');
   });
 
   it('rejects two engines, and two ensembles', async () => {
-    await refused(id, [...needed, '--cluster', 'x', '--connect', 'y:1']);
-    await refused(id, [...needed, '--cluster', 'x', '--docker-host', 'tcp://x', '--context', 'y']);
+    await expectUsageError(id, [...needed, '--cluster', 'x', '--connect', 'y:1']);
+    await expectUsageError(id, [...needed, '--cluster', 'x', '--docker-host', 'tcp://x', '--context', 'y']);
   });
 
   it.each(['app', '', '/a//b', '/a/./b', '/a/../b', '/a\u0000b', '/a\u0007', '/\u{1f600}'])(
     'rejects the path %j',
     async (path) => {
-      if (!WITHOUT_PATH.includes(id)) await refused(id, [path, ...(REST[id] ?? [])]);
+      if (!WITHOUT_PATH.includes(id)) await expectUsageError(id, [path, ...(REST[id] ?? [])]);
     },
   );
 });

@@ -20,33 +20,36 @@ const PATH = '/led';
 const other = usePrivateEngine({ isBeside: true });
 const ensembles = useEnsembles();
 const container = `zkd-led-${process.pid}`;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 let log: TermLog;
 let session: ZooKeeperSession;
 beforeAll(async () => {
   const { cluster } = await ensembles.share(3);
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.later(() => session.close());
-  only = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: `${SESSION_MS}ms` } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: `${SESSION_MS}ms` } };
   log = await makeTermLog(ensembles);
   ensembles.later(() => docker('rm', '--force', '--volumes', container));
-  await make([], 'here');
-  await make(['--host', `unix://${other.socket}`], 'there');
+  await createContainer([], 'here');
+  await createContainer(['--host', `unix://${other.socket}`], 'there');
 });
 
 /** Creates a container that logs heartbeats, under a new id at each start, and ignores SIGTERM. */
-async function make(engine: readonly string[], id: string): Promise<void> {
+async function createContainer(engine: readonly string[], id: string): Promise<void> {
   const folder = dirname(log.file);
   const settings = ['--name', container, '--volume', `${folder}:${folder}`, '--entrypoint', 'bash', '--user', '0'];
   await docker(...engine, 'create', ...settings, IMAGE, '-c', `me=${id}-$EPOCHREALTIME; ${log.beat('$me')}`);
 }
 
 /** The combined stderr of the candidates. */
-let talk = '';
+let stderr = '';
 /** Starts a candidate, and waits until the queue has `count` entries. */
 async function candidate(count: number, ...args: string[]) {
-  const started = startZkd(['leader', 'run', PATH, '--container', container, '--grace', '500ms', ...args], only);
-  started.stderr.on('data', (chunk: Buffer) => (talk += chunk.toString()));
+  const started = startZkd(
+    ['leader', 'run', PATH, '--container', container, '--grace', '500ms', ...args],
+    connectOptions,
+  );
+  started.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   await queued(count);
   return { zkd: started };
 }
@@ -59,7 +62,7 @@ const queued = (count: number) =>
 /** Waits for the term with this number, expects it on the engine `id`, and returns its start time. */
 async function term(number: number, id: string): Promise<number> {
   const found = await retryUntil(async () => (await log.terms())[number - 1], { timeoutMs: 60_000, intervalMs: 20 });
-  expect(found?.id, `term ${number}\n${talk}`).toMatch(new RegExp(`^${id}-`));
+  expect(found?.id, `term ${number}\n${stderr}`).toMatch(new RegExp(`^${id}-`));
   return found?.firstMs ?? 0;
 }
 
@@ -76,7 +79,7 @@ it('a container moves to the other engine in time if its zkd or its engine fails
   await other.cutPower();
   expect((await term(3, 'here')) - cutAt).toBeLessThan(BOUND_MS);
   // Its exit code is lost with the engine.
-  expect(talk).toContain(`"${container}" exited with code 255`);
+  expect(stderr).toContain(`"${container}" exited with code 255`);
 
   await other.start();
   await queued(2);

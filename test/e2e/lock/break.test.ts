@@ -20,16 +20,16 @@ interface Inspected {
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 beforeAll(async () => {
   ({ cluster } = await ensembles.share());
-  only = { env: { ZKD_CONNECT: cluster.connect } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
 });
 
 const ownerOf = async (path: string) =>
-  (await succeed<Inspected>(['lock', 'inspect', path], only)).lock.holders[0]?.owner;
+  (await succeed<Inspected>(['lock', 'inspect', path], connectOptions)).lock.holders[0]?.owner;
 const isHeld = (path: string) =>
-  waitUntil(async () => (await zkd(['lock', 'inspect', path, '--check'], only)).exitCode === 10, {
+  waitUntil(async () => (await zkd(['lock', 'inspect', path, '--check'], connectOptions)).exitCode === 10, {
     timeoutMs: 20_000,
     intervalMs: 100,
   });
@@ -53,44 +53,57 @@ describe('the lock of a container', () => {
       code: 'refused',
       says: [`"${path}" was not released, because its holder may still be alive`],
     };
-    await expectFailure(['lock', 'break', path], { ...refused, says: [...refused.says, 'is connected'] }, only);
+    await expectFailure(
+      ['lock', 'break', path],
+      { ...refused, says: [...refused.says, 'is connected'] },
+      connectOptions,
+    );
     await docker('pause', name);
-    await expectFailure(['lock', 'break', path], refused, only);
+    await expectFailure(['lock', 'break', path], refused, connectOptions);
     await docker('unpause', name);
 
-    const waiter = startZkd(['lock', 'run', path, '--', 'echo', 'mine'], only);
+    const waiter = startZkd(['lock', 'run', path, '--', 'echo', 'mine'], connectOptions);
     await docker('kill', name);
     const killedAt = Date.now();
     expect(await ownerOf(path)).toMatchObject({ certainty: 'unknown', container: null });
-    expect(await succeed(['lock', 'break', path], only)).toMatchObject({
+    expect(await succeed(['lock', 'break', path], connectOptions)).toMatchObject({
       path,
       broken: true,
       holders: [{ owner: { declared: {} } }],
     });
     expect(endOf(await waiter)).toMatchObject({ exitCode: 0, stdout: 'mine' });
     expect(Date.now() - killedAt).toBeLessThan(30_000);
-    expect(await succeed(['lock', 'break', path], only)).toEqual({ path, broken: false, holders: [], dryRun: false });
+    expect(await succeed(['lock', 'break', path], connectOptions)).toEqual({
+      path,
+      broken: false,
+      holders: [],
+      dryRun: false,
+    });
   });
 });
 
 describe('the lock of an unknown holder', () => {
   it('is broken only with --force, and a zkd that holds it notices', async () => {
     const path = '/unsaid';
-    const foreign = await openSession({
+    const otherClient = await openSession({
       servers: parseConnectString(cluster.connect).servers,
       sessionTimeoutMs: 30_000,
     });
-    await foreign.create(path, Buffer.alloc(0));
-    await foreign.create(`${path}/_c_00000000-0000-0000-0000-000000000001-lock-`, Buffer.from('not said'), {
+    await otherClient.create(path, Buffer.alloc(0));
+    await otherClient.create(`${path}/_c_00000000-0000-0000-0000-000000000001-lock-`, Buffer.from('not said'), {
       mode: 'ephemeral-sequential',
     });
-    await expectFailure(['lock', 'break', path], { exitCode: 12, code: 'refused', says: ['may still be alive'] }, only);
-    expect(await succeed(['lock', 'break', path, '--force'], only)).toMatchObject({ broken: true });
-    await foreign.close();
+    await expectFailure(
+      ['lock', 'break', path],
+      { exitCode: 12, code: 'refused', says: ['may still be alive'] },
+      connectOptions,
+    );
+    expect(await succeed(['lock', 'break', path, '--force'], connectOptions)).toMatchObject({ broken: true });
+    await otherClient.close();
 
-    const holder = startZkd(['lock', 'run', path, '--', 'sleep', '600'], only);
+    const holder = startZkd(['lock', 'run', path, '--', 'sleep', '600'], connectOptions);
     await isHeld(path);
-    const forced = await zkd(['lock', 'break', path, '--force'], only);
+    const forced = await zkd(['lock', 'break', path, '--force'], connectOptions);
     expect(forced).toMatchObject({ exitCode: 0 });
     expect(forced.stderr).toContain('The old holder may still be alive');
     expectHumanFailure(endOf(await holder), { exitCode: 8, says: ['another client removed its znode'] });
@@ -100,7 +113,7 @@ describe('the lock of an unknown holder', () => {
     await expectFailure(
       ['lock', 'break', '/break/nothing'],
       { exitCode: 3, code: 'not-found', says: ['/break/nothing'] },
-      only,
+      connectOptions,
     );
   });
 });

@@ -11,7 +11,7 @@ import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 let curator: Contender;
 let connect: string;
 beforeAll(async () => {
@@ -20,7 +20,7 @@ beforeAll(async () => {
   } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(connect).servers });
   ensembles.later(() => session.close());
-  only = { env: { ZKD_CONNECT: connect } };
+  connectOptions = { env: { ZKD_CONNECT: connect } };
   curator = await startCurator(connect);
   ensembles.later(() => curator.end());
 });
@@ -29,7 +29,7 @@ const contenders = async (path: string): Promise<number> =>
   (await session.exists(path)) === null ? 0 : (await session.children(path)).children.length;
 const queued = (path: string, count: number) =>
   expect.poll(() => contenders(path), { timeout: 60_000, interval: 20 }).toBe(count);
-const run = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], only);
+const run = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], connectOptions);
 /** Starts a zkd that holds the lock until it is released, and waits until it has acquired it. */
 async function held(path: string, ...args: string[]) {
   const holder = run(path, ...args, '--', 'sh', '-c', 'echo held; exec sleep 600');
@@ -100,7 +100,7 @@ describe("Curator's InterProcessReadWriteLock", () => {
     const path = '/both/read-write';
     const theirs = await taken('read', path);
     const ours = await held(path, '--mode', 'read');
-    const beside = await taken('read', path);
+    const otherReader = await taken('read', path);
     await expectHeld(path, '--mode', 'write');
     expect(await isLate('write', path)).toBe(true);
 
@@ -108,7 +108,7 @@ describe("Curator's InterProcessReadWriteLock", () => {
     await queued(path, 4);
     // A new reader queues behind the waiting writer.
     expect(await isLate('read', path)).toBe(true);
-    await Promise.all([theirs.release(), ours.release(), beside.release()]);
+    await Promise.all([theirs.release(), ours.release(), otherReader.release()]);
     const { release } = await writer;
     expect(await isLate('write', path)).toBe(true);
     await release();
@@ -136,7 +136,7 @@ describe("Curator's LeaderLatch", () => {
   it('and leader run are candidates of one election', async () => {
     const path = '/both/latch';
     const theirs = await taken('latch', path);
-    const ours = startZkd(['leader', 'run', path, '--', 'sh', '-c', 'echo leading; exec sleep 600'], only);
+    const ours = startZkd(['leader', 'run', path, '--', 'sh', '-c', 'echo leading; exec sleep 600'], connectOptions);
     await queued(path, 2);
     const next = curator.take({ kind: 'latch', path });
     await queued(path, 3);

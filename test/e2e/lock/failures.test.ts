@@ -28,12 +28,12 @@ const BOUND_MS = SESSION_MS + 1.5 * TICK_MS + 1000 + 5000;
 const ensembles = useEnsembles();
 let cluster: Cluster;
 let session: ZooKeeperSession;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 beforeAll(async () => {
   ({ cluster } = await ensembles.share(3));
   session = await openSession({ servers: parseConnectString(cluster.connect).servers, sessionTimeoutMs: 10_000 });
   ensembles.later(() => session.close());
-  only = { env: { ZKD_CONNECT: cluster.connect } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
 });
 
 const start = (
@@ -42,7 +42,7 @@ const start = (
   { env, sessionMs = SESSION_MS }: ZkdOptions & { readonly sessionMs?: number } = {},
 ) =>
   startZkd(['lock', 'run', path, '--session-timeout', `${sessionMs}ms`, '--', 'bash', '-c', line], {
-    env: { ...only.env, ...env },
+    env: { ...connectOptions.env, ...env },
   });
 /** Starts a contender, and returns the time at which it got the lock. */
 async function nextHolder(path: string, log: TermLog): Promise<number> {
@@ -148,7 +148,7 @@ describe('when the member that the holder is connected to', () => {
     await log.begins('old');
     const { lock } = await succeed<{
       readonly lock: { readonly holders: readonly { readonly owner: { readonly member: number } }[] };
-    }>(['lock', 'inspect', '/moved'], only);
+    }>(['lock', 'inspect', '/moved'], connectOptions);
     const member = cluster.members.find(({ id }) => id === lock.holders[0]?.owner.member) as Member;
     await docker('kill', member.container);
     const killedAt = Date.now();
@@ -166,7 +166,7 @@ describe('when the member that the holder is connected to', () => {
     await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
     const line = `trap 'echo warned' USR1; trap 'echo told; exit 9' TERM; echo on; while :; do sleep 0.1; done`;
     const args = ['--session-timeout', '6s', '--grace', '2s', '--on-suspend', 'USR1', '--', 'sh', '-c', line];
-    const holder = startZkd(['lock', 'run', '/quorum', ...args], only);
+    const holder = startZkd(['lock', 'run', '/quorum', ...args], connectOptions);
     await new Promise((resolve) => holder.stdout.once('data', resolve));
     const [one, two] = cluster.members as [Member, Member];
     await docker('kill', one.container, two.container);

@@ -12,11 +12,11 @@ const PATH = '/long/queue';
 
 const ensembles = useEnsembles();
 let open: () => Promise<ZooKeeperSession>;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 beforeAll(async () => {
   const { cluster } = await ensembles.share();
   const { servers } = parseConnectString(cluster.connect);
-  only = { env: { ZKD_CONNECT: cluster.connect } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
   open = async () => {
     const session = await openSession({ servers, sessionTimeoutMs: 30_000 });
     ensembles.later(() => session.close());
@@ -29,22 +29,22 @@ const enter = (session: ZooKeeperSession) =>
 
 describe(`a queue of ${WAITERS}`, () => {
   it('is shown in order, a release wakes only the next waiter, and the last one gets the lock when all have left', async () => {
-    const looking = await open();
-    const waiting = await open();
-    await looking.create('/long', Buffer.alloc(0));
-    await looking.create(PATH, Buffer.alloc(0));
-    const first = await enter(waiting);
-    const second = startZkd(['lock', 'run', PATH, '--', 'echo', 'second'], only);
-    await expect.poll(async () => (await looking.children(PATH)).children.length).toBe(2);
+    const observer = await open();
+    const waiters = await open();
+    await observer.create('/long', Buffer.alloc(0));
+    await observer.create(PATH, Buffer.alloc(0));
+    const first = await enter(waiters);
+    const second = startZkd(['lock', 'run', PATH, '--', 'echo', 'second'], connectOptions);
+    await expect.poll(async () => (await observer.children(PATH)).children.length).toBe(2);
     // A busy server would not respond in time to all requests at once.
     for (let count = 0; count < WAITERS; count += AT_A_TIME)
-      await Promise.all(Array.from({ length: AT_A_TIME }, () => enter(waiting)));
-    const last = startZkd(['lock', 'run', PATH, '--', 'echo', 'last'], only);
-    await expect.poll(async () => (await looking.children(PATH)).children.length).toBe(WAITERS + 3);
+      await Promise.all(Array.from({ length: AT_A_TIME }, () => enter(waiters)));
+    const last = startZkd(['lock', 'run', PATH, '--', 'echo', 'last'], connectOptions);
+    await expect.poll(async () => (await observer.children(PATH)).children.length).toBe(WAITERS + 3);
 
     const { lock } = await succeed<{
       readonly lock: { readonly holders: unknown[]; readonly waiters: { readonly position: number }[] };
-    }>(['lock', 'inspect', PATH], only);
+    }>(['lock', 'inspect', PATH], connectOptions);
     expect(lock.holders).toHaveLength(1);
     expect(lock.waiters.map(({ position }) => position)).toEqual(
       Array.from({ length: WAITERS + 2 }, (_, index) => index + 1),
@@ -52,10 +52,10 @@ describe(`a queue of ${WAITERS}`, () => {
 
     let hasLast = false;
     void last.then(() => (hasLast = true));
-    await waiting.delete(first);
+    await waiters.delete(first);
     expect(endOf(await second)).toMatchObject({ exitCode: 0, stdout: 'second' });
     expect(hasLast).toBe(false);
-    await waiting.close();
+    await waiters.close();
     expect(endOf(await last)).toMatchObject({ exitCode: 0, stdout: 'last' });
   });
 });

@@ -39,16 +39,16 @@ it.each([
     const shell = ['sh', '-c', '"$@" & echo "zkd is $!" >&2; wait $!; echo "exit code $?" >&2; read end', 'sh'];
     const command = [...shell, ...env, ...job.program, ...args, ...SUDO, 'sleep', '600'];
     const running = execa('docker', ['exec', '--interactive', '--user', USER, job.name, ...command], { reject: false });
-    let said = '';
-    running.stderr.on('data', (text: Buffer) => (said += text.toString()));
-    await expect.poll(() => said).toContain('start zkd as root');
+    let stderr = '';
+    running.stderr.on('data', (text: Buffer) => (stderr += text.toString()));
+    await expect.poll(() => stderr).toContain('start zkd as root');
     for (let count = 1; count <= 3; count += 1) {
-      await kill('TERM', /zkd is (\d+)/.exec(said)?.[1]);
-      await expect.poll(() => said.split('SIGTERM cannot be forwarded').length).toBeGreaterThan(count);
+      await kill('TERM', /zkd is (\d+)/.exec(stderr)?.[1]);
+      await expect.poll(() => stderr.split('SIGTERM cannot be forwarded').length).toBeGreaterThan(count);
     }
-    await expect.poll(() => said).toContain('exit code 143');
-    expect(said).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');
-    const pid = /no permission to signal process (\d+) \("sleep" as root\)/.exec(said)?.[1];
+    await expect.poll(() => stderr).toContain('exit code 143');
+    expect(stderr).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');
+    const pid = /no permission to signal process (\d+) \("sleep" as root\)/.exec(stderr)?.[1];
     expect(await docker('exec', job.name, 'cat', `/proc/${pid}/stat`)).toContain('(sleep) S');
     await kill('KILL', pid);
     running.stdin.end();

@@ -20,17 +20,17 @@ it('a lock waiter, a standby leader and a watch report the outage, and continue 
   // These writes ensure that the new server's zxid is lower than the one that the waiters have seen.
   await Promise.all(Array.from({ length: 200 }, () => holder.set('/', none)));
   await holder.close();
-  const only = { env: { ZKD_CONNECT: connect, ZKD_SESSION_TIMEOUT: '4s' } };
+  const connectOptions = { env: { ZKD_CONNECT: connect, ZKD_SESSION_TIMEOUT: '4s' } };
   const waiters = [
-    followZkd(['lock', 'run', '/lock', '--', 'echo', 'RUNS'], only),
-    followZkd(['leader', 'run', '/latch', '--once', '--', 'echo', 'RUNS'], only),
+    followZkd(['lock', 'run', '/lock', '--', 'echo', 'RUNS'], connectOptions),
+    followZkd(['leader', 'run', '/latch', '--once', '--', 'echo', 'RUNS'], connectOptions),
   ];
-  const watch = followZkd(['config', 'watch'], only);
+  const watch = followZkd(['config', 'watch'], connectOptions);
   await Promise.all([watch.says('Watching'), ...waiters.map((waiter) => waiter.says('Waiting'))]);
 
   await succeed(['cluster', 'down', name, '--volumes']);
   for (const command of [watch, ...waiters]) await command.says(`${connect} refuses connections`);
   await up(name, ...flags);
-  await succeed(['config', 'set', 'app/key', 'new'], only);
+  await succeed(['config', 'set', 'app/key', 'new'], connectOptions);
   await Promise.all([watch.says('app/key'), ...waiters.map((waiter) => waiter.says('RUNS'))]);
 });

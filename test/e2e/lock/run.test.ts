@@ -12,18 +12,18 @@ import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
-let only: ZkdOptions;
+let connectOptions: ZkdOptions;
 let folder: string;
 beforeAll(async () => {
   const { cluster } = await ensembles.share();
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.later(() => session.close());
-  only = { env: { ZKD_CONNECT: cluster.connect } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
   folder = await mkdtemp(join(tmpdir(), 'zkd-lock-run.'));
   ensembles.later(() => rm(folder, { recursive: true, force: true }));
 });
 
-const start = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], only);
+const start = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], connectOptions);
 const contenders = async (path: string): Promise<readonly string[]> =>
   (await session.exists(path)) === null ? [] : (await session.children(path)).children;
 /** Waits until the queue has `count` entries. */
@@ -35,7 +35,7 @@ describe('a command under a lock', () => {
     const file = join(folder, 'result.json');
     const line = 'env | grep ^ZKD_ | sort; cat; echo bad >&2; exit 7';
     const args = ['lock', 'run', '/run/seen', '--result', file, '--', 'sh', '-c', line];
-    const { exitCode, stdout, stderr } = await zkd(args, { ...only, input: 'a\nb\n' });
+    const { exitCode, stdout, stderr } = await zkd(args, { ...connectOptions, input: 'a\nb\n' });
     expect({ exitCode, stderr }).toEqual({ exitCode: 7, stderr: 'bad' });
     const lines = stdout.split('\n');
     expect(lines.splice(-2)).toEqual(['a', 'b']);
@@ -55,7 +55,7 @@ describe('a command under a lock', () => {
       reason: 'ended',
     });
     expect(await contenders('/run/seen')).toEqual([]);
-    const next = await zkd(['lock', 'run', '/run/seen', '--', 'printenv', 'ZKD_FENCING_TOKEN'], only);
+    const next = await zkd(['lock', 'run', '/run/seen', '--', 'printenv', 'ZKD_FENCING_TOKEN'], connectOptions);
     expect(BigInt(next.stdout)).toBeGreaterThan(BigInt(seen['ZKD_FENCING_TOKEN'] ?? ''));
   });
 
@@ -68,15 +68,15 @@ describe('a command under a lock', () => {
       '-c',
       "trap 'echo told' TERM; echo on; while :; do sleep 0.1; done",
     );
-    const says = ({ stdout }: typeof polite) => new Promise((resolve) => stdout.once('data', resolve));
-    await Promise.all([says(polite), says(stubborn)]);
+    const waitForOutput = ({ stdout }: typeof polite) => new Promise((resolve) => stdout.once('data', resolve));
+    await Promise.all([waitForOutput(polite), waitForOutput(stubborn)]);
     polite.kill('SIGHUP');
     expect(endOf(await polite).exitCode).toBe(129);
     expect(await contenders('/run/polite')).toEqual([]);
     for (let count = 0; count < 2; count += 1) {
-      const told = says(stubborn);
+      const output = waitForOutput(stubborn);
       stubborn.kill('SIGTERM');
-      await told;
+      await output;
     }
     stubborn.kill('SIGTERM');
     expect(endOf(await stubborn).exitCode).toBe(137);
@@ -165,10 +165,10 @@ describe('other kinds of locks', () => {
   });
 
   it('are held by lock hold until a process exits or a signal arrives', async () => {
-    const held = startZkd(['lock', 'hold', '/kinds/hold', '--json'], only);
+    const held = startZkd(['lock', 'hold', '/kinds/hold', '--json'], connectOptions);
     await once(held.stdout, 'data');
     const script = execa('sleep', ['600'], { reject: false });
-    const follower = startZkd(['lock', 'hold', '/kinds/hold', '--pid', String(script.pid)], only);
+    const follower = startZkd(['lock', 'hold', '/kinds/hold', '--pid', String(script.pid)], connectOptions);
     const isPassedOn = once(follower.stdout, 'data');
     await queued('/kinds/hold', 2);
     held.kill('SIGTERM');

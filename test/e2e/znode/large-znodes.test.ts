@@ -15,8 +15,8 @@ it('a server with the default heap survives a walk through small znodes followed
   await Promise.all(Array.from({ length: 2000 }, (_, index) => session.create(`/t/app/a${index}`, Buffer.from('x'))));
   for (let index = 0; index < 64; index += 1) await session.create(`/t/app/b${index}`, Buffer.alloc(900_000, 'y'));
   await session.close();
-  const further = isSoak ? ['config ls --root /t', 'containers ls --root /t'] : [];
-  for (const command of ['znode find /t --data nothing', ...further]) {
+  const soakCommands = isSoak ? ['config ls --root /t', 'containers ls --root /t'] : [];
+  for (const command of ['znode find /t --data nothing', ...soakCommands]) {
     const { exitCode, stderr } = await zkd([...command.split(' '), '--cluster', name, '--timeout', '60s']);
     expect(exitCode, `${command}: ${stderr}`).toBe(0);
   }

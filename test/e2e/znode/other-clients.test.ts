@@ -69,13 +69,13 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let folder: string;
-  let only: ZkdOptions;
+  let connectOptions: ZkdOptions;
   /** Opening a client starts a program, so one session of each serves all tests. */
   let clients: Readonly<Record<'kazoo' | 'zkCli.sh', ForeignClient>>;
   beforeAll(async () => {
     const settings = ['--size', '1', '--client-port', 'auto', '--set', 'extendedTypesEnabled=true'];
     ({ cluster } = await up(ensembles.name(), '--image', imageOf(release), ...settings));
-    only = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
+    connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
     folder = await mkdtemp(join(tmpdir(), 'zkd-foreign-'));
     const [{ container, internalAddress: address } = { container: '', internalAddress: '' }] = cluster.members;
     const [kazoo, zkCli] = await Promise.all([
@@ -87,7 +87,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
   afterAll(() => rm(folder, { recursive: true }));
 
   const created = async (path: string, ...flags: string[]): Promise<void> => {
-    const { exitCode, stdout, stderr } = await zkd(['znode', 'create', path, ...flags], only);
+    const { exitCode, stdout, stderr } = await zkd(['znode', 'create', path, ...flags], connectOptions);
     expect({ exitCode, stdout, stderr }).toMatchObject({ exitCode: 0, stdout: path });
   };
 
@@ -100,11 +100,14 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
       await writeFile(file, data);
       await created(path, '--file', file, ...acl.flatMap((entry) => ['--acl', entry]));
     }
-    const holder = startZkd(['znode', 'create', `${root}/ephemeral`, '--ephemeral', '--json'], only);
+    const holder = startZkd(['znode', 'create', `${root}/ephemeral`, '--ephemeral', '--json'], connectOptions);
     await new Promise<void>((resolve) => holder.stdout.once('data', () => resolve()));
-    const { stat } = await succeed<{ stat: { ephemeralOwner: string } }>(['znode', 'stat', `${root}/ephemeral`], only);
+    const { stat } = await succeed<{ stat: { ephemeralOwner: string } }>(
+      ['znode', 'stat', `${root}/ephemeral`],
+      connectOptions,
+    );
     const next = `${root}/n-`;
-    const numbered = async () => (await zkd(['znode', 'create', next, '--sequential'], only)).stdout;
+    const numbered = async () => (await zkd(['znode', 'create', next, '--sequential'], connectOptions)).stdout;
     const taken = [await numbered()];
     const ephemeral = { path: `${root}/ephemeral`, data: Buffer.alloc(0), acl: OPEN };
     for (const client of ['kazoo', 'zkCli.sh'] as const) {
@@ -140,7 +143,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
     const session = clients[client];
     const paths = await session.create(nodes);
     expect(paths.slice(0, 3)).toEqual(SEQUENTIALS.map((mode, number) => `${root}/${mode}-000000000${number}`));
-    expect(await succeed(['znode', 'export', root, file, '--ephemerals'], only)).toMatchObject({
+    expect(await succeed(['znode', 'export', root, file, '--ephemerals'], connectOptions)).toMatchObject({
       nodes: nodes.length + 1,
     });
     const [, , ...lines] = (await readFile(file, 'utf8')).split('\n').slice(0, -2);
@@ -162,7 +165,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
     // Ending the session removes its ephemeral nodes.
     await session.end();
     const left = names.filter((name) => !name.startsWith('ephemeral')).sort();
-    expect(await succeed(['znode', 'ls', root], only)).toEqual({ path: root, children: left });
+    expect(await succeed(['znode', 'ls', root], connectOptions)).toEqual({ path: root, children: left });
   });
 
   it('container and TTL nodes have their kind in the transaction log, although clients do not see it', async () => {
@@ -170,7 +173,8 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
     await created('/kinds/container', '--container');
     await created('/kinds/ttl', '--ttl', `${TTL_MS}ms`);
     expect(
-      (await zkd(['znode', 'create', '/kinds/numbered-', '--sequential', '--ttl', `${TTL_MS}ms`], only)).exitCode,
+      (await zkd(['znode', 'create', '/kinds/numbered-', '--sequential', '--ttl', `${TTL_MS}ms`], connectOptions))
+        .exitCode,
     ).toBe(0);
     const main = 'org.apache.zookeeper.server.persistence.TxnLogToolkit';
     const dump = `java -cp "$(echo /apache-zookeeper-*-bin/lib)/*" ${main} --dump /datalog/version-2/log.1`;

@@ -34,7 +34,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   const itWithBalancer = release === 'v3' ? itInSoak : it;
   const ensembles = useEnsembles();
   let cluster: Cluster;
-  let only: Required<Pick<ZkdOptions, 'env'>>;
+  let connectOptions: Required<Pick<ZkdOptions, 'env'>>;
   let session: ZooKeeperSession;
   let tree: RecreatedTree;
   let folder: string;
@@ -46,7 +46,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     ({ cluster } = await ensembles.share());
     const { engine } = ensembles;
     const words = { oldone: cluster.name };
-    only = { env: { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${ALICE}` } };
+    connectOptions = { env: { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${ALICE}` } };
     delivered = `${cluster.name}-conf-1`;
     ensembles.later(() => docker('rm', '--force', '--volumes', delivered));
     const containerId = await recreateContainer(engine, readSample(`${release}/delivered.json`, words));
@@ -82,7 +82,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   const json = (data: Uint8Array): unknown => JSON.parse(Buffer.from(data).toString());
 
   it('registered instances are listed with all their fields, and resolve continues its round robin', async () => {
-    const { containers } = await succeed<{ containers: readonly Registration[] }>(['containers', 'ls'], only);
+    const { containers } = await succeed<{ containers: readonly Registration[] }>(['containers', 'ls'], connectOptions);
     const [owner] = (await session.children('/docker/api')).children;
     const { ephemeralOwner } = (await session.exists(`/docker/api/${owner}`)) ?? {};
     const container = (name: string) => ({
@@ -123,7 +123,10 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
         container: container('web-1'),
       },
     ]);
-    expect(await zkd(['containers', 'resolve', 'web'], only)).toMatchObject({ exitCode: 0, stdout: `${address}:80` });
+    expect(await zkd(['containers', 'resolve', 'web'], connectOptions)).toMatchObject({
+      exitCode: 0,
+      stdout: `${address}:80`,
+    });
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
   });
 
@@ -141,7 +144,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     // Its two servers vanished two minutes ago, which is longer than they are held.
     await recreateContainer(ensembles.engine, running.replaceAll(/(?<="since\\":)\d+/g, String(Date.now() - 120_000)));
     const find = async (): Promise<BalancerSummary | undefined> => {
-      const { balancers } = await succeed<{ balancers: readonly BalancerSummary[] }>(['lb', 'ls'], only);
+      const { balancers } = await succeed<{ balancers: readonly BalancerSummary[] }>(['lb', 'ls'], connectOptions);
       return balancers.find((balancer) => balancer.name === name && balancer.total !== null);
     };
     const publish = `127.0.0.1:${port}`;
@@ -159,38 +162,40 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
       total: 3,
       held: 2,
     });
-    const synced = await succeed<{ balancers: readonly SyncedBalancer[] }>(['lb', 'sync', name], only);
+    const synced = await succeed<{ balancers: readonly SyncedBalancer[] }>(['lb', 'sync', name], connectOptions);
     expect(synced.balancers).toMatchObject([
       { name, servers: { removed: ['127.0.9.4:80', '127.0.9.5:80'], held: [], servers: 1 } },
     ]);
-    expect(await succeed(['lb', 'up', 'web', '--name', name, '--hold', '2m'], only)).toMatchObject({
+    expect(await succeed(['lb', 'up', 'web', '--name', name, '--hold', '2m'], connectOptions)).toMatchObject({
       changed: true,
       balancer: { publish, checkPath: '/health', slots: 8, holdMs: 120_000 },
     });
-    await succeed(['lb', 'rm', name, '--force'], only);
+    await succeed(['lb', 'rm', name, '--force'], connectOptions);
     expect(await ensembles.engine.findContainer(name)).toBeUndefined();
   });
 
   it('delivered files are recognized: one is up to date, and one that fails its check is rolled back', async () => {
     const target = (path: string): string[] => ['config', 'sync', 'app', '--target', `${delivered}:${path}`];
-    const { targets } = (await run(['config', 'status'], only)).document as {
+    const { targets } = (await run(['config', 'status'], connectOptions)).document as {
       readonly targets: readonly TargetStatus[];
     };
     expect(targets).toMatchObject([
       { container: delivered, path: '/srv/app.env', inStep: true, problem: null, by: { host: 'machine.example' } },
       { container: delivered, path: '/srv/late.env', inStep: false, applied: null },
     ]);
-    expect(await succeed([...target('/srv/app.env'), '--exec', 'true'], only)).toMatchObject({
+    expect(await succeed([...target('/srv/app.env'), '--exec', 'true'], connectOptions)).toMatchObject({
       containers: [{ outcome: 'unchanged' }],
     });
-    expect((await run([...target('/srv/late.env'), '--exec', 'false'], only)).exitCode).toBe(9);
+    expect((await run([...target('/srv/late.env'), '--exec', 'false'], connectOptions)).exitCode).toBe(9);
     expect((await ensembles.engine.readFile(delivered, '/srv/late.env'))?.toString()).toBe('before\n');
   });
 
   it('a rendered file is up to date, and its pending --exec command is run', async () => {
     const out = join(folder, 'app.conf');
     const after = ['--exec', `touch ${folder}/told`];
-    expect(await succeed(['config', 'render', join(folder, 'app.hbs'), '--out', out, ...after], only)).toMatchObject({
+    expect(
+      await succeed(['config', 'render', join(folder, 'app.hbs'), '--out', out, ...after], connectOptions),
+    ).toMatchObject({
       changed: false,
     });
     await access(join(folder, 'told'));
@@ -198,17 +203,17 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   });
 
   it('committed keys are read, and the next change completes their write and clears the staged data', async () => {
-    expect(await succeed(['config', 'diff', join(folder, 'app.yaml')], only)).toEqual({ different: [] });
-    expect((await zkd(['config', 'get', 'app/secret.password'], only)).stdout).toBe('not-a-secret');
+    expect(await succeed(['config', 'diff', join(folder, 'app.yaml')], connectOptions)).toEqual({ different: [] });
+    expect((await zkd(['config', 'get', 'app/secret.password'], connectOptions)).stdout).toBe('not-a-secret');
     const state = '/zkd/config/roots/config';
     const before = json((await session.get(state)).data) as {
       readonly revision: number;
       readonly recent: readonly unknown[];
     };
-    expect(withoutDots((await zkd(['config', 'get', 'shop/key-0'], only)).stdout)).toMatch(/^decided-\d$/);
+    expect(withoutDots((await zkd(['config', 'get', 'shop/key-0'], connectOptions)).stdout)).toMatch(/^decided-\d$/);
     expect(withoutDots((await session.get('/config/shop/key-9')).data)).toBe('first');
 
-    await succeed(['config', 'set', 'app/size', 'large'], only);
+    await succeed(['config', 'set', 'app/size', 'large'], connectOptions);
     const root = '/config/shop';
     const closed = '/config/shop/closed';
     const nodes = [
@@ -226,7 +231,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   });
 
   it('holders and waiters of each recipe are recognized, and new contenders queue behind them', async () => {
-    const { locks } = await succeed<{ locks: readonly LockState[] }>(['lock', 'ls', '/locks'], only);
+    const { locks } = await succeed<{ locks: readonly LockState[] }>(['lock', 'ls', '/locks'], connectOptions);
     const shown = locks.map(({ path, recipe, capacity, holders, waiters }) => [
       path,
       recipe,
@@ -239,7 +244,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
       ['/locks/index', 'curator-read-write', null, 2, 1],
       ['/locks/slots', 'curator-semaphore', 2, 2, 1],
     ]);
-    const { lock } = await succeed<{ lock: LockState }>(['lock', 'inspect', '/locks/deploy'], only);
+    const { lock } = await succeed<{ lock: LockState }>(['lock', 'inspect', '/locks/deploy'], connectOptions);
     const [first, second] = (await session.children('/locks/deploy')).children.toSorted((a, b) =>
       a.slice(-10) < b.slice(-10) ? -1 : 1,
     );
@@ -255,7 +260,10 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
       waiters: [{ node: `/locks/deploy/${second}`, position: 1, waitsFor: [`/locks/deploy/${first}`] }],
     });
     expect(sessions).toContain(lock.holders[0]?.session);
-    const { election } = await succeed<{ election: ElectionState }>(['leader', 'inspect', '/leaders/scheduler'], only);
+    const { election } = await succeed<{ election: ElectionState }>(
+      ['leader', 'inspect', '/leaders/scheduler'],
+      connectOptions,
+    );
     expect(election).toMatchObject({
       recipe: 'curator-latch',
       leader: { mode: 'leader', sequence: 0, data: expect.stringContaining('machine.example') as string },
@@ -270,14 +278,14 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
       [2, 'leader', 'run', '/leaders/scheduler', '--no-wait', '--json', '--', 'true'],
     ];
     for (const [before, ...args] of newcomers) {
-      const result = args.includes('--json') ? await zkd(args, only) : await run(args, only);
+      const result = args.includes('--json') ? await zkd(args, connectOptions) : await run(args, connectOptions);
       expect(failureOf(result), args.join(' ')).toMatchObject({ exitCode: 7, details: { reason: 'held', before } });
     }
   });
 
   it('an export is imported completely', async () => {
     const file = samplePath(`${release}/export.jsonl`);
-    await succeed(['znode', 'import', file, '/imported'], only);
+    await succeed(['znode', 'import', file, '/imported'], connectOptions);
     expect((await session.get('/imported')).data.toString()).toBe('the application');
     expect((await session.get('/imported/a/b')).data.toString()).toBe('zwölf\n');
     expect([...(await session.get('/imported/binary')).data]).toEqual([0, 1, 254, 255]);
@@ -294,7 +302,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   it('a minimum hold blocks other contenders until it expires', async () => {
     const { mtime = '' } = (await session.exists('/jobs/nightly/zkd-hold-2147483647')) ?? {};
     const until = new Date(Date.parse(mtime) + 3_600_000).toISOString();
-    const failure = failureOf(await run(['lock', 'hold', '/jobs/nightly', '--no-wait'], only));
+    const failure = failureOf(await run(['lock', 'hold', '/jobs/nightly', '--no-wait'], connectOptions));
     expect(failure).toMatchObject({ exitCode: 7, details: { reason: 'held', until } });
   });
 
@@ -306,7 +314,9 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     const words = { oldone: cluster.name, 28131: String(port), '127.0.9.3': address };
     const sample = readSample(`${release}/tls-balancer.json`, words);
     await recreateContainer(ensembles.engine, sample);
-    expect(await succeed(['lb', 'up', 'web', '--name', name, '--publish', String(other)], only)).toMatchObject({
+    expect(
+      await succeed(['lb', 'up', 'web', '--name', name, '--publish', String(other)], connectOptions),
+    ).toMatchObject({
       balancer: { certificate: { names: ['127.0.0.1'] } },
     });
     const ca = /-+BEGIN CERTIFICATE.*?END CERTIFICATE-+/.exec(sample)?.[0].replaceAll('\\n', '\n');

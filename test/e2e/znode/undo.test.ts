@@ -124,10 +124,11 @@ it('undoes a recursive delete with the two commands of the manual', async () => 
   const as = 'ZKD_AUTH=digest:app:example zkd znode';
   await type(`${as} export /app app.jsonl && ${as} rm /app --recursive --yes`);
   const manual = await readFile(new URL('../../../docs/backup.md', import.meta.url), 'utf8');
-  const [look = '', undo = '', ...more] = /```sh\n([^]*?)\n```/.exec(manual)?.[1]?.split('\n') ?? [];
+  const [historyCommand = '', restoreCommand = '', ...more] =
+    /```sh\n([^]*?)\n```/.exec(manual)?.[1]?.split('\n') ?? [];
   expect(more).toEqual([]);
-  const zxid = /next: zkd znode restore \/app --before (\w+)/.exec((await type(look)).said)?.[1] ?? '';
-  expect((await type(`${undo.replace(/0x\w+/, zxid)} --yes`)).said).not.toContain('Warning');
+  const zxid = /next: zkd znode restore \/app --before (\w+)/.exec((await type(historyCommand)).said)?.[1] ?? '';
+  expect((await type(`${restoreCommand.replace(/0x\w+/, zxid)} --yes`)).said).not.toContain('Warning');
   await type(`${as} diff app.jsonl /app`);
   const again = await history(`/app --recursive --since ${zxid}`);
   expect(
@@ -235,16 +236,16 @@ for (const image of [IMAGE_3_8, IMAGE])
     const all = await history('/n --recursive');
     expect(all).toHaveLength(10_001);
     // A snapshot already contains changes from just after its start.
-    const begun: string[] =
+    const snapshotZxids: string[] =
       (await docker('exec', `zkd-${cluster.name}-1`, 'ls', '/data/version-2')).match(/(?<=snapshot\.)\w+/g) ?? [];
-    const moments = all.flatMap(({ zxid }, index) =>
-      index > 0 && begun.includes((BigInt(zxid) - 2n).toString(16)) ? [[zxid, index] as const] : [],
+    const restorePoints = all.flatMap(({ zxid }, index) =>
+      index > 0 && snapshotZxids.includes((BigInt(zxid) - 2n).toString(16)) ? [[zxid, index] as const] : [],
     );
-    expect(moments.length).toBeGreaterThan(3);
+    expect(restorePoints.length).toBeGreaterThan(3);
     // Under another name, only its digest shows whether a snapshot is exact.
     await docker('cp', `zkd-${cluster.name}-1:/data/version-2`, `${typing.folder}/${cluster.name}`);
     let fuzzy: string | undefined;
-    for (const zxid of begun.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
+    for (const zxid of snapshotZxids.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
       const file = `${cluster.name}/snapshot.${zxid}`;
       const { said } = await type(`cp ${file} copy && zkd znode restore /n --dry-run --backup copy`);
       if (!said.includes('the snapshot is not exact')) continue;
@@ -253,7 +254,7 @@ for (const image of [IMAGE_3_8, IMAGE])
     }
     expect(await typing.type(`zkd znode restore /n --dry-run --backup ${fuzzy}`)).toMatchObject({ exitCode: 12 });
     const from = `--from-volume zkd-${cluster.name}-1-data --from-volume zkd-${cluster.name}-1-datalog`;
-    for (const [zxid, count] of moments.slice(-4)) {
+    for (const [zxid, count] of restorePoints.slice(-4)) {
       const past = await type(`zkd znode restore /n --before ${zxid} --prune --dry-run --json`);
       expect(JSON.parse(past.stdout)).toMatchObject({ unchanged: count, created: 0 });
       const loaded = await type(

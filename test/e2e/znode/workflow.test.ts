@@ -16,15 +16,15 @@ const ensembles = useEnsembles();
 let cluster: Cluster;
 let folder: string;
 /** Options that provide only a connection string, and no reachable engine. */
-let only: Required<Pick<ZkdOptions, 'env'>>;
+let connectOptions: Required<Pick<ZkdOptions, 'env'>>;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-znodes-'));
   ({ cluster } = await ensembles.share(3));
-  only = { env: { ZKD_CONNECT: cluster.connect, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
+  connectOptions = { env: { ZKD_CONNECT: cluster.connect, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-const znode = (...args: string[]) => zkd(['znode', ...args], only);
+const znode = (...args: string[]) => zkd(['znode', ...args], connectOptions);
 
 describe('data', () => {
   it('is written and read byte for byte', async () => {
@@ -36,7 +36,7 @@ describe('data', () => {
       stdout: '/story/data',
     });
     const { stdout } = await execa(process.execPath, [join(ROOT, 'bin/run.js'), 'znode', 'get', '/story/data'], {
-      env: only.env,
+      env: connectOptions.env,
       encoding: 'buffer',
       stripFinalNewline: false,
     });
@@ -47,7 +47,7 @@ describe('data', () => {
     const file = join(folder, 'long');
     await writeFile(file, Buffer.alloc(900_000));
     await znode('create', '/story/long', '--parents', '--file', file);
-    const env = { ...process.env, ...only.env };
+    const env = { ...process.env, ...connectOptions.env };
     const child = spawn(process.execPath, [join(ROOT, 'bin/run.js'), 'znode', 'get', '/story/long'], {
       env,
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -62,20 +62,30 @@ describe('a tree', () => {
   it('is exported, removed and imported again', async () => {
     const file = join(folder, 'tree.jsonl');
     for (const path of ['/tree/a/b/c', '/tree/d e/ü']) await znode('create', path, path, '--parents');
-    expect(await succeed(['znode', 'export', '/tree', file], only)).toMatchObject({ nodes: 6 });
-    await expectFailure(['znode', 'rm', '/tree', '--recursive'], { exitCode: 2, code: 'usage', says: ['--yes'] }, only);
-    expect(await succeed(['znode', 'rm', '/tree', '--recursive', '--yes'], only)).toMatchObject({ removed: 6 });
-    await expectFailure(['znode', 'stat', '/tree'], { exitCode: 3, code: 'not-found', says: ['/tree'] }, only);
-    expect(await succeed(['znode', 'import', file], only)).toMatchObject({ created: 6 });
+    expect(await succeed(['znode', 'export', '/tree', file], connectOptions)).toMatchObject({ nodes: 6 });
+    await expectFailure(
+      ['znode', 'rm', '/tree', '--recursive'],
+      { exitCode: 2, code: 'usage', says: ['--yes'] },
+      connectOptions,
+    );
+    expect(await succeed(['znode', 'rm', '/tree', '--recursive', '--yes'], connectOptions)).toMatchObject({
+      removed: 6,
+    });
+    await expectFailure(
+      ['znode', 'stat', '/tree'],
+      { exitCode: 3, code: 'not-found', says: ['/tree'] },
+      connectOptions,
+    );
+    expect(await succeed(['znode', 'import', file], connectOptions)).toMatchObject({ created: 6 });
     expect(await znode('diff', `file:${file}`, '/tree')).toMatchObject({ exitCode: 0, stdout: '' });
   });
 });
 
 describe('an ephemeral node', () => {
   it('exists as long as the command that created it runs', async () => {
-    const holder = startZkd(['znode', 'create', '/held', 'me', '--ephemeral'], only);
+    const holder = startZkd(['znode', 'create', '/held', 'me', '--ephemeral'], connectOptions);
     await new Promise<void>((resolve) => holder.stdout.once('data', () => resolve()));
-    expect(await succeed(['znode', 'stat', '/held'], only)).toMatchObject({ stat: { kind: 'ephemeral' } });
+    expect(await succeed(['znode', 'stat', '/held'], connectOptions)).toMatchObject({ stat: { kind: 'ephemeral' } });
     holder.kill('SIGINT');
     expect((await holder).exitCode).toBe(130);
     expect((await znode('stat', '/held')).exitCode).toBe(3);
@@ -85,22 +95,26 @@ describe('an ephemeral node', () => {
 describe('a watch', () => {
   it('reports changes, including those made while its server was down', async () => {
     const [own, ...others] = cluster.members as [Member, ...Member[]];
-    const there = { env: { ...only.env, ZKD_CONNECT: others.map(({ address }) => address).join() } };
+    const there = { env: { ...connectOptions.env, ZKD_CONNECT: others.map(({ address }) => address).join() } };
     await znode('create', '/watched', 'one');
-    const watcher = startZkd(['znode', 'watch', '/watched', '--json', '--recursive', '--connect', own.address], only);
+    const watcher = startZkd(
+      ['znode', 'watch', '/watched', '--json', '--recursive', '--connect', own.address],
+      connectOptions,
+    );
     let seen = '';
     watcher.stdout.on('data', (chunk: Buffer) => (seen += chunk.toString()));
-    let talk = '';
-    watcher.stderr.on('data', (chunk: Buffer) => (talk += chunk.toString()));
-    const hears = (said: () => string, part: string) => expect.poll(said, { timeout: 60_000 }).toContain(part);
-    await hears(() => talk, 'Watching');
+    let stderr = '';
+    watcher.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+    const waitForText = (readOutput: () => string, part: string) =>
+      expect.poll(readOutput, { timeout: 60_000 }).toContain(part);
+    await waitForText(() => stderr, 'Watching');
     await znode('set', '/watched', 'two');
-    await hears(() => seen, '"changed","path":"/watched"');
+    await waitForText(() => seen, '"changed","path":"/watched"');
     await docker('kill', own.container);
-    await hears(() => talk, 'The connection was lost');
+    await waitForText(() => stderr, 'The connection was lost');
     expect(await zkd(['znode', 'create', '/watched/meanwhile'], there)).toMatchObject({ exitCode: 0 });
     await docker('start', own.container);
-    await hears(() => seen, '"/watched/meanwhile"');
+    await waitForText(() => seen, '"/watched/meanwhile"');
     expect(seen.match(/"created"/g)).toHaveLength(1);
     watcher.kill('SIGINT');
     expect((await watcher).exitCode).toBe(130);
@@ -120,7 +134,7 @@ fs.readFileSync = (...args) => {
   const loaded = async (...args: string[]) =>
     (
       await execa(process.execPath, ['--require', preload, join(ROOT, 'bin/run.js'), 'znode', ...args], {
-        env: only.env,
+        env: connectOptions.env,
       })
     ).stderr;
   expect(await loaded('ls', '/', '--long')).toContain('src/cli/terminal/table.ts');

@@ -37,7 +37,7 @@ async function shapeOf(path: string): Promise<Shape> {
 }
 
 /** Waits until the lock has this shape. */
-const seen = (path: string, shape: Shape): Promise<void> =>
+const expectShape = (path: string, shape: Shape): Promise<void> =>
   expect.poll(() => shapeOf(path).catch(String), { timeout: 15_000 }).toEqual(shape);
 
 async function releaseAll(...takings: readonly Taking[]): Promise<void> {
@@ -54,11 +54,11 @@ describe.each([
   it('a lock has one holder, and each waiter waits for the one before it', async () => {
     const path = `/${name}/mutex`;
     const first = program().take({ kind: 'mutex', path });
-    await seen(path, { recipe: mutex, holders: ['exclusive'], waiters: [] });
+    await expectShape(path, { recipe: mutex, holders: ['exclusive'], waiters: [] });
     const second = program().take({ kind: 'mutex', path });
-    await seen(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
+    await expectShape(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
     const third = program().take({ kind: 'mutex', path });
-    await seen(path, {
+    await expectShape(path, {
       recipe: mutex,
       holders: ['exclusive'],
       waiters: ['exclusive 1 waits for 1', 'exclusive 2 waits for 1'],
@@ -79,7 +79,7 @@ describe.each([
     expect(await first.had).toBe(true);
     await startMinimumHold(session, path, declareSelf({}, undefined, 3_600_000), new AbortController().signal);
     const second = program().take({ kind: 'mutex', path });
-    await seen(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
+    await expectShape(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
     await releaseAll(first, second);
   });
 
@@ -88,13 +88,13 @@ describe.each([
     const takings: Taking[] = [];
     const take = (kind: string): void => void takings.push(program().take({ kind, path }));
     take('read');
-    await seen(path, { recipe: readWrite, holders: ['read'], waiters: [] });
+    await expectShape(path, { recipe: readWrite, holders: ['read'], waiters: [] });
     take('read');
-    await seen(path, { recipe: readWrite, holders: ['read', 'read'], waiters: [] });
+    await expectShape(path, { recipe: readWrite, holders: ['read', 'read'], waiters: [] });
     take('write');
-    await seen(path, { recipe: readWrite, holders: ['read', 'read'], waiters: ['write 1 waits for 2'] });
+    await expectShape(path, { recipe: readWrite, holders: ['read', 'read'], waiters: ['write 1 waits for 2'] });
     take('read');
-    await seen(path, {
+    await expectShape(path, {
       recipe: readWrite,
       holders: ['read', 'read'],
       waiters: ['write 1 waits for 2', 'read 2 waits for 1'],
@@ -108,9 +108,9 @@ describe.each([
     const [one, two] = [1, 2].map(() => program().take({ kind: 'semaphore', path, permits: 2 }));
     if (!one || !two) throw new Error('never');
     expect(await Promise.all([one.had, two.had])).toEqual([true, true]);
-    await seen(path, { recipe, holders: ['lease', 'lease'], waiters: [] });
+    await expectShape(path, { recipe, holders: ['lease', 'lease'], waiters: [] });
     const three = program().take({ kind: 'semaphore', path, permits: 2 });
-    await seen(path, { recipe, holders: ['lease', 'lease'], waiters: ['lease 1 waits for 2'] });
+    await expectShape(path, { recipe, holders: ['lease', 'lease'], waiters: ['lease 1 waits for 2'] });
     const { state } = await inspectLock(session, path);
     // Curator does not store the capacity.
     expect(state.capacity).toBe(name === 'kazoo' ? 2 : null);
@@ -134,8 +134,8 @@ describe.each([
       for (let count = 0; count < 3; count += 1) {
         takings.push(program().take({ kind, path }));
         const [leader, ...candidates] = takings.map(({ number }) => `${kind}-${number}`);
-        const wanted = { recipe, leader, candidates: candidates.map((data, index) => `${data} ${index + 1}`) };
-        await expect.poll(() => shape().catch(String), { timeout: 15_000 }).toEqual(wanted);
+        const expected = { recipe, leader, candidates: candidates.map((data, index) => `${data} ${index + 1}`) };
+        await expect.poll(() => shape().catch(String), { timeout: 15_000 }).toEqual(expected);
       }
       const { state } = await inspectElection(session, path);
       expect(state.leader).toMatchObject({ session: program().session, mode: 'leader', position: 0, waitsFor: [] });
@@ -150,7 +150,7 @@ describe('with recipes that only Curator has', () => {
     const first = curator.take({ kind: 'semaphore-mutex', path });
     expect(await first.had).toBe(true);
     const second = curator.take({ kind: 'semaphore-mutex', path });
-    await seen(path, { recipe: 'curator-semaphore', holders: ['lease'], waiters: ['lease 1 waits for 1'] });
+    await expectShape(path, { recipe: 'curator-semaphore', holders: ['lease'], waiters: ['lease 1 waits for 1'] });
     await releaseAll(first, second);
   });
 
@@ -166,7 +166,7 @@ describe('with recipes that only Curator has', () => {
       `"${state.waiters[0]?.node.split('/').at(-1)}" belongs to the session of the writer: it also holds the lock if it belongs to the same thread`,
     ]);
     await write.release();
-    await seen(path, { recipe: 'curator-read-write', holders: ['read'], waiters: [] });
+    await expectShape(path, { recipe: 'curator-read-write', holders: ['read'], waiters: [] });
     await read.release();
   });
 });
@@ -177,7 +177,7 @@ it('a kazoo lock and a Curator lock in one path are listed separately, the older
   await first.had;
   const second = curator.take({ kind: 'mutex', path });
   // The recipes ignore each other, so both hold the lock.
-  await seen(path, { recipe: 'kazoo-lock', holders: ['exclusive'], waiters: [] });
+  await expectShape(path, { recipe: 'kazoo-lock', holders: ['exclusive'], waiters: [] });
   const other = async () =>
     (await inspectLock(session, path)).others.map(({ recipe, holders }) => `${recipe} ${holders.length}`);
   await expect.poll(other, { timeout: 15_000 }).toEqual(['curator-mutex 1']);

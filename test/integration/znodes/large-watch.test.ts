@@ -39,7 +39,7 @@ it('a large tree is watched completely, and changes during a lost connection are
     open,
     signal: stop.signal,
     onStart: () => seen.push('start'),
-    onConnection: (isThere: boolean) => seen.push(isThere ? 'connected' : 'disconnected'),
+    onConnection: (isConnected: boolean) => seen.push(isConnected ? 'connected' : 'disconnected'),
   };
   const end = failureOf(
     (async () => {
@@ -47,21 +47,21 @@ it('a large tree is watched completely, and changes during a lost connection are
         seen.push(`${type} ${path}`);
     })(),
   );
-  const told = async (...wanted: string[]): Promise<void> => {
-    await expect.poll(() => seen.slice().sort(), { timeout: 40_000 }).toEqual(wanted.sort());
+  const expectEvents = async (...expected: string[]): Promise<void> => {
+    await expect.poll(() => seen.slice().sort(), { timeout: 40_000 }).toEqual(expected.sort());
     seen.length = 0;
   };
-  await told('start');
+  await expectEvents('start');
   await session.set(last, Buffer.from('seen'));
-  await told(`changed ${last}`);
+  await expectEvents(`changed ${last}`);
 
   proxy.become('cut');
-  await told('disconnected');
+  await expectEvents('disconnected');
   await session.set(last, Buffer.from('meanwhile'));
   await session.delete(leaf(0));
   await session.create('/large/new', Buffer.alloc(0));
   proxy.become('open');
-  await told('connected', `changed ${last}`, `deleted ${leaf(0)}`, 'created /large/new');
+  await expectEvents('connected', `changed ${last}`, `deleted ${leaf(0)}`, 'created /large/new');
 
   stop.abort(new ZkdError('interrupted', 'stop'));
   expect((await end).code).toBe('interrupted');

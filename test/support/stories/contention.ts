@@ -23,7 +23,7 @@ const boundMs = (tickMs: number): number => SESSION_MS + 1.5 * tickMs + 1000;
 const ELECTION_MS = 15_000;
 
 /** A fault that hits the current lock holder or the ensemble. */
-export type Blow =
+export type ContentionFault =
   | 'kill the holder'
   | 'stop the holder'
   | 'change the session time'
@@ -36,7 +36,7 @@ export interface Contention {
   readonly tickMs: number;
   readonly contenders: number;
   /** The faults in order. After a fault of a holder, the scenario waits until the next contender has the lock. */
-  readonly blows: Iterable<Blow>;
+  readonly faults: Iterable<ContentionFault>;
   /**
    * The pause between two faults, during which many contenders hold the lock briefly. Without it, no holder releases
    * the lock before the last fault.
@@ -61,7 +61,7 @@ export async function contend({
   cluster,
   tickMs,
   contenders,
-  blows,
+  faults,
   pauseMs,
   toleranceMs = 0,
 }: Contention): Promise<ContentionResult> {
@@ -106,20 +106,20 @@ export async function contend({
   const findHolder = async (): Promise<number | undefined> => {
     const { children } = await session.children(path);
     const [first = ''] = [...children].sort((a, b) => (a.slice(-10) < b.slice(-10) ? -1 : 1));
-    const hasBegun = (await log.terms()).some(({ id }) => id === first.slice(-10));
-    const pid = hasBegun ? readDeclaration((await session.get(`${path}/${first}`)).data)?.pid : undefined;
+    const hasStarted = (await log.terms()).some(({ id }) => id === first.slice(-10));
+    const pid = hasStarted ? readDeclaration((await session.get(`${path}/${first}`)).data)?.pid : undefined;
     return pid == null || stopped.has(pid) ? undefined : pid;
   };
   /** Describes the contenders in the queue, and the states of their processes. */
   const describeQueue = async (): Promise<string> => {
-    const begun = new Set((await log.terms()).map(({ id }) => id));
+    const startedIds = new Set((await log.terms()).map(({ id }) => id));
     const { children } = await session.children(path);
     const contenders = children.map(async (name) => {
       const { data, stat } = await session.get(`${path}/${name}`);
       const pid = readDeclaration(data)?.pid;
       const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => 'State: gone');
       const state = /State:\s*(.*)/.exec(status)?.[1];
-      return `${name.slice(-10)} ${stat.ephemeralOwner} pid ${pid} ${state}${begun.has(name.slice(-10)) ? ', has begun' : ''}`;
+      return `${name.slice(-10)} ${stat.ephemeralOwner} pid ${pid} ${state}${startedIds.has(name.slice(-10)) ? ', has begun' : ''}`;
     });
     return (await Promise.all(contenders)).sort().join('\n');
   };
@@ -129,31 +129,31 @@ export async function contend({
     const queue = await describeQueue().catch(String);
     return `nobody has the lock for ${Date.now() - sinceMs} ms; ${since} of ${terms.length} terms began meanwhile; exit codes ${JSON.stringify([...codes])}; in the queue:\n${queue}`;
   };
-  const strike = async (name: 'SIGKILL' | 'SIGSTOP'): Promise<number> => {
-    const look = () => findHolder().catch(() => undefined);
-    const patience = { timeoutMs: boundMs(tickMs) + ELECTION_MS + toleranceMs, intervalMs: 50 };
+  const signalHolder = async (name: 'SIGKILL' | 'SIGSTOP'): Promise<number> => {
+    const pollHolder = () => findHolder().catch(() => undefined);
+    const pollOptions = { timeoutMs: boundMs(tickMs) + ELECTION_MS + toleranceMs, intervalMs: 50 };
     const sinceMs = Date.now();
-    const pid = (await retryUntil(look, patience)) ?? expect.fail(await whyNoHolder(sinceMs));
+    const pid = (await retryUntil(pollHolder, pollOptions)) ?? expect.fail(await whyNoHolder(sinceMs));
     const atMs = Date.now();
     signal(pid, name);
     if (name === 'SIGSTOP') stopped.add(pid);
     const hasNext = async (): Promise<boolean> => (await log.terms()).some(({ firstMs }) => firstMs > atMs);
-    if (!(await waitUntil(hasNext, patience))) expect.fail('no other contender got the lock');
+    if (!(await waitUntil(hasNext, pollOptions))) expect.fail('no other contender got the lock');
     // The stopped holder continues at the worst time, when another contender has the lock.
     if (name === 'SIGSTOP') signal(pid, 'SIGCONT');
     return atMs;
   };
   // On a busy machine, many contenders may take a minute to start. That does not count as a hand-over.
-  const hasBegun = async (): Promise<boolean> => (await log.terms()).length > 0;
-  expect(await waitUntil(hasBegun, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
-  for (const blow of blows) {
+  const hasStarted = async (): Promise<boolean> => (await log.terms()).length > 0;
+  expect(await waitUntil(hasStarted, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
+  for (const fault of faults) {
     if (pauseMs !== undefined) await sleep(pauseMs);
-    if (blow === 'kill the holder') kills.push(await strike('SIGKILL'));
-    else if (blow === 'stop the holder') await strike('SIGSTOP');
+    if (fault === 'kill the holder') kills.push(await signalHolder('SIGKILL'));
+    else if (fault === 'stop the holder') await signalHolder('SIGSTOP');
     else {
       disturbances.push(Date.now());
-      if (blow === 'kill the leader') await killLeader(cluster);
-      else if (blow === 'cut a follower off') await cutFollowerOff(cluster);
+      if (fault === 'kill the leader') await killLeader(cluster);
+      else if (fault === 'cut a follower off') await cutFollowerOff(cluster);
       else {
         grantedMs = grantedMs === SESSION_MS ? SHORT_SESSION_MS : SESSION_MS;
         await Promise.any(proxies.map((proxy) => proxy.shorten(grantedMs)));
@@ -169,14 +169,14 @@ export async function contend({
   expectNoOverlap(terms);
   const numbers = terms.map(({ id }) => Number(id));
   expect(numbers).toEqual([...numbers].sort((a, b) => a - b));
-  const mostMs = boundMs(tickMs) + toleranceMs;
+  const maxMs = boundMs(tickMs) + toleranceMs;
   const isQuiet = (atMs: number): boolean => disturbances.every((one) => one < atMs - ELECTION_MS || one > atMs);
   const handOversMs = kills.filter(isQuiet).flatMap((atMs) => {
     const next = terms.find(({ firstMs }) => firstMs > atMs);
     return next ? [Math.round(next.firstMs - atMs)] : [];
   });
   expect(handOversMs).not.toEqual([]);
-  expect(handOversMs.filter((ms) => ms > mostMs)).toEqual([]);
+  expect(handOversMs.filter((ms) => ms > maxMs)).toEqual([]);
   expect(
     [...codes.keys()].filter((code) => ![0, 7, 8, 137].includes(code)),
     `exit codes ${JSON.stringify([...codes])}`,

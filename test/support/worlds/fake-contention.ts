@@ -6,7 +6,7 @@ import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 
 export const LOCK = '/app/lock';
 
-export interface Asking {
+export interface LockAttempt {
   readonly session: ZooKeeperSession;
   readonly grant: Promise<AcquiredLock>;
   /** Resolves with the contenders ahead of it, once it has to wait. */
@@ -38,7 +38,7 @@ export class Contention {
   }
 
   /** Requests the lock in a new session. By default it is a mutex. */
-  async asking(given: Partial<AcquireRequest> = {}, options: Partial<SessionOptions> = {}): Promise<Asking> {
+  async request(overrides: Partial<AcquireRequest> = {}, options: Partial<SessionOptions> = {}): Promise<LockAttempt> {
     const session = await openFakeSession(this.server, { servers: [], ...options });
     let onWait: AcquireRequest['onWait'] = () => undefined;
     const waits = new Promise<readonly string[]>((resolve) => {
@@ -51,14 +51,16 @@ export class Contention {
       waitMs: null,
       signal: this.#over.signal,
       onWait,
-      ...given,
+      ...overrides,
     });
     grant.catch(() => undefined);
     return { session, grant, waits };
   }
 
-  async holding(given: Partial<AcquireRequest> = {}): Promise<AcquiredLock & { readonly session: ZooKeeperSession }> {
-    const { session, grant } = await this.asking(given);
+  async holding(
+    overrides: Partial<AcquireRequest> = {},
+  ): Promise<AcquiredLock & { readonly session: ZooKeeperSession }> {
+    const { session, grant } = await this.request(overrides);
     return { ...(await grant), session };
   }
 

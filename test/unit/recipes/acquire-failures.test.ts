@@ -38,7 +38,7 @@ describe('after a brief loss of the connection, a contender', () => {
   )('keeps waiting, and leaves no stale node: %s of a %s', async (method, _, contender) => {
     const first = await world.holding({ contender });
     world.server.failNext(method, 'connection-lost');
-    const second = await world.asking({ contender });
+    const second = await world.request({ contender });
     expect(await isWaiting(second.grant)).toBe(true);
     await first.release().catch(() => first.release());
     const { node } = await second.grant;
@@ -53,7 +53,7 @@ describe('after a brief loss of the connection, a contender', () => {
 
   it('keeps the lock that it got meanwhile', async () => {
     const first = await world.holding();
-    const second = await world.asking();
+    const second = await world.request();
     await second.waits;
     await settled();
     world.server.disconnect(second.session);
@@ -66,7 +66,7 @@ describe('after a brief loss of the connection, a contender', () => {
 
 describe('a connection that does not come back', () => {
   it('is not waited for longer than the lock', async () => {
-    const { session, grant } = await world.asking({ waitMs: 30 }, { timeoutMs: 10 });
+    const { session, grant } = await world.request({ waitMs: 30 }, { timeoutMs: 10 });
     world.server.disconnect(session);
     expect(await failureOf(grant)).toMatchObject({
       code: 'zookeeper-unavailable',
@@ -78,7 +78,7 @@ describe('a connection that does not come back', () => {
 describe('an expired session', () => {
   it('ends the wait for the lock', async () => {
     await world.holding();
-    const { session, grant, waits } = await world.asking();
+    const { session, grant, waits } = await world.request();
     await waits;
     world.server.expire(session);
     expect(await failureOf(grant)).toMatchObject({
@@ -98,9 +98,9 @@ describe('an expired session', () => {
 describe('a contender whose node another client removes', () => {
   it('is lost, and not granted the lock, when the contenders ahead change', async () => {
     const first = await world.holding();
-    const second = await world.asking();
+    const second = await world.request();
     await second.waits;
-    const third = await world.asking();
+    const third = await world.request();
     await third.waits;
     await settled();
     const [, own = '', last = ''] = world.contenders.slice().sort((a, b) => (a.slice(-10) < b.slice(-10) ? -1 : 1));
@@ -113,9 +113,9 @@ describe('a contender whose node another client removes', () => {
   it('rejoins the queue at the end if it is a candidate for leadership', async () => {
     const contender: ContenderKind = { kind: 'latch' };
     const first = await world.holding({ contender });
-    const second = await world.asking({ contender });
+    const second = await world.request({ contender });
     await second.waits;
-    const third = await world.asking({ contender });
+    const third = await world.request({ contender });
     await third.waits;
     await settled();
     const own = world.contenders.find((path) => path.endsWith('1')) ?? '';
@@ -136,12 +136,12 @@ describe('a contender whose node another client removes', () => {
 describe('an aborted contender', () => {
   it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
     'leaves no node behind, even one that is being created: after %i requests',
-    async (moment) => {
+    async (requestIndex) => {
       const stop = new AbortController();
       world.server.onRequest = () => {
-        if (world.server.requests.length === moment) stop.abort(new ZkdError('interrupted', 'enough'));
+        if (world.server.requests.length === requestIndex) stop.abort(new ZkdError('interrupted', 'enough'));
       };
-      const { grant } = await world.asking({ signal: stop.signal, contender: { kind: 'semaphore', permits: 1 } });
+      const { grant } = await world.request({ signal: stop.signal, contender: { kind: 'semaphore', permits: 1 } });
       const held = await grant.catch(() => undefined);
       await settled();
       expect(world.contenders).toEqual(held ? [held.node] : []);

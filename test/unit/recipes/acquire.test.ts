@@ -4,7 +4,7 @@ import type { QueueWait } from '../../../src/recipes/hold/queue-client.js';
 import { ZkdError } from '../../../src/errors.js';
 import { curator, kazoo } from '../../support/contender-names.js';
 import { failureOf } from '../../support/failure-of.js';
-import { Contention, isWaiting, LOCK, settled, type Asking } from '../../support/worlds/fake-contention.js';
+import { Contention, isWaiting, LOCK, settled, type LockAttempt } from '../../support/worlds/fake-contention.js';
 
 let world: Contention;
 beforeEach(() => {
@@ -40,18 +40,18 @@ describe('a free lock', () => {
 describe('a held lock', () => {
   it('passes to the next contender when it is released, and wakes no others', async () => {
     const first = await world.holding();
-    const second = await world.asking();
+    const second = await world.request();
     expect(await second.waits).toEqual([first.node]);
-    const third = await world.asking();
+    const third = await world.request();
     expect(await third.waits).toHaveLength(2);
     await settled();
-    const asked = world.server.requests.length;
+    const requestCount = world.server.requests.length;
     await first.release();
     const held = await second.grant;
     expect(await isWaiting(third.grant)).toBe(true);
     // Heartbeats do not count as waking up.
     const seen = world.server.requests
-      .slice(asked)
+      .slice(requestCount)
       .filter(({ sessionId, method }) => sessionId === third.session.id && method !== 'exists');
     expect(seen).toEqual([]);
     await held.release();
@@ -60,26 +60,26 @@ describe('a held lock', () => {
 
   it('is waited for with heartbeats at the rate of a holder by contenders that may be next', async () => {
     await world.holding();
-    const { session, waits } = await world.asking({}, { sessionTimeoutMs: 600 });
+    const { session, waits } = await world.request({}, { sessionTimeoutMs: 600 });
     await waits;
     await settled();
-    const asked = world.server.requests.length;
-    const signs = () =>
+    const requestCount = world.server.requests.length;
+    const heartbeats = () =>
       world.server.requests
-        .slice(asked)
+        .slice(requestCount)
         .filter(({ sessionId, method }) => sessionId === session.id && method === 'exists');
-    await expect.poll(() => signs().length).toBeGreaterThan(2);
+    await expect.poll(() => heartbeats().length).toBeGreaterThan(2);
     // A new connection may be granted a shorter timeout.
     world.server.disconnect(session);
     world.server.reconnect(session, { timeoutMs: 6 });
-    await expect.poll(() => signs().length).toBeGreaterThan(30);
+    await expect.poll(() => heartbeats().length).toBeGreaterThan(30);
   });
 
   it('is not granted to a waiter when the waiter ahead of it gives up', async () => {
     const first = await world.holding();
-    const second = await world.asking();
+    const second = await world.request();
     await second.waits;
-    const third = await world.asking();
+    const third = await world.request();
     await third.waits;
     world.server.expire(second.session);
     expect(await isWaiting(third.grant)).toBe(true);
@@ -89,7 +89,7 @@ describe('a held lock', () => {
 
   it('is not waited for beyond the timeout; the error names the holder, and no node is left', async () => {
     const { node } = await world.holding();
-    const error = await failureOf((await world.asking({ waitMs: 0 })).grant);
+    const error = await failureOf((await world.request({ waitMs: 0 })).grant);
     expect(error).toMatchObject({ code: 'timeout', details: { reason: 'held', path: LOCK, holder: node, before: 1 } });
     expect(world.contenders).toEqual([node]);
   });
@@ -97,7 +97,7 @@ describe('a held lock', () => {
   it('is waited for until the signal aborts, and no node is left', async () => {
     const { node } = await world.holding();
     const stop = new AbortController();
-    const { grant, waits } = await world.asking({ signal: stop.signal });
+    const { grant, waits } = await world.request({ signal: stop.signal });
     await waits;
     stop.abort(new ZkdError('interrupted', 'enough'));
     expect(await failureOf(grant)).toMatchObject({ code: 'interrupted' });
@@ -107,7 +107,7 @@ describe('a held lock', () => {
   it('by readers is shared with readers, and granted to a writer only when all have left', async () => {
     const read = { contender: { kind: 'read' } } as const;
     const readers = [await world.holding(read), await world.holding(read)];
-    const writer = await world.asking({ contender: { kind: 'write' } });
+    const writer = await world.request({ contender: { kind: 'write' } });
     expect(await writer.waits).toEqual(readers.map(({ node }) => node));
     await readers[1]?.release();
     expect(await isWaiting(writer.grant)).toBe(true);
@@ -117,10 +117,10 @@ describe('a held lock', () => {
 
   it('by a reader names that reader as the holder, even to a reader that waits for a writer', async () => {
     const holder = await world.holding({ contender: { kind: 'read' } });
-    const writer = await world.asking({ contender: { kind: 'write' } });
+    const writer = await world.request({ contender: { kind: 'write' } });
     await writer.waits;
     const waits = await new Promise<QueueWait>(
-      (resolve) => void world.asking({ contender: { kind: 'read' }, onWait: resolve }),
+      (resolve) => void world.request({ contender: { kind: 'read' }, onWait: resolve }),
     );
     expect(waits).toEqual({ holder: holder.node, before: [expect.stringContaining('__WRIT__')] });
   });
@@ -129,7 +129,7 @@ describe('a held lock', () => {
     const writer = `${LOCK}/${curator.write(0)}`;
     const reader = `${LOCK}/${curator.read(0)}`;
     world.server.put(writer);
-    const next = await world.asking({ contender: { kind: 'write' } });
+    const next = await world.request({ contender: { kind: 'write' } });
     expect(await next.waits).toEqual([writer]);
     await settled();
     world.server.put(reader);
@@ -145,9 +145,9 @@ describe('a semaphore', () => {
 
   it('has as many holders as leases, and admits the next one when any of them leaves', async () => {
     const holders = [await world.holding({ contender }), await world.holding({ contender })];
-    const third = await world.asking({ contender });
+    const third = await world.request({ contender });
     expect([...(await third.waits)].sort()).toEqual(holders.map(({ node }) => node).sort());
-    const fourth = await world.asking({ contender });
+    const fourth = await world.request({ contender });
     expect(await isWaiting(fourth.grant)).toBe(true);
     await holders[1]?.release();
     const { node } = await third.grant;
@@ -159,7 +159,7 @@ describe('a semaphore', () => {
 
   it.each([8, 12])('grants all 8 permits if %i contenders arrive at once and do not wait', async (count) => {
     const request = { contender: { kind: 'semaphore', permits: 8 }, waitMs: 0 } as const;
-    const all = await Promise.all(Array.from({ length: count }, () => world.asking(request)));
+    const all = await Promise.all(Array.from({ length: count }, () => world.request(request)));
     const ends = await Promise.allSettled(all.map(({ grant }) => grant));
     const granted = ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value.node] : []));
     expect(granted).toHaveLength(8);
@@ -169,15 +169,15 @@ describe('a semaphore', () => {
   it.each([0, 5])('grants a free permit after %i ms although the first in the queue is stuck', async (waitMs) => {
     world.server.put(`${LOCK}/locks/${curator.mutex(0)}`);
     const holders = [await world.holding({ contender, waitMs }), await world.holding({ contender, waitMs })];
-    const error = await failureOf((await world.asking({ contender, waitMs })).grant);
+    const error = await failureOf((await world.request({ contender, waitMs })).grant);
     expect(error).toMatchObject({ code: 'timeout', details: { reason: 'held', holder: holders[0]?.node, before: 2 } });
   });
 
   it('keeps the next free permit for the contender that waits for it', async () => {
     const holders = [await world.holding({ contender }), await world.holding({ contender })];
-    const waiter = await world.asking({ contender });
+    const waiter = await world.request({ contender });
     await waiter.waits;
-    const [, latecomer] = await Promise.all([holders[0]?.release(), world.asking({ contender, waitMs: 0 })]);
+    const [, latecomer] = await Promise.all([holders[0]?.release(), world.request({ contender, waitMs: 0 })]);
     expect(await failureOf(latecomer.grant)).toMatchObject({ details: { reason: 'held' } });
     await waiter.grant;
   });
@@ -191,7 +191,7 @@ describe('a path with contenders of another recipe', () => {
     ['curator-semaphore', `leases/${curator.lease(3)}`],
   ])('is rejected without a write, and the error names the recipe: %s', async (recipe, name) => {
     world.server.put(`${LOCK}/${name}`);
-    const error = await failureOf((await world.asking()).grant);
+    const error = await failureOf((await world.request()).grant);
     expect(error).toMatchObject({
       code: 'conflict',
       details: { reason: 'other-recipe', recipe, holder: `${LOCK}/${name}`, contenders: 1 },
@@ -207,7 +207,7 @@ describe('a path with contenders of another recipe', () => {
     world.server.onRequest = ({ method, path }) => {
       if (method === 'create' && path.endsWith('-')) world.server.put(other);
     };
-    expect(await failureOf((await world.asking({ contender })).grant)).toMatchObject({
+    expect(await failureOf((await world.request({ contender })).grant)).toMatchObject({
       code: 'conflict',
       details: { holder: other },
     });
@@ -230,18 +230,18 @@ describe('a path with contenders of another recipe', () => {
   it.each(pairs)(
     'is never held by both recipes, at whatever step the second one arrives: %o, %o',
     async (one, other) => {
-      for (let moment = 0; moment < 12; moment += 1) {
+      for (let requestIndex = 0; requestIndex < 12; requestIndex += 1) {
         world = new Contention();
-        let second: Promise<Asking> | undefined;
+        let second: Promise<LockAttempt> | undefined;
         world.server.onRequest = () => {
-          if (world.server.requests.length === moment) second = world.asking({ contender: other });
+          if (world.server.requests.length === requestIndex) second = world.request({ contender: other });
         };
-        const first = await world.asking({ contender: one });
+        const first = await world.request({ contender: one });
         const ends = [
           await first.grant.then(() => 'held', String),
           await (await second)?.grant.then(() => 'held', String),
         ];
-        expect(ends, `after ${moment} requests`).not.toEqual(['held', 'held']);
+        expect(ends, `after ${requestIndex} requests`).not.toEqual(['held', 'held']);
       }
     },
   );

@@ -24,7 +24,7 @@ const container: ClientContainer = {
   networkOf: null,
 };
 const clientsOf = (...containers: Partial<ClientContainer>[]): Clients => ({
-  containers: containers.map((given) => ({ ...container, ...given })),
+  containers: containers.map((overrides) => ({ ...container, ...overrides })),
   gateways: [],
 });
 const VIEW: SessionsView = {
@@ -47,8 +47,8 @@ const connection = {
 };
 
 /** Assesses a holder that is certainly gone, except for the facts that a test overrides. */
-const weigh = (
-  given: {
+const assess = (
+  overrides: {
     holder?: Partial<QueuedNode>;
     declared?: DeclaredOwner | null;
     view?: Partial<SessionsView>;
@@ -56,21 +56,21 @@ const weigh = (
   } = {},
 ) =>
   assessHolder(
-    { ...HOLDER, ...given.holder },
-    given.declared === undefined ? DECLARED : given.declared,
-    { ...VIEW, ...given.view },
-    given.clients === null ? undefined : (given.clients ?? clientsOf({})),
+    { ...HOLDER, ...overrides.holder },
+    overrides.declared === undefined ? DECLARED : overrides.declared,
+    { ...VIEW, ...overrides.view },
+    overrides.clients === null ? undefined : (overrides.clients ?? clientsOf({})),
   );
 
 describe('a holder', () => {
   it.each(['exited', 'dead'])('is gone if its container is %s and its session has no connection', (state) => {
-    expect(weigh({ clients: clientsOf({ state }) })).toEqual({
+    expect(assess({ clients: clientsOf({ state }) })).toEqual({
       isGone: true,
       why: 'container "job-1" has exited, and its session has no connection',
     });
   });
 
-  it.each<[string, Parameters<typeof weigh>[0], RegExp]>([
+  it.each<[string, Parameters<typeof assess>[0], RegExp]>([
     ['its znode belongs to no session', { holder: { session: null } }, /no session/],
     ['a member has not listed its connections', { view: { isComplete: false } }, /not every member/],
     [
@@ -86,7 +86,7 @@ describe('a holder', () => {
       (state) =>
         [`its container is ${state}`, { clients: clientsOf({ state }) }, /"job-1" is /] as [
           string,
-          Parameters<typeof weigh>[0],
+          Parameters<typeof assess>[0],
           RegExp,
         ],
     ),
@@ -110,12 +110,12 @@ describe('a holder', () => {
       { clients: clientsOf({}, { id: 'b', name: 'side', state: 'paused', networkOf: ID }) },
       /"side" runs in the same network/,
     ],
-  ])('counts as alive if %s', (_, given, why) => {
-    expect(weigh(given)).toEqual({ isGone: false, why: expect.stringMatching(why) as string });
+  ])('counts as alive if %s', (_, overrides, why) => {
+    expect(assess(overrides)).toEqual({ isGone: false, why: expect.stringMatching(why) as string });
   });
 
   it('is gone if a container that shared its network has also exited', () => {
-    expect(weigh({ clients: clientsOf({}, { id: 'b', name: 'side', networkOf: ID }) }).isGone).toBe(true);
+    expect(assess({ clients: clientsOf({}, { id: 'b', name: 'side', networkOf: ID }) }).isGone).toBe(true);
   });
 });
 

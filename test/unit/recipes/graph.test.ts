@@ -89,17 +89,17 @@ describe('deadlock detection', () => {
     // Each session holds the lock with its own name, and waits for at most one other lock.
     fc.assert(
       fc.property(fc.array(fc.option(fc.nat(7)), { minLength: 8, maxLength: 8 }), (wants) => {
-        const wanted = (one: string): string | undefined => sessions[wants[sessions.indexOf(one)] ?? -1];
+        const awaitedBy = (one: string): string | undefined => sessions[wants[sessions.indexOf(one)] ?? -1];
         // Each lock has at most one waiter, so that the order in the queue does not matter.
         const taken = new Set<string>();
         const waits = new Map<string, string>();
         for (const one of sessions) {
-          const other = wanted(one);
+          const other = awaitedBy(one);
           if (other === undefined || other === one || taken.has(other)) continue;
           taken.add(other);
           waits.set(one, other);
         }
-        const isInCircle = (one: string): boolean => {
+        const isInCycle = (one: string): boolean => {
           let next = waits.get(one);
           for (let step = 0; step < 8 && next !== undefined && next !== one; step += 1) next = waits.get(next);
           return next === one;
@@ -108,7 +108,7 @@ describe('deadlock detection', () => {
           lock(`/${one}`, one, [...waits].find(([, other]) => other === one)?.[0] ?? ''),
         );
         const found = graphOf(locks).deadlocks.flat();
-        expect(found.sort()).toEqual(sessions.filter(isInCircle));
+        expect(found.sort()).toEqual(sessions.filter(isInCycle));
       }),
     );
   });

@@ -39,7 +39,7 @@ describe('the validity of a proof', () => {
   });
 
   it('leaves time for another proof and for the grace period before another contender can get the lock', () => {
-    const given = fc.record({
+    const requests = fc.record({
       sessionMs: fc.integer({ min: 1, max: 120_000 }),
       tickMs: fc.option(fc.integer({ min: 1, max: 20_000 })),
       hasObservers: fc.boolean(),
@@ -47,20 +47,20 @@ describe('the validity of a proof', () => {
       connectedAt: fc.constant(at(0)),
     });
     fc.assert(
-      fc.property(given, (asked) => {
+      fc.property(requests, (request) => {
         let found;
         try {
-          found = computeHoldRules(asked);
+          found = computeHoldRules(request);
         } catch (error) {
           expect(error).toMatchObject({ code: 'usage' });
           return;
         }
         const { validMs, graceMs, proofIntervalMs, suspendAfterMs } = found;
-        expect(graceMs).toBe(asked.graceMs ?? graceMs);
-        expect(graceMs).toBeLessThanOrEqual(asked.sessionMs / 3);
+        expect(graceMs).toBe(request.graceMs ?? graceMs);
+        expect(graceMs).toBeLessThanOrEqual(request.sessionMs / 3);
         expect(graceMs).toBeGreaterThanOrEqual(0);
         expect(validMs - graceMs).toBeGreaterThanOrEqual(2 * proofIntervalMs - 1e-9);
-        expect(validMs + (asked.tickMs ?? 0) / 2).toBeLessThan(asked.sessionMs);
+        expect(validMs + (request.tickMs ?? 0) / 2).toBeLessThan(request.sessionMs);
         // The warning comes after a proof was missed, and before the grace period.
         expect(suspendAfterMs).toBeGreaterThan(proofIntervalMs);
         expect(suspendAfterMs).toBeLessThan(validMs - graceMs);

@@ -8,8 +8,8 @@ import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
 const NODE = '/lock/_c_1-lock-0000000000';
-const TERMS = { sessionMs: 10_000, tickMs: 1000, hasObservers: false, connectedAt: currentTimestamp(), graceMs: 2000 };
-const RULES = computeHoldRules(TERMS);
+const TIMING = { sessionMs: 10_000, tickMs: 1000, hasObservers: false, connectedAt: currentTimestamp(), graceMs: 2000 };
+const RULES = computeHoldRules(TIMING);
 
 let server: FakeZooKeeper;
 let session: ZooKeeperSession;
@@ -27,11 +27,11 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const begin = async (events: HeldLockEvents = {}): Promise<HeldLock> =>
+const start = async (events: HeldLockEvents = {}): Promise<HeldLock> =>
   (holding = await keepLock(session, NODE, { ...RULES, connectedAt: session.connectedAt }, events));
 
 /** Advances the time, and lets the responses arrive meanwhile. */
-async function pass(ms: number): Promise<void> {
+async function advanceTime(ms: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += 100) {
     vi.advanceTimersByTime(100);
     for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -46,206 +46,206 @@ async function lossOf({ lost }: HeldLock): Promise<string | undefined> {
 describe('a holder', () => {
   it('keeps the lock as long as the quorum responds', async () => {
     const proofs: number[] = [];
-    const held = await begin({ onProof: ({ wallMs }) => proofs.push(wallMs) });
-    await pass(60_000);
+    const held = await start({ onProof: ({ wallMs }) => proofs.push(wallMs) });
+    await advanceTime(60_000);
     expect([held.isHeld(), await lossOf(held)]).toEqual([true, undefined]);
     expect(proofs.length).toBeGreaterThanOrEqual(59);
   });
 
   it('uses only writes as proofs, because a partitioned server also serves reads', async () => {
-    await begin();
+    await start();
     const asked = server.requests.length;
-    await pass(5000);
+    await advanceTime(5000);
     expect(new Set(server.requests.slice(asked).map(({ method }) => method))).toEqual(new Set(['create']));
   });
 
   it('gives up one grace period before the deadline, counted from when the last successful proof was sent', async () => {
-    const held = await begin();
-    await pass(3000);
+    const held = await start();
+    await advanceTime(3000);
     const sentAt = held.proof.wallMs;
     server.disconnect(session);
-    while ((await lossOf(held)) === undefined) await pass(100);
+    while ((await lossOf(held)) === undefined) await advanceTime(100);
     expect(await held.lost).toBe('unproven');
     expect(Date.now() - sentAt).toBe(RULES.validMs - RULES.graceMs);
     expect(held.isHeld()).toBe(false);
   });
 
   it('does not regain a lock that it has given up', async () => {
-    const held = await begin();
+    const held = await start();
     server.disconnect(session);
-    await pass(7000);
+    await advanceTime(7000);
     server.reconnect(session);
-    await pass(3000);
+    await advanceTime(3000);
     expect([await lossOf(held), held.isHeld()]).toEqual(['unproven', false]);
   });
 
   it('sends another proof before it starts if the first one took too long', async () => {
     server.disconnect(session);
-    const beginning = begin();
-    await pass(RULES.validMs);
+    const beginning = start();
+    await advanceTime(RULES.validMs);
     server.reconnect(session);
     const held = await beginning;
     expect(held.isHeld()).toBe(true);
-    await pass(5000);
+    await advanceTime(5000);
     expect(await lossOf(held)).toBeUndefined();
   });
 
   it('stays lost once it has reported the loss, even if a proof succeeds later', async () => {
-    const held = await begin();
+    const held = await start();
     vi.setSystemTime(Date.now() + RULES.validMs);
     expect(held.isHeld()).toBe(false);
     expect(await lossOf(held)).toBe('unproven');
   });
 
   it('gives up at once after the machine was suspended', async () => {
-    const held = await begin();
+    const held = await start();
     vi.setSystemTime(Date.now() + 3_600_000);
     expect(held.isHeld()).toBe(false);
-    await pass(100);
+    await advanceTime(100);
     expect(await lossOf(held)).toBe('unproven');
   });
 
   it('does not count the first proofs after it was stopped, because the leader may not have received them yet', async () => {
-    const held = await begin();
-    await pass(1000);
+    const held = await start();
+    await advanceTime(1000);
     const before = held.proof;
     // While the process is stopped, its timers do not run either.
     vi.setSystemTime(Date.now() + 2500);
-    await pass(2000);
+    await advanceTime(2000);
     expect(held.proof).toEqual(before);
-    await pass(1100);
+    await advanceTime(1100);
     expect(Date.now() - held.proof.wallMs).toBeLessThan(1000);
     expect(await lossOf(held)).toBeUndefined();
   });
 
   it('counts the first proof after a reconnect, because the leader has just validated the session', async () => {
-    const held = await begin();
+    const held = await start();
     server.disconnect(session);
-    await pass(4500);
+    await advanceTime(4500);
     server.reconnect(session);
-    await pass(600);
+    await advanceTime(600);
     expect(Date.now() - held.proof.wallMs).toBeLessThan(1000);
   });
 
   it('gains no time if the clock is set back', async () => {
-    const held = await begin();
+    const held = await start();
     server.disconnect(session);
     vi.setSystemTime(Date.now() - 3_600_000);
-    await pass(6000);
+    await advanceTime(6000);
     expect(await lossOf(held)).toBe('unproven');
   });
 
   it('is notified once each time that the proofs fall behind', async () => {
     const onSuspend = vi.fn();
-    await begin({ onSuspend });
+    await start({ onSuspend });
     for (const times of [1, 2]) {
       server.disconnect(session);
-      await pass(4000);
+      await advanceTime(4000);
       expect(onSuspend).toHaveBeenCalledTimes(times);
       server.reconnect(session);
-      await pass(3000);
+      await advanceTime(3000);
     }
   });
 
   it('does not accept as a proof an error that a server can return without the leader', async () => {
-    const held = await begin();
+    const held = await start();
     const { proof } = held;
     for (let count = 0; count < 10; count += 1) server.failNext('create', 'no-auth');
-    await pass(RULES.validMs);
+    await advanceTime(RULES.validMs);
     expect([await lossOf(held), held.proof]).toEqual(['unproven', proof]);
   });
 
   it('needs permissions only for its own node', async () => {
     server.put('/zkd', { acl: [{ scheme: 'digest', id: 'somebody:else', permissions: ['read'] }] });
-    const held = await begin();
-    await pass(20_000);
+    const held = await start();
+    await advanceTime(20_000);
     expect(await lossOf(held)).toBeUndefined();
   });
 
   it('uses the shorter timeout of a new connection, and passes it to its watchdog', async () => {
     const onProof = vi.fn<NonNullable<HeldLockEvents['onProof']>>();
-    const held = await begin({ onProof });
-    await pass(2000);
+    const held = await start({ onProof });
+    await advanceTime(2000);
     server.disconnect(session);
-    await pass(1000);
+    await advanceTime(1000);
     server.reconnect(session, { timeoutMs: 5000 });
     const grantedAt = Date.now();
-    await pass(100);
-    const now = computeHoldRules({ ...TERMS, sessionMs: 5000, connectedAt: session.connectedAt, graceMs: undefined });
+    await advanceTime(100);
+    const now = computeHoldRules({ ...TIMING, sessionMs: 5000, connectedAt: session.connectedAt, graceMs: undefined });
     expect([held.rules, onProof.mock.lastCall?.[1]]).toEqual([now, now]);
     server.disconnect(session);
-    while ((await lossOf(held)) === undefined) await pass(100);
+    while ((await lossOf(held)) === undefined) await advanceTime(100);
     expect(Date.now() - grantedAt).toBeLessThan(now.validMs);
   });
 
   it('reads the tick time of the servers after each reconnect, and uses it', async () => {
     const readTicks = vi.fn(async () => ({ tickMs: 2000, hasObservers: true }));
-    const held = await begin({ readTicks });
-    await pass(1000);
+    const held = await start({ readTicks });
+    await advanceTime(1000);
     expect(readTicks).not.toHaveBeenCalled();
     server.disconnect(session);
     server.reconnect(session);
-    await pass(200);
+    await advanceTime(200);
     expect(held.rules).toEqual(
-      computeHoldRules({ ...TERMS, tickMs: 2000, hasObservers: true, connectedAt: session.connectedAt }),
+      computeHoldRules({ ...TIMING, tickMs: 2000, hasObservers: true, connectedAt: session.connectedAt }),
     );
-    await pass(10_000);
+    await advanceTime(10_000);
     expect([await lossOf(held), readTicks.mock.calls.length]).toEqual([undefined, 1]);
   });
 
   it('survives a reconnect that took longer than the new timeout', async () => {
-    const held = await begin();
+    const held = await start();
     server.disconnect(session);
-    await pass(5500);
+    await advanceTime(5500);
     server.reconnect(session, { timeoutMs: 5000 });
-    await pass(10_000);
+    await advanceTime(10_000);
     expect(await lossOf(held)).toBeUndefined();
   });
 });
 
 describe('a held lock', () => {
   it('is lost at once if the session has expired', async () => {
-    const held = await begin();
+    const held = await start();
     server.expire(session);
-    await pass(100);
+    await advanceTime(100);
     expect(await lossOf(held)).toBe('expired');
   });
 
   it('is lost at once if another client removes the node', async () => {
-    const held = await begin();
+    const held = await start();
     server.remove(NODE);
-    await pass(100);
+    await advanceTime(100);
     expect(await lossOf(held)).toBe('removed');
   });
 
   it('is lost before the start if the node is already gone', async () => {
     server.remove(NODE);
-    expect(await failureOf(begin())).toMatchObject({ code: 'lost', details: { reason: 'removed', node: NODE } });
+    expect(await failureOf(start())).toMatchObject({ code: 'lost', details: { reason: 'removed', node: NODE } });
   });
 
   it('stays held after a revoke request, until the holder releases it', async () => {
-    const held = await begin();
+    const held = await start();
     let isAsked = false;
     void held.revoked.then(() => (isAsked = true));
     server.put(NODE, { data: 'just a word' });
-    await pass(100);
+    await advanceTime(100);
     expect(isAsked).toBe(false);
     server.put(NODE, { data: REVOKE_REQUEST });
-    await pass(100);
+    await advanceTime(100);
     expect([isAsked, await lossOf(held)]).toEqual([true, undefined]);
   });
 
   it('notices a revoke request that was written before its first read', async () => {
     server.put(NODE, { data: REVOKE_REQUEST });
     await (
-      await begin()
+      await start()
     ).revoked;
   });
 
   it('leaves nothing running after it is stopped', async () => {
-    (await begin()).stop();
+    (await start()).stop();
     const asked = server.requests.length;
-    await pass(5000);
+    await advanceTime(5000);
     expect([server.requests.length - asked, vi.getTimerCount()]).toEqual([0, 0]);
   });
 });

@@ -24,7 +24,7 @@ function holdForAMinute(): void {
 }
 
 /** Acquires the lock, waits for the end of the minimum hold, and returns how long that took. */
-async function outwait(given: Partial<MinimumHoldWait> = {}) {
+async function acquireAndWait(overrides: Partial<MinimumHoldWait> = {}) {
   const acquired = await world.holding();
   const startedAt = performance.now();
   const signal = new AbortController().signal;
@@ -34,7 +34,7 @@ async function outwait(given: Partial<MinimumHoldWait> = {}) {
     queuedAt: startedAt,
     waitUntil: null,
     onWait: () => undefined,
-    ...given,
+    ...overrides,
   });
   const tookMs = done.then(() => performance.now() - startedAt);
   tookMs.catch(() => undefined);
@@ -44,7 +44,7 @@ async function outwait(given: Partial<MinimumHoldWait> = {}) {
 describe('a contender for a lock with a minimum hold', () => {
   it('waits until it expires by the clock of the servers, and removes it', async () => {
     holdForAMinute();
-    const { acquired, tookMs } = await outwait();
+    const { acquired, tookMs } = await acquireAndWait();
     expect(await tookMs).toBeGreaterThan(MINUTE_MS - SLACK_MS);
     expect(await tookMs).toBeLessThan(MINUTE_MS + SLACK_MS);
     expect(world.server.text(NODE)).toBeUndefined();
@@ -55,7 +55,7 @@ describe('a contender for a lock with a minimum hold', () => {
     holdForAMinute();
     const queuedAt = performance.now();
     const holder = await world.holding();
-    const next = await world.asking();
+    const next = await world.request();
     await next.waits;
     await sleep(50_000);
     await holder.release();
@@ -73,7 +73,7 @@ describe('a contender for a lock with a minimum hold', () => {
 
   it('continues soon after the minimum hold is broken', async () => {
     holdForAMinute();
-    const { tookMs } = await outwait();
+    const { tookMs } = await acquireAndWait();
     await sleep(5000);
     world.server.remove(NODE);
     expect(await tookMs).toBeLessThan(5000 + SLACK_MS);
@@ -81,7 +81,7 @@ describe('a contender for a lock with a minimum hold', () => {
 
   it.each([0, 5000])('releases the lock after its timeout of %i ms', async (waitMs) => {
     holdForAMinute();
-    const { tookMs } = await outwait({ waitUntil: performance.now() + waitMs });
+    const { tookMs } = await acquireAndWait({ waitUntil: performance.now() + waitMs });
     await expect(tookMs).rejects.toMatchObject({
       code: 'timeout',
       details: { reason: 'held', path: LOCK, holder: NODE },
@@ -91,7 +91,7 @@ describe('a contender for a lock with a minimum hold', () => {
 
   it('loses the lock if another client removes its node meanwhile', async () => {
     holdForAMinute();
-    const { acquired, tookMs } = await outwait();
+    const { acquired, tookMs } = await acquireAndWait();
     await sleep(2000);
     world.server.remove(acquired.node);
     await expect(tookMs).rejects.toMatchObject({ code: 'lost' });
@@ -104,7 +104,7 @@ describe('a contender for a lock with a minimum hold', () => {
     world.server.failNext('set', 'connection-lost', { applied: true });
     await startMinimumHold(session, LOCK, declareSelf({}, undefined, 2 * MINUTE_MS), new AbortController().signal);
     await session.close();
-    expect(await (await outwait()).tookMs).toBeGreaterThan(2 * MINUTE_MS - SLACK_MS);
+    expect(await (await acquireAndWait()).tookMs).toBeGreaterThan(2 * MINUTE_MS - SLACK_MS);
   });
 });
 

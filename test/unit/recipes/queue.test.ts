@@ -5,7 +5,7 @@ import { groupByFamily, type ContenderName } from '../../../src/recipes/inspect/
 import { buildQueue, buildSemaphoreQueue, type QueueEntry } from '../../../src/recipes/inspect/queue.js';
 import { curator, kazoo, kazooLease, others, zookeeper } from '../../support/contender-names.js';
 
-const lined = (...names: string[]): QueueEntry[] => [...groupByFamily(names).groups.values()].flatMap(buildQueue);
+const queueOf = (...names: string[]): QueueEntry[] => [...groupByFamily(names).groups.values()].flatMap(buildQueue);
 const order = (names: readonly string[]): ContenderName[] => [...groupByFamily(names).groups.values()].flat();
 /** Formats who waits for whom, by sequence number. Holders wait for nobody. */
 const asText = (entries: readonly QueueEntry[]): string =>
@@ -51,7 +51,7 @@ describe('a queue', () => {
       'r1@0 r2@0',
     ],
   ])('%s', (_, names, expected) => {
-    expect(asText(lined(...names))).toBe(expected);
+    expect(asText(queueOf(...names))).toBe(expected);
   });
 
   const anyNumber = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
@@ -68,7 +68,7 @@ describe('a queue', () => {
   it('without readers has exactly one holder, and each waiter waits for the one right before it', () => {
     fc.assert(
       fc.property(fc.constantFrom(...writers), fc.uniqueArray(fc.nat(), { minLength: 1 }), (write, numbers) => {
-        const line = lined(...numbers.map((number) => write(number)));
+        const line = queueOf(...numbers.map((number) => write(number)));
         expect(line.map(({ position }) => position)).toEqual(line.map((__, index) => index));
         expect(line.map(({ waitsFor }) => waitsFor)).toEqual(
           line.map((__, index) => line.slice(index - 1, index).map((one) => one.contender.name)),
@@ -81,7 +81,7 @@ describe('a queue', () => {
     const contender = fc.tuple(fc.constantFrom(curator.read, curator.write), anyNumber);
     fc.assert(
       fc.property(fc.uniqueArray(contender, { selector: ([, number]) => number }), (drawn) => {
-        const line = lined(...drawn.map(([write, number]) => write(number)));
+        const line = queueOf(...drawn.map(([write, number]) => write(number)));
         line.forEach(({ waitsFor, position }, index) => {
           const earlier = line.slice(0, index).map((one) => one.contender.name);
           expect(earlier).toEqual(expect.arrayContaining([...waitsFor]));
@@ -104,7 +104,7 @@ describe('a queue', () => {
     );
     fc.assert(
       fc.property(line, (names) => {
-        for (const { contender, waitsFor } of lined(...names)) {
+        for (const { contender, waitsFor } of queueOf(...names)) {
           const before = blockersOf(kinds[contender.mode] ?? 'mutex', contender.name, names);
           // The contender that zkd watches is among those that it waits for.
           expect(before.length > 0).toBe(waitsFor.length > 0);

@@ -23,7 +23,7 @@ function setCounter(path: string, next: number): void {
 }
 
 async function suggestionsFor(contender: ContenderKind): Promise<string[]> {
-  const error = await failureOf((await world.asking({ contender })).grant);
+  const error = await failureOf((await world.request({ contender })).grant);
   return error.suggestions.map(String);
 }
 
@@ -37,7 +37,7 @@ describe.each([LAST, OVERFLOWED])('a contender with the number %i', (number) => 
     ['lease of a semaphore', SEMAPHORE, `${LOCK}/leases`],
   ] as const)('is rejected until the znode is removed: %s', async (_, contender, queue) => {
     setCounter(queue, number);
-    const error = await failureOf((await world.asking({ contender })).grant);
+    const error = await failureOf((await world.request({ contender })).grant);
     expect(error).toMatchObject({ code: 'conflict', details: { reason: 'out-of-numbers', path: queue } });
     expect(error.suggestions.map(String)).toEqual([`zkd znode rm ${queue}`]);
     expect(world.contenders).toEqual([]);
@@ -79,17 +79,17 @@ describe('a contender with an ordinary number', () => {
   ] as const)('is rejected if another has the same, and gets a new one next time: %o', async (contender, name) => {
     const other = `${LOCK}/${name}`;
     world.server.put(other);
-    const error = await failureOf((await world.asking({ contender })).grant);
+    const error = await failureOf((await world.request({ contender })).grant);
     expect(error).toMatchObject({ code: 'conflict', details: { reason: 'same-number', holder: other } });
     expect(world.contenders).toEqual([other]);
-    const { grant } = await world.asking({ contender });
+    const { grant } = await world.request({ contender });
     expect(await isWaiting(grant)).toBe(contender !== SEMAPHORE);
   });
 
   it('waits for a newcomer that has taken the lock with a negative number', async () => {
     setCounter(LOCK, LAST - 2);
     const holder = await world.holding();
-    const waiter = await world.asking();
+    const waiter = await world.request();
     await waiter.waits;
     await settled();
     const newcomer = `${LOCK}/${curator.mutex(OVERFLOWED)}`;

@@ -48,14 +48,14 @@ test('refuses to copy a tree into itself, to mirror a subtree onto its parent, a
   const copy = (from: string, to: string, mode: 'create' | 'mirror' = 'create'): Promise<unknown> =>
     copyTree({ session, path: from }, { session, path: to }, { mode });
   const before = server.tree.paths;
-  const refusals = [
+  const rejections = [
     copy('/from', '/from'),
     copy('/from', '/from/b/x'),
     copy('/', '/x'),
     copy('/from/b', '/from', 'mirror'),
     copy('/zookeeper', '/x'),
   ];
-  expect(await Promise.all(refusals.map(async (refusal) => (await failureOf(refusal)).code))).toEqual(
+  expect(await Promise.all(rejections.map(async (rejection) => (await failureOf(rejection)).code))).toEqual(
     Array(5).fill('refused'),
   );
   expect(server.tree.paths).toEqual(before);

@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 /** Starts a watch, and returns its events so far in short form, and the sessions that it has opened. */
-function watching(path: string, recursive: boolean, differing: Partial<WatchContext> = {}) {
+function watching(path: string, recursive: boolean, overrides: Partial<WatchContext> = {}) {
   const seen: string[] = [];
   const events: ZnodeEvent[] = [];
   const sessions: ZooKeeperSession[] = [];
@@ -32,7 +32,7 @@ function watching(path: string, recursive: boolean, differing: Partial<WatchCont
       begin();
     },
     onDenied: (denied) => seen.push(`denied ${denied}`),
-    ...differing,
+    ...overrides,
   };
   const end = (async () => {
     for await (const event of watchTree({ path, recursive }, context)) {
@@ -49,13 +49,13 @@ function watching(path: string, recursive: boolean, differing: Partial<WatchCont
     end,
     stop: () => stop.abort(new ZkdError('interrupted', 'stop')),
     /** Waits until this many events were reported, and returns them. */
-    told: async (...wanted: string[]) => {
+    told: async (...expected: string[]) => {
       // Reading a large tree takes CPU time, which this test does not limit.
-      if (wanted.includes('start')) await begun;
-      await expect.poll(() => seen.slice().sort(), { timeout: 2000, interval: 5 }).toEqual(wanted.slice().sort());
+      if (expected.includes('start')) await begun;
+      await expect.poll(() => seen.slice().sort(), { timeout: 2000, interval: 5 }).toEqual(expected.slice().sort());
       // Give unexpected additional events time to arrive.
       await settled();
-      expect(seen.slice().sort()).toEqual(wanted.slice().sort());
+      expect(seen.slice().sort()).toEqual(expected.slice().sort());
       seen.length = 0;
     },
   };
