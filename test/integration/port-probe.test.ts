@@ -1,4 +1,4 @@
-/** Finds out whether a port of this machine is taken, on systems other than Linux. */
+/** Detection of local ports that are in use, on systems other than Linux. */
 import { once } from 'node:events';
 import { createServer, Server, type AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

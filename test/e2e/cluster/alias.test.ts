@@ -1,6 +1,6 @@
 /**
- * An ensemble as a user of compose has it: with an alias, from an image of their own. Conversions, resizing and Curator
- * on the host: test/soak/alias.test.ts.
+ * An ensemble as a compose user runs it: with an alias and a custom image. test/soak/alias.test.ts covers
+ * conversions, resizing and Curator on the host.
  */
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
@@ -51,7 +51,7 @@ describe('a new member', () => {
     expect(await queryServer(address, 'stat', { timeoutMs: 20_000 })).toContain('Mode: standalone');
   });
 
-  it('tells kazoo its version', { tags: ['kazoo'] }, async () => {
+  it('reports its version to kazoo', { tags: ['kazoo'] }, async () => {
     const program = `from kazoo.client import KazooClient
 client = KazooClient("${cluster.connect}")
 client.start()

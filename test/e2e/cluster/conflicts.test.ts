@@ -1,4 +1,4 @@
-/** What `up` wants is somebody else's: ports, volumes, names. It says whose, exits 4 and has created nothing. */
+/** `up` needs a port, volume or name that is in use. It names the owner, exits with code 4 and creates nothing. */
 import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { listenElsewhere } from '../../support/listener.js';
@@ -18,7 +18,7 @@ import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-/** The first of some consecutive ports that are free now, below the range systems hand out. */
+/** Returns the first of several consecutive free ports below the ephemeral port range. */
 async function freePorts(count: number): Promise<number> {
   for (let first = 18_000; first < 19_900; first += 20) {
     const servers = Array.from({ length: count }, () => createServer());
@@ -38,13 +38,13 @@ async function freePorts(count: number): Promise<number> {
   throw new Error('no free ports');
 }
 
-/** A running container that is nobody's, on a network of the test's own. */
+/** Starts a container that zkd does not manage, on a network that the test owns. */
 async function foreignContainer(container: string, ...options: string[]): Promise<void> {
   ensembles.later(() => docker('rm', '--force', '--volumes', container));
   await docker('run', '--detach', '--name', container, ...options, '--entrypoint', 'sleep', IMAGE, '600');
 }
 
-describe('a port that is taken', () => {
+describe('a port that is in use', () => {
   it('by a container: exit 4 names it, nothing is created', async () => {
     const name = ensembles.name();
     const port = await freePorts(3);
@@ -76,9 +76,9 @@ describe('a port that is taken', () => {
     }
   });
 
-  it('is passed over where nobody asked for a port, and said', async () => {
+  it('is skipped with a message if no port was specified', async () => {
     const name = ensembles.name();
-    // 2181 may be taken by somebody else already: then that is what is passed over.
+    // Port 2181 may already be in use by another process, which has the same effect.
     const holder = await listenElsewhere(2181).catch(() => undefined);
     try {
       const { exitCode, stderr, stdout } = await zkd([
@@ -100,8 +100,8 @@ describe('a port that is taken', () => {
   });
 });
 
-describe('a name that is taken', () => {
-  it('a volume that is not ours: exit 4, nothing is created, the volume is left alone', async () => {
+describe('a name that is in use', () => {
+  it('by an external volume: exit 4, nothing is created, the volume is unchanged', async () => {
     const name = ensembles.name();
     const volume = `zkd-${name}-2-data`;
     await docker('volume', 'create', volume);
@@ -115,7 +115,7 @@ describe('a name that is taken', () => {
     expect(await docker('volume', 'ls', '--quiet', '--filter', `name=^${volume}$`)).toBe(volume);
   });
 
-  it('a container that is not ours: exit 4, what was made is removed, the container is left alone', async () => {
+  it('by an external container: exit 4, the new resources are removed, the container is unchanged', async () => {
     const name = ensembles.name();
     await foreignContainer(`zkd-${name}-2`, '--network', 'none');
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
@@ -124,7 +124,7 @@ describe('a name that is taken', () => {
     expect(await docker('inspect', '--format', '{{.State.Status}}', `zkd-${name}-2`)).toBe('running');
   });
 
-  it('a network that is not ours: exit 4, nothing is created, the network is left alone', async () => {
+  it('by an external network: exit 4, nothing is created, the network is unchanged', async () => {
     const name = ensembles.name();
     await docker('network', 'create', `zkd-${name}`);
     ensembles.later(() => docker('network', 'rm', `zkd-${name}`));
@@ -136,7 +136,7 @@ describe('a name that is taken', () => {
     );
   });
 
-  it('a subnet that is in use: exit 4, what was made is removed', async () => {
+  it('a subnet that is in use: exit 4, the new resources are removed', async () => {
     const name = ensembles.name();
     await docker('network', 'create', '--subnet', '10.213.78.0/24', `${name}-outer`);
     ensembles.later(() => docker('network', 'rm', `${name}-outer`));
@@ -146,11 +146,11 @@ describe('a name that is taken', () => {
   });
 });
 
-describe('an ensemble of one that is taken down', () => {
+describe('down and up of a single-member ensemble', () => {
   const name = ensembles.name();
   let port = 0;
 
-  it('is kept by a foreign container on its network (12, listed) until --force disconnects that', async () => {
+  it('down exits with code 12 and lists an external container on the network, until --force disconnects it', async () => {
     const { cluster } = await up(name, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m');
     port = Number(cluster.connect.split(':')[1]);
     await foreignContainer(`${name}-guest`, '--network', `zkd-${name}`);
@@ -167,7 +167,7 @@ describe('an ensemble of one that is taken down', () => {
     ).toBe('running 0');
   });
 
-  it('does not come up where its port was taken meanwhile: exit 4 names the process, and the data stays', async () => {
+  it('up exits with code 4, names the process and keeps the data if the port is now in use', async () => {
     const holder = await listenElsewhere(port);
     try {
       await expectFailure(['cluster', 'up', name], {

@@ -1,6 +1,6 @@
 /**
- * Images as people have them: of the official one's layout, which states its release in its PATH only, behind a tag
- * that moves, in a registry that wants a login.
+ * Real-world images: with the official layout (which has its release only in PATH), behind a tag that moves, and in a
+ * registry that requires a login.
  */
 // @module-tag gcc
 // @module-tag linux
@@ -39,7 +39,7 @@ let env: Record<string, string>;
 // Registered first, so it runs last: the ensembles are removed before their images.
 afterAll(async () => {
   registry.close();
-  // Also images whose tag has moved on.
+  // This includes images that have lost their tag.
   const pulled = await Promise.all(NAMES.map((name) => docker('images', '--quiet', `${registry.host}/${name}`)));
   const ids = new Set(pulled.flatMap((some) => some.split('\n')).filter(Boolean));
   if (ids.size > 0) await docker('rmi', '--force', ...ids);
@@ -54,7 +54,7 @@ beforeAll(async () => {
   env = { DOCKER_CONFIG: folder };
 });
 
-/** The image as it would be if `release` were in it. */
+/** Builds a variant of the image that claims to contain `release`. */
 function official({ configuration, layers }: ServedImage, release: string): ServedImage {
   const { Env = [], ...config } = configuration.config;
   const path = (variable: string) =>
@@ -63,7 +63,7 @@ function official({ configuration, layers }: ServedImage, release: string): Serv
   return { configuration: { ...configuration, config: changed }, layers };
 }
 
-itInSoak('pull --always brings a patch release behind the same tag, and refuses an older ZooKeeper', async () => {
+itInSoak('pull --always applies a patch release with the same tag, and rejects an older ZooKeeper', async () => {
   const current = await savedImage(IMAGE);
   const reference = registry.serve('zookeeper:latest', official(current, '3.9.3'));
   const name = ensembles.name();
@@ -85,8 +85,8 @@ itInSoak('pull --always brings a patch release behind the same tag, and refuses 
   expect(await docker('exec', container, 'printenv', 'PATH')).toContain('3.9.99');
 });
 
-it('an image with the layout of another vendor is refused before anything is made', async () => {
-  // Only its variables count, so a small image will do.
+it('an image with the layout of another vendor is rejected before anything is created', async () => {
+  // Only the image's variables matter, so a small image is enough.
   const { configuration, layers } = await savedImage(await httpServerImage());
   const config = { ...configuration.config, Env: ['BITNAMI_APP_NAME=zookeeper'] };
   const other = registry.serve('bitnami/zookeeper:3.9', { configuration: { ...configuration, config }, layers });
@@ -104,7 +104,7 @@ it('a rate limit of the registry suggests docker login', async () => {
   expect(failure.suggestions).toContain(`docker login ${limited.reference.split('/')[0]}`);
 });
 
-it('Ctrl-C ends a pull that is still running, and leaves nothing', async () => {
+it('Ctrl-C cancels a running pull and leaves nothing behind', async () => {
   const slow = await openTinyRegistry({}, { onHalfLayer: () => new Promise(() => child.kill('SIGINT')) });
   onTestFinished(() => slow.close());
   const name = ensembles.name();

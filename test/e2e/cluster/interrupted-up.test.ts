@@ -1,6 +1,6 @@
 /**
- * SIGINT and SIGTERM during `up`: what this run made is removed, what was there before stays. At every engine call, on
- * a fake one: test/unit/cluster/actions/up-failures.test.ts.
+ * SIGINT and SIGTERM during `up`: new resources are removed, and existing ones are kept.
+ * test/unit/cluster/actions/up-failures.test.ts interrupts every engine call on a fake engine.
  */
 import { describe, expect, it } from 'vitest';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
@@ -21,7 +21,7 @@ import { endOf, startZkd, type ZkdResult } from '../../support/zkd.js';
 const ensembles = useEnsembles();
 const ARGS = ['--client-port', 'auto', '--image', IMAGE, '--timeout', '120s'] as const;
 
-/** Sends a signal when the engine has done its `nth` call of a kind, before zkd hears of it. */
+/** Sends a signal after the engine has completed the `nth` matching call, before zkd receives the response. */
 async function interruptUp(
   name: string,
   signal: NodeJS.Signals,
@@ -71,7 +71,7 @@ describe('up that is interrupted', () => {
     await expectNothingLeft(name);
   });
 
-  it('twice ends at once, and another up goes on from what is there', async () => {
+  it('twice exits immediately, and the next up resumes the creation', async () => {
     const name = ensembles.name();
     const engine = await openCountingEngine();
     try {
@@ -81,12 +81,12 @@ describe('up that is interrupted', () => {
       engine.onAnswer = async ({ what }) => {
         if (!CREATE.test(what)) return;
         reached();
-        // An engine that does not answer any more: the clean-up cannot begin.
+        // The engine stops responding, so the cleanup cannot start.
         await child;
       };
       await isStuck;
       child.kill('SIGINT');
-      // The first one is being handled when zkd has said nothing for a while; the second must not wait for the engine.
+      // After a pause, zkd is handling the first signal. The second one must not wait for the engine.
       const second = setInterval(() => child.kill('SIGINT'), 200);
       const { exitCode } = endOf(await child);
       clearInterval(second);
@@ -99,7 +99,7 @@ describe('up that is interrupted', () => {
     expect(await look(name)).toMatchObject({ healthy: true });
   });
 
-  itInSoak('while it repairs leaves members and data of before alone', async () => {
+  itInSoak('during a repair keeps the existing members and data', async () => {
     const { name } = (await ensembles.share(3)).cluster;
     await docker('rm', '--force', '--volumes', `zkd-${name}-2`);
     const before = await belongingsOf(name);

@@ -1,4 +1,4 @@
-/** One ensemble through its life: nothing -> up -> looked at -> down -> up with its data -> gone. */
+/** The lifecycle of one ensemble: create, inspect, take down, bring up with its data, and remove. */
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { BUILT_IMAGE } from '../../support/images.js';
@@ -58,7 +58,7 @@ describe('an ensemble of three', () => {
     image = (await ensembles.engine.findImage('zookeeper:3.9')) ? 'zookeeper:3.9' : BUILT_IMAGE;
   });
 
-  it('comes up from nothing with one command, and says where it is', async () => {
+  it('is created with one command, which prints its address', async () => {
     const { exitCode, stdout, stderr } = await zkd([
       'cluster',
       'up',
@@ -129,7 +129,7 @@ describe('an ensemble of three', () => {
     );
   });
 
-  it('is as asked already when asked again: the fallback image that runs is no difference', async () => {
+  it('is unchanged by a second up, although it runs the fallback image', async () => {
     const again = await up(name, '--client-port', 'auto', '--size', '3', '--image', 'zookeeper:3.9');
     expect(again).toMatchObject({ changed: false, plan: [] });
     expect(again.cluster.members.map(({ containerId }) => containerId)).toEqual(
@@ -140,7 +140,7 @@ describe('an ensemble of three', () => {
     expect(human.stderr).not.toContain('Warning');
   });
 
-  it('refuses another kind of storage, another creation and the removal of a member that runs, and changes nothing', async () => {
+  it('rejects another storage type, a second creation and the removal of a running member, and changes nothing', async () => {
     const failure = await expectFailure(['cluster', 'up', name, '--ephemeral'], {
       exitCode: 12,
       code: 'refused',
@@ -160,7 +160,7 @@ describe('an ensemble of three', () => {
     expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
   });
 
-  it('is listed by ps and ls in every form', async () => {
+  it('is listed by ps and ls in every format', async () => {
     const ps = await succeed<{ members: Member[] }>(['cluster', 'ps', name]);
     expect(ps.members.map(({ container, state }) => [container, state])).toEqual(
       [1, 2, 3].map((id) => [`zkd-${name}-${id}`, 'running']),
@@ -180,7 +180,7 @@ describe('an ensemble of three', () => {
     expect((await zkd(['cluster', 'ls', '--output', 'name'])).stdout.split('\n')).toContain(name);
   });
 
-  it('is reached by a shell that evaluates env', async () => {
+  it('is reachable from a shell that evaluates the output of env', async () => {
     const shell = `eval "$(${ZKD} cluster env ${name})" || exit 1
       for address in $(echo "$ZKD_CONNECT" | tr , ' '); do
         exec 3<>"/dev/tcp/\${address%:*}/\${address#*:}" && printf srvr >&3 && printf '%s %s\\n' "$(grep -o '^Mode' <&3)" "$address"
@@ -194,7 +194,7 @@ describe('an ensemble of three', () => {
     ]);
   });
 
-  it('is closed by default, and hides its credential', async () => {
+  it('has restrictive defaults and hides its credential', async () => {
     const secrets: string[] = [];
     const { containers, volumes } = await belongingsOf(name);
     const told = await docker('inspect', ...containers, ...volumes);
@@ -248,7 +248,7 @@ describe('an ensemble of three', () => {
     expect(new Set(secrets).size).toBe(1);
   });
 
-  it('keeps what was written through down and up', async () => {
+  it('keeps its data across down and up', async () => {
     await keep(cluster, '/kept', 'written-before-down');
     const human = await zkd(['cluster', 'down', name]);
     expect(human).toMatchObject({ exitCode: 0, stdout: `${name}: down` });
@@ -264,7 +264,7 @@ describe('an ensemble of three', () => {
     expect(await status(name)).toMatchObject({ healthy: true });
   });
 
-  it('leaves nothing behind after down --volumes, and down of nothing changes nothing', async () => {
+  it('leaves nothing behind after down --volumes, and a second down changes nothing', async () => {
     const gone = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
     expect(gone).toMatchObject({ cluster: name, changed: true });
     expect(gone.volumes).toEqual(wholeEnsemble(name, 3).volumes);

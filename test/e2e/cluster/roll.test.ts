@@ -1,7 +1,7 @@
 /**
- * A living ensemble is changed, and changed again: members are replaced one at a time, and a program that writes loses
- * nothing. Killed at other points, and over a digest of an older zkd: test/soak/roll.test.ts; killed at all points on a
- * fake engine: test/unit/cluster/actions/roll.test.ts.
+ * A running ensemble is changed repeatedly. Members are replaced one at a time, and a client loses no write.
+ * test/soak/roll.test.ts kills zkd at other points and covers the digest of an older zkd.
+ * test/unit/cluster/actions/roll.test.ts kills zkd at every point on a fake engine.
  */
 // @module-tag curator
 import { createHash } from 'node:crypto';
@@ -40,7 +40,7 @@ interface RollDocument extends UpDocument {
 
 const roll = (...args: string[]): Promise<RollDocument> =>
   succeed<RollDocument>(['cluster', 'up', name, '--pull', 'never', '--timeout', '120s', ...args]);
-/** In this order members are replaced. */
+/** Returns the members in the order in which they are replaced. */
 const leaderLast = (): number[] => [...[1, 2, 3].filter((id) => id !== cluster.leader), cluster.leader ?? 0];
 const identities = (): Promise<string[]> =>
   Promise.all(
@@ -49,13 +49,13 @@ const identities = (): Promise<string[]> =>
     ),
   );
 
-/** What the servers let zkd change their configuration by, as `zoo.cfg` has it. */
+/** Returns the digest in `zoo.cfg` that authorizes zkd to reconfigure the servers. */
 async function digestIn(container: string): Promise<string | undefined> {
   const zooCfg = await docker('exec', container, 'cat', '/conf/zoo.cfg');
   return /superDigest=super:(.*)$/m.exec(zooCfg.replaceAll('\\', ''))?.[1];
 }
 
-/** Everything it is to have, and the settings of this revision. */
+/** Asserts that every member has the desired settings and this revision. */
 async function expectWhole(revision: number): Promise<void> {
   const whole = wholeEnsemble(name, 3);
   expect(await belongingsOf(name)).toEqual({
@@ -67,7 +67,7 @@ async function expectWhole(revision: number): Promise<void> {
   expect(seen).toEqual(Array(3).fill(`running unless-stopped ${(80 + 256) * 1024 ** 2}`));
 }
 
-it('goes from 3.8 to 3.9 with another heap and setting, zkd being killed in the middle, and loses no acknowledged write', async () => {
+it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowledged write although zkd is killed', async () => {
   const digest = ['--set', 'DigestAuthenticationProvider.digestAlg=SHA-256'];
   const small = ['--heap', '64m', '--tick-time', '500ms', ...digest];
   ({ cluster } = await up(name, '--client-port', 'auto', '--image', IMAGE_3_8, ...small));
@@ -107,7 +107,7 @@ it('goes from 3.8 to 3.9 with another heap and setting, zkd being killed in the 
 });
 
 itInSoak(
-  'stops with the quorum whole where a new setting is not valid; goes back, and moves to other ports, which the members agree on',
+  'stops with an intact quorum at an invalid setting, reverts it, and moves all members to new ports',
   async () => {
     ({ cluster } = await look(name));
     const [first = 0, second = 0] = leaderLast();
@@ -119,7 +119,7 @@ itInSoak(
     });
     expect(failure.details).toMatchObject({ replaced: [], failed: first, remaining: [second, cluster.leader] });
     expect(failure.suggestions).toContain(`zkd cluster up ${name} --set initLimit=`);
-    // Going on without having mended it touches no other member.
+    // Repeating the command with the invalid setting affects no other member.
     expectHumanFailure(await zkd(asked), {
       exitCode: 7,
       says: [`Member ${second} was not replaced: the command stopped there`, 'abc'],

@@ -1,6 +1,6 @@
 /**
- * Ensembles of other shapes than three voters on a network of their own. Five voters with two observers:
- * test/soak/shapes.test.ts.
+ * Ensembles other than three voters on their own network. test/soak/shapes.test.ts covers five voters with two
+ * observers.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ const AUTO = ['--client-port', 'auto', '--image', IMAGE, '--heap', '64m'] as con
 const gone = (name: string): Promise<unknown> => succeed(['cluster', 'down', name, '--volumes']);
 
 describe('sizes', () => {
-  it('runs one member standalone, beside other ensembles; rm takes its container once it is stopped, and keeps the data', async () => {
+  it('runs one standalone member beside other ensembles; rm removes its stopped container and keeps the data', async () => {
     const { cluster: other } = await ensembles.share();
     const name = ensembles.name();
     const { cluster } = await up(name, '--size', '1', ...AUTO);
@@ -64,7 +64,7 @@ describe('sizes', () => {
     expect(await look(other.name)).toMatchObject({ healthy: true });
   });
 
-  itInSoak('warns of an even number of voters, and runs them with an observer, who does not vote', async () => {
+  itInSoak('warns about an even number of voters, and runs them with an observer that does not vote', async () => {
     const name = ensembles.name();
     const shape = ['--size', '2', '--observers', '1', '--tick-time', '500ms', '--timeout', '120s'];
     const human = await zkd(['cluster', 'up', name, ...shape, ...AUTO]);
@@ -79,7 +79,7 @@ describe('sizes', () => {
 });
 
 describe('settings', () => {
-  it('puts the image, settings, subnet, limits and restart policy where they belong', async () => {
+  it('applies the image, settings, subnet, limits and restart policy', async () => {
     const name = ensembles.name();
     const { cluster } = await up(
       name,
@@ -124,7 +124,7 @@ describe('settings', () => {
     await gone(name);
   });
 
-  it('reads a file, from a path and from stdin; flags win over it; one that can grow leads a quorum of one', async () => {
+  it('reads a file from a path and from stdin, flags override it, and a growable single member leads its own quorum', async () => {
     const name = ensembles.name();
     const folder = await mkdtemp(join(tmpdir(), 'zkd-file.'));
     ensembles.later(() => rm(folder, { recursive: true }));
@@ -148,7 +148,7 @@ describe('settings', () => {
     await gone(name);
   });
 
-  it('names every wrong field of a file with its line, and touches nothing', async () => {
+  it('reports every invalid field of a file with its line, and changes nothing', async () => {
     const input = 'name: Bad_Name\nsize: 12\nsise: 3\nset:\n  dataDir: /tmp\nclientPort: 80\n';
     const says = [
       'line 1:',
@@ -172,7 +172,7 @@ describe('settings', () => {
     });
   });
 
-  it('shows what it would do and does nothing with --dry-run', async () => {
+  it('prints the plan and changes nothing with --dry-run', async () => {
     const name = ensembles.name();
     const { cluster, changed, plan } = await succeed<UpDocument>([
       'cluster',
@@ -198,7 +198,7 @@ describe('settings', () => {
   });
 });
 
-it('joins a network that exists, and never removes it; ephemeral data is in anonymous volumes that go with the containers', async () => {
+it('joins an existing network and never removes it; ephemeral volumes are removed with the containers', async () => {
   const name = ensembles.name();
   const network = `${name}-outer`;
   await docker('network', 'create', network);

@@ -1,6 +1,6 @@
 /**
- * An ensemble that is stopped and started again, whole and member by member: data, quorum, and what goes wrong. Each
- * test goes on from the one before.
+ * Stopping and starting an ensemble, as a whole and member by member: data, quorum and failures. Each test continues
+ * from the state of the previous one.
  */
 import { beforeAll, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
@@ -40,7 +40,7 @@ const start = (...args: string[]): Promise<RemovalDocument> =>
 const stop = (...args: string[]): Promise<RemovalDocument> => succeed(['cluster', 'stop', name, ...args]);
 const actionsOf = ({ members }: RemovalDocument): string[] => members.map(({ action }) => action);
 
-it('a stop that is interrupted ends with 130; what is stopped stays so, and another stop finishes', async () => {
+it('an interrupted stop exits with code 130, stopped members stay stopped, and the next stop finishes', async () => {
   await keep(cluster, '/kept', 'written-before-stop');
   const engine = await openCountingEngine();
   try {
@@ -50,7 +50,7 @@ it('a stop that is interrupted ends with 130; what is stopped stays so, and anot
       if (!/^POST \/containers\/\w+\/stop$/.test(what)) return;
       if (!isSent) child.kill('SIGINT');
       isSent = true;
-      // The others never hear that their member has stopped.
+      // The other stop requests never get a response.
       await child;
     };
     expectHumanFailure(endOf(await child), { exitCode: 130, says: ['Interrupted by SIGINT'] });
@@ -63,8 +63,8 @@ it('a stop that is interrupted ends with 130; what is stopped stays so, and anot
   expect(exitCode, stderr).toBe(0);
 });
 
-it('a stopped ensemble was ended, not killed, keeps containers, identity and data, and is started again with them', async () => {
-  // Ended by the servers themselves; they stay down by their restart policy.
+it('stop shuts the servers down gracefully and keeps containers, identity and data for the next start', async () => {
+  // The servers exited on their own, and their restart policy keeps them stopped.
   const facts = '{{.State.Status}} {{.State.ExitCode}} {{.HostConfig.RestartPolicy.Name}}';
   expect(await inspect(facts)).toEqual(Array(3).fill('exited 143 unless-stopped'));
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
@@ -75,7 +75,7 @@ it('a stopped ensemble was ended, not killed, keeps containers, identity and dat
   const started = await start();
   expect(started).toMatchObject({ cluster: name, changed: true, volumes: [] });
   expect(actionsOf(started)).toEqual(['started', 'started', 'started']);
-  // It waited: nobody has to look twice.
+  // `start` has waited, so the ensemble is healthy at the first check.
   const seen = await look(name);
   expect(seen).toMatchObject({ healthy: true, cluster: { connect: cluster.connect } });
   expect(seen.cluster.members.map(({ containerId }) => containerId)).toEqual(
@@ -85,14 +85,14 @@ it('a stopped ensemble was ended, not killed, keeps containers, identity and dat
   expect(await start()).toMatchObject({ changed: false });
 });
 
-it('a paused member goes on by start, and is ended by stop', async () => {
+it('a paused member is resumed by start and stopped by stop', async () => {
   await docker('pause', container(2));
   expect(actionsOf(await start())).toEqual(['unchanged', 'started', 'unchanged']);
   await docker('pause', container(2));
   expect(actionsOf(await stop('--member', '2'))).toEqual(['stopped']);
 });
 
-it('the quorum of three survives one member; the second is refused with 12, and --force takes it', async () => {
+it('one of three members can be stopped; stopping a second exits with code 12 unless --force is used', async () => {
   const failure = await expectFailure(['cluster', 'stop', name, '--member', '1'], {
     exitCode: 12,
     code: 'refused',
@@ -112,7 +112,7 @@ it('the quorum of three survives one member; the second is refused with 12, and 
   await stop('--member', '3');
 });
 
-it('comes back member by member: the first is not waited for, the second is in sync at the end', async () => {
+it('members start one by one: start does not wait for the first, and waits until the second is in sync', async () => {
   const first = await zkd(['cluster', 'start', name, '--member', '3']);
   expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('not waiting for a quorum') as string });
   const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
@@ -120,15 +120,15 @@ it('comes back member by member: the first is not waited for, the second is in s
   expect((await look(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
 });
 
-it('members that come back with each other’s addresses are found there at once', async () => {
+it('members that restart with each other’s addresses are reached there immediately', async () => {
   await start();
   const addresses = (): Promise<string[]> => inspect('{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}');
   const [first, second = '', third = ''] = await addresses();
   const log = (since: Date): Promise<string> => docker('logs', '--since', since.toISOString(), container(1));
-  // Before the kill: on a busy engine it returns only after the line that is waited for.
+  // Take the time before the kill, because on a busy engine it returns only after the expected line is logged.
   const killedAt = new Date();
   await docker('kill', container(2), container(3));
-  // Member 1 looks for both names again and again.
+  // Member 1 keeps resolving both names.
   const hasLooked = async (): Promise<true | undefined> =>
     (await log(killedAt)).includes('Notification time out: 1600 ms') || undefined;
   expect(await retryUntil(hasLooked, { timeoutMs: 60_000, intervalMs: 100 })).toBe(true);

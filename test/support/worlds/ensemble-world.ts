@@ -1,6 +1,6 @@
 /**
- * A container engine and its ZooKeeper servers in memory, and the rooms' functions on them with the arguments tests
- * rarely change.
+ * An in-memory container engine with its ZooKeeper servers, and the cluster actions bound to it with default
+ * arguments.
  */
 import {
   removeContainers,
@@ -27,7 +27,7 @@ import { FakeMembers } from '../../fakes/fake-members.js';
 export interface World {
   readonly engine: FakeEngine;
   readonly zooKeeper: FakeMembers;
-  /** What was said to the observer, a line each. */
+  /** The events that the observer has received, one line each. */
   readonly progressLines: string[];
   readonly observer: StepObserver;
   up(request?: Partial<UpRequest>, signal?: AbortSignal, confirm?: UpContext['confirm']): Promise<UpResult>;
@@ -45,15 +45,15 @@ export interface World {
   stop(request?: Partial<StopRequest>, signal?: AbortSignal): Promise<ActionResult>;
   restart(request?: Partial<RestartRequest>, signal?: AbortSignal): Promise<RestartResult>;
   wait(request?: Partial<WaitRequest>, signal?: AbortSignal): Promise<WaitResult>;
-  /** Lets zkd run in a container `ci` on this network, which is made where it does not exist. */
+  /** Makes zkd run in a container `ci` on this network, which is created if it does not exist. */
   runInContainer(network: string): Promise<void>;
-  /** Everything on the engine, by kind and name, sorted; networks and volumes of others included. */
+  /** Returns the sorted kinds and names of all resources on the engine, including external networks and volumes. */
   inventory(): Promise<string[]>;
 }
 
 export const TEST_IMAGE = 'zookeeper:3.9';
 
-/** A new engine that has the default image, and nothing else. `wrapEngine` stands between zkd and the engine. */
+/** Creates an engine that has only the default image. `wrapEngine` intercepts the calls from zkd to the engine. */
 export function createWorld(wrapEngine: (engine: Engine) => Engine = (engine) => engine): World {
   const engine = new FakeEngine();
   const wrappedEngine = wrapEngine(engine);

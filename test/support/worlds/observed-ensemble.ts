@@ -1,4 +1,4 @@
-/** What `observe` would have seen, as data. */
+/** Builders for the results of `observe`. */
 import { memberIds } from '../../../src/cluster/model/members.js';
 import { containerName, networkName, VOLUME_KINDS, volumeName } from '../../../src/cluster/model/names.js';
 import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../../../src/cluster/observe/observe.js';
@@ -10,16 +10,16 @@ export const CREATED_AT = '2026-01-01T10:00:00.000Z';
 const OLD_VOLUME_CREATED_AT = '2025-12-01T10:00:00.000Z';
 
 export interface Observation {
-  /** Undefined: nothing of this ensemble was there. */
+  /** The stored record, or undefined if the ensemble does not exist. */
   readonly record?: EnsembleRecord;
-  /** What differs from a running container, by member id; null where there is none. */
+  /** The differences from a running container by member id, or null if the member has no container. */
   readonly members?: Readonly<Record<number, Partial<ContainerDetails> | null>>;
   readonly orphans?: readonly ObservedMember[];
-  /** Volumes that are gone, as `2/data`. */
+  /** The missing volumes, such as `2/data`. */
   readonly lostVolumes?: readonly string[];
-  /** Volumes of an earlier life. */
+  /** The volumes that are older than the containers. */
   readonly oldVolumes?: boolean;
-  /** Networks of ours; one where absent and there is a record. */
+  /** The ensemble's networks. The default is one network if there is a record. */
   readonly networks?: readonly string[];
   readonly externalNetwork?: string;
   readonly conflicts?: Partial<ObservedEnsemble['conflicts']>;
@@ -33,7 +33,7 @@ const network = (name: string, id: string, labels = {}): NetworkSummary => ({
   driver: 'bridge',
 });
 
-/** A container of a member: running, attached, well, but for what is said. */
+/** Returns a member's container that is running, attached and healthy, except for the overrides. */
 export function observedMember(
   record: EnsembleRecord,
   id: number,
@@ -132,5 +132,5 @@ export function observedEnsemble({
   };
 }
 
-/** No container is left, the volumes are: as after `down`. */
+/** Returns the state after `down`: volumes, but no containers. */
 export const NO_CONTAINERS = Object.fromEntries(Array.from({ length: 18 }, (_, index) => [index + 1, null]));

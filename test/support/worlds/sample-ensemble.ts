@@ -1,6 +1,4 @@
-/**
- * An ensemble as data, for tests of pure code: whole values to start from, changed where a test is about the change.
- */
+/** Complete sample values of an ensemble for tests of pure code. A test overrides only the fields that it is about. */
 import { desiredMembers, type DesiredMember } from '../../../src/cluster/model/members.js';
 import { consecutivePorts } from '../../../src/cluster/placement/port-choice.js';
 import type { EnsembleRecord } from '../../../src/cluster/model/record.js';
@@ -8,7 +6,7 @@ import { DEFAULT_SETTINGS, type ExplicitSettings } from '../../../src/cluster/mo
 
 export const IMAGE_ID = 'sha256:0123';
 
-/** The record of ensemble `zk`: three voters from port 2181 on, where nothing else is given. */
+/** Returns the record of ensemble `zk`, which by default has three voters with ports starting at 2181. */
 export function sampleRecord(given: ExplicitSettings = {}, firstPort = 2181): EnsembleRecord {
   const settings = { ...DEFAULT_SETTINGS, ...given };
   return {

@@ -39,8 +39,8 @@ function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
 const pulls = (engine: FakeEngine): unknown[] =>
   engine.calls.filter(({ method }) => method === 'pullImage').map(({ args }) => args[0]);
 
-describe('an image that is there', () => {
-  it('is used without asking a registry', async () => {
+describe('a local image', () => {
+  it('is used without contacting a registry', async () => {
     const engine = new FakeEngine();
     engine.addImage('zookeeper:3.9');
     const { choice, progressLines } = choose(engine);
@@ -53,7 +53,7 @@ describe('an image that is there', () => {
     expect(pulls(engine)).toEqual([]);
   });
 
-  it('is pulled nevertheless with always, and no other is used where that fails', async () => {
+  it('is still pulled with policy "always", and there is no fallback if that fails', async () => {
     const engine = new FakeEngine();
     engine.addImage('zookeeper:3.9', OURS);
     engine.onPull = () => ({});
@@ -95,7 +95,7 @@ describe('an image that is missing', () => {
     ]);
   });
 
-  it('is never pulled with never', async () => {
+  it('is not pulled with policy "never"', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
     const failure = await failureOf(choose(engine, { explicitImage: 'elsewhere:1', pull: 'never' }).choice);
@@ -104,7 +104,7 @@ describe('an image that is missing', () => {
     expect(pulls(engine)).toEqual([]);
   });
 
-  it('is an error with the engine’s reason where it was asked for, whatever else is there', async () => {
+  it('fails with the engine’s reason and without a fallback if it was specified explicitly', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
     engine.onPull = () => 'manifest for elsewhere:1 not found';
@@ -116,8 +116,8 @@ describe('an image that is missing', () => {
   });
 });
 
-describe('the default image that cannot be had', () => {
-  it('falls back to the newest local one of ours, with a warning that says why', async () => {
+describe('an unavailable default image', () => {
+  it('falls back to the newest locally built image, with a warning that has the reason', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.8', { labels: { 'zkd.zookeeper.version': '3.8.4' } });
     engine.addImage('zkd/zookeeper:3.10', { labels: { 'zkd.zookeeper.version': '3.10.0' } });
@@ -130,7 +130,7 @@ describe('the default image that cannot be had', () => {
     );
   });
 
-  it('falls back with never, too', async () => {
+  it('also falls back with policy "never"', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
     expect(await choose(engine, { pull: 'never' }).choice).toMatchObject({ used: 'zkd/zookeeper:3.9' });
@@ -144,13 +144,13 @@ describe('the default image that cannot be had', () => {
     expect(await choose(engine).choice).toMatchObject({ used: 'team/zookeeper:3.9' });
   });
 
-  it('is an error where there is none of ours', async () => {
+  it('fails if there is no locally built image', async () => {
     const engine = new FakeEngine();
     engine.addImage('zookeeper-of-others:9', {});
     expect((await failureOf(choose(engine).choice)).code).toBe('engine-unavailable');
   });
 
-  it('is no reason to go on where the engine itself cannot be reached', async () => {
+  it('has no fallback if the engine itself is unreachable', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
     engine.failNext('pullImage', new ZkdError('engine-unavailable', 'gone', { details: { reason: 'unreachable' } }));
@@ -184,7 +184,7 @@ describe('the error of an unavailable image', () => {
     expect(await suggestionsOf({ pull: 'never' })).toContain(SETUP);
   });
 
-  it('does not suggest the set-up with --pull always, for a given image, or over ssh', async () => {
+  it('does not suggest the set-up with --pull always, for an explicit image, or over ssh', async () => {
     expect(await suggestionsOf({ pull: 'always' })).not.toContain(SETUP);
     expect(await suggestionsOf({ explicitImage: 'elsewhere:1' })).not.toContain(SETUP);
     const remote = new FakeEngine();
@@ -202,7 +202,7 @@ describe('a pull that hangs', () => {
     return engine;
   }
 
-  it('of the default image is given up after five seconds without a sign of life', async () => {
+  it('of the default image is cancelled after five seconds without progress', async () => {
     const { choice, progressLines } = choose(hangingEngine());
     let chosen: unknown;
     void choice.then((value) => (chosen = value));
@@ -213,7 +213,7 @@ describe('a pull that hangs', () => {
     expect(progressLines[1]).toContain('no progress within 5 s');
   });
 
-  it('gets its five seconds after a credential helper has answered', async () => {
+  it('gets its five seconds after a credential helper has responded', async () => {
     const engine = hangingEngine();
     const docker = {
       withSignal: (signal: AbortSignal) => ({
@@ -259,7 +259,7 @@ describe('a pull that hangs', () => {
     expect(await choice).toMatchObject({ used: 'zookeeper:3.9' });
   });
 
-  it('is given up for the fallback two minutes after its last progress', async () => {
+  it('is cancelled in favour of the fallback two minutes after its last progress', async () => {
     const engine = hangingEngine();
     engine.onPull = (_, report) => {
       report({ downloadedBytes: 1, totalBytes: 10, isDownloaded: false });
@@ -271,7 +271,7 @@ describe('a pull that hangs', () => {
     expect(progressLines[1]).toContain('no progress within 120 s');
   });
 
-  it('of an image that was asked for is not given up', async () => {
+  it('of an explicit image is not cancelled', async () => {
     const { choice } = choose(hangingEngine(), { explicitImage: 'elsewhere:1' });
     let settled = false;
     choice.then(
@@ -282,7 +282,7 @@ describe('a pull that hangs', () => {
     expect(settled).toBe(false);
   });
 
-  it('ends with an interruption, and nothing else is used', async () => {
+  it('can be interrupted, and no fallback is used', async () => {
     const stop = new AbortController();
     const { choice } = choose(hangingEngine(), { signal: stop.signal });
     const failure = failureOf(choice);

@@ -45,7 +45,7 @@ const addAliasThrough = (world: World, interceptor: Interceptor) =>
     },
   );
 
-/** Returns whether zkd was killed, or has finished with fewer changes. */
+/** Returns true if zkd was killed, and false if it finished with fewer changes. */
 async function killBefore(change: number, world: World): Promise<boolean> {
   let changes = 0;
   let die: (isKilled: boolean) => void = () => undefined;
@@ -77,7 +77,7 @@ describe('an ensemble with an alias', () => {
     expect(await statusOf(world)).toMatchObject({ healthy: true, cluster: { connect: ON_ONE_PORT } });
   });
 
-  it('has a format version that earlier releases refuse', async () => {
+  it('has a format version that earlier releases reject', async () => {
     const world = await worldWith(ALIAS);
     expect((await world.engine.findContainer('zkd-zk-1'))?.labels['zkd.schema']).toBe('5');
   });
@@ -112,7 +112,7 @@ describe('an ensemble with an alias', () => {
     expect(new X509Certificate(certificate ?? '').checkHost('zookeeper')).toBe('zookeeper');
   });
 
-  it('refuses to lose its last alias, and accepts the name that it suggests instead', async () => {
+  it('rejects the removal of its last alias, and accepts the suggested name instead', async () => {
     const world = await worldWith(ALIAS);
     const error = await failureOf(world.up({ explicitSettings: { alias: [] }, timeoutMs }));
     expect(error).toMatchObject({ code: 'refused', suggestions: ['The same command with --alias zk.zkd'] });
@@ -121,7 +121,7 @@ describe('an ensemble with an alias', () => {
   });
 
   it.each(['zookeeper:2181', 'localhost', '10.0.0.1', 'zkd-zk-1', 'a b', '-a', 'a..b'])(
-    'cannot be called %s',
+    'cannot be named %s',
     (name) => {
       expect(() => SETTINGS.alias.parse(name)).toThrow(/^Alias .* is not valid/);
     },
@@ -142,7 +142,7 @@ describe('the first alias of a running ensemble', () => {
     expect((await statusOf(world)).cluster.internalConnect).toBe('zkd-zk-1:3000,zkd-zk-2:3001,zkd-zk-3:3002');
   });
 
-  it('is refused while a member is down', async () => {
+  it('is rejected while a member is down', async () => {
     const world = await worldWith({});
     await world.stop({ members: [1] });
     expect(await failureOf(world.up({ explicitSettings: ALIAS, yes: true, timeoutMs }))).toMatchObject({
@@ -202,7 +202,7 @@ describe('an alias that another container on the network has', () => {
   it.each([
     ['as its name', { name: 'zookeeper' }],
     ['as an alias', { name: 'shop-zookeeper-1', networkAliases: ['ZooKeeper'] }],
-  ])('%s is refused before anything is created', async (_, spec) => {
+  ])('%s is rejected before anything is created', async (_, spec) => {
     const world = await worldWithNetwork();
     await world.engine.createContainer({ ...spec, image: TEST_IMAGE, network: 'shared' });
     const before = await world.inventory();
@@ -211,7 +211,7 @@ describe('an alias that another container on the network has', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('is refused for a second ensemble', async () => {
+  it('is rejected for a second ensemble', async () => {
     const world = await worldWithNetwork();
     await world.up({ explicitSettings: SHARED, timeoutMs });
     const error = await failureOf(world.up({ name: 'other', explicitSettings: SHARED, timeoutMs }));

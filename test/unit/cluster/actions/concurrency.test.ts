@@ -1,6 +1,6 @@
 /**
- * Several zkd at work on one ensemble, one of them held up at any of its engine calls for longer than the others wait
- * for it.
+ * Several zkd processes work on one ensemble. One of them is paused at each of its engine calls in turn, for longer
+ * than the others wait for it.
  */
 import { expect, it } from 'vitest';
 import { bringUp, type UpResult } from '../../../../src/cluster/actions/up.js';
@@ -29,7 +29,7 @@ const REQUEST = {
   yes: false,
 } as const;
 
-/** An `up` whose engine calls somebody may hold up. */
+/** Runs an `up` whose engine calls can be paused. */
 const upThrough = (
   world: World,
   interceptor: Interceptor,
@@ -47,7 +47,7 @@ const upThrough = (
     },
   );
 
-/** `done` or the name of the error's code. */
+/** Returns `done` or the name of the error's code. */
 const endOf = (up: Promise<UpResult>): Promise<string> =>
   up.then(
     () => 'done',
@@ -57,7 +57,7 @@ const endOf = (up: Promise<UpResult>): Promise<string> =>
     },
   );
 
-/** The first `up` stops before its call number `point` until it is let go on; `met` is true once it got there. */
+/** Starts an `up` that pauses before its call number `point` until it is resumed. */
 function holdUpAt(point: number) {
   let release = (): void => undefined;
   let arrive = (): void => undefined;
@@ -100,7 +100,7 @@ async function expectOneWhole(world: World, where: string): Promise<void> {
   expect(world.zooKeeper.leader('zk'), where).toBeDefined();
 }
 
-/** The engine calls of an `up` that nobody disturbs. */
+/** Returns the engine calls of an undisturbed `up`. */
 async function callsOfAnUp(): Promise<string[]> {
   const calls: string[] = [];
   await upThrough(createWorld(), ({ method }) => void calls.push(method));
@@ -111,7 +111,7 @@ const changesOfAnUp = async (): Promise<string[]> => (await callsOfAnUp()).filte
 const pointsOf = (calls: number): number[] => Array.from({ length: calls }, (_, index) => index + 1);
 
 it.each(['up', 'run'] as const)(
-  'a slow %s and a quick up make one ensemble, wherever the slow one is held up',
+  'a slow %s and a quick up create one ensemble, wherever the slow one is paused',
   async (mode) => {
     const ends = await Promise.all(
       pointsOf((await callsOfAnUp()).length).map(async (point) => {
@@ -135,11 +135,11 @@ it.each(['up', 'run'] as const)(
   },
 );
 
-// By their names, both ensembles would get the same ports of those for `auto`.
+// With `auto`, both names hash to the same ports.
 const TWINS = ['ci-21', 'ci-44'] as const;
 
 it.each([{}, { clientPort: 'auto' }] as const)(
-  'two new ensembles that choose the same ports at once get different ones, wherever the slow one is held up (%o)',
+  'two new ensembles that choose the same ports concurrently get different ones, wherever the slow one is paused (%o)',
   async (explicitSettings) => {
     await Promise.all(
       pointsOf((await callsOfAnUp()).length).map(async (point) => {
@@ -158,7 +158,7 @@ it.each([{}, { clientPort: 'auto' }] as const)(
   },
 );
 
-it('an up after one that was killed gets other ports if a new ensemble has them now, wherever it was killed', async () => {
+it('an up that resumes a killed one moves to other ports if a new ensemble uses them, wherever it was killed', async () => {
   await Promise.all(
     pointsOf((await changesOfAnUp()).indexOf('startContainer') + 1).map(async (point) => {
       const world = createWorld();
@@ -173,7 +173,7 @@ it('an up after one that was killed gets other ports if a new ensemble has them 
   );
 });
 
-it('of two new ensembles with the same given port, the slow one fails and leaves nothing', async () => {
+it('if two new ensembles have the same explicit port, the slow one fails and leaves nothing behind', async () => {
   const world = createWorld();
   const { interceptor, release, arrived } = holdUpAt((await callsOfAnUp()).indexOf('startContainer'));
   const slow = endOf(upThrough(world, interceptor, 'up', 'zk', { clientPort: 2181 }));
@@ -184,7 +184,7 @@ it('of two new ensembles with the same given port, the slow one fails and leaves
   expect((await world.inventory()).filter((line) => line.includes('zkd-zk'))).toEqual([]);
 });
 
-it('an up that looks while another makes the first member does not take the rest for lost', async () => {
+it('an up that observes while another creates the first member does not treat the other members as lost', async () => {
   const world = createWorld();
   let created = (): void => undefined;
   let listed = (): void => undefined;
@@ -192,7 +192,7 @@ it('an up that looks while another makes the first member does not take the rest
   const isListed = new Promise<void>((resolve) => (listed = resolve));
   let creations = 0;
   let listings = 0;
-  // Containers are listed before the first one is there, volumes after its own are and before those of the second.
+  // The containers are listed before member 1 exists, and the volumes between those of members 1 and 2.
   const late = endOf(
     upThrough(world, async ({ method }) => {
       if (method !== 'listVolumes') return;
@@ -211,7 +211,7 @@ it('an up that looks while another makes the first member does not take the rest
   await expectOneWhole(world, world.progressLines.join('\n'));
 });
 
-it('two at once after one that was killed make one ensemble, wherever it was killed', async () => {
+it('two concurrent ups after a killed one create one ensemble, wherever it was killed', async () => {
   await Promise.all(
     pointsOf((await changesOfAnUp()).length).map(async (point) => {
       const world = createWorld();
@@ -228,7 +228,7 @@ it('two at once after one that was killed make one ensemble, wherever it was kil
   );
 });
 
-it('an up is finished by the next one after podman has made only the volumes of the first member', async () => {
+it('an up is finished by the next one after podman has created only the volumes of the first member', async () => {
   const world = createWorld();
   world.engine.isLikePodman = true;
   let die = (): void => undefined;
@@ -245,7 +245,7 @@ it('an up is finished by the next one after podman has made only the volumes of 
   await expectOneWhole(world, world.progressLines.join('\n'));
 });
 
-it('one that was killed while it took over from another is followed by a third, wherever it was killed', async () => {
+it('an up that was killed while it resumed another is finished by a third, wherever it was killed', async () => {
   const changes = await changesOfAnUp();
   await Promise.all(
     pointsOf(changes.length).map(async (point) => {

@@ -1,6 +1,6 @@
 /**
- * Whatever state an ensemble was brought into from outside, one plan leads back to what was asked, and a second one has
- * nothing to do.
+ * After any external change, one plan restores the desired state of an ensemble, and a second plan is
+ * empty.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -23,9 +23,7 @@ type Blow = (world: World, id: number) => Promise<unknown>;
 const name = (id: number): string => `zkd-zk-${id}`;
 const networksOf = ({ engine }: World) => engine.listNetworks({ labels: { 'zkd.cluster': 'zk' } });
 
-/**
- * Everything that can happen to an ensemble behind zkd's back. What is not possible in a state is a blow that misses.
- */
+/** The external changes to an ensemble. A change that is impossible in the current state has no effect. */
 const BLOWS: Readonly<Record<string, Blow>> = {
   stop: ({ engine }, id) => engine.stopContainer(name(id), { timeoutMs: 1000 }),
   kill: ({ engine }, id) => engine.killContainer(name(id), 'KILL'),
@@ -106,7 +104,7 @@ async function createdWorld(given: ExplicitSettings): Promise<World> {
 
 const blow = fc.record({ kind: fc.constantFrom(...Object.keys(BLOWS)), id: fc.integer({ min: 1, max: 4 }) });
 
-it('leads from any state back to a whole ensemble in one go, and then has nothing to do', async () => {
+it('restores a healthy ensemble from any state in one run, and then has nothing to do', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom({ size: 3 }, { size: 1 }, { size: 3, observers: 1 }),
@@ -115,7 +113,7 @@ it('leads from any state back to a whole ensemble in one go, and then has nothin
         const world = await createdWorld(given);
         expect(formatPlan(await planOnce(world, given))).toEqual([]);
         for (const { kind, id } of blows) await BLOWS[kind]?.(world, id).catch(() => undefined);
-        // Where not even a volume is left there is nothing to lead back to: the next one is a creation.
+        // If no volume is left, there is nothing to restore, and the next `up` creates a new ensemble.
         fc.pre((await observe(world.engine, 'zk')).record !== undefined);
 
         const plan = await planOnce(world, given).catch(async (error: unknown) => {
@@ -140,7 +138,7 @@ it('leads from any state back to a whole ensemble in one go, and then has nothin
   );
 });
 
-it.each(Object.keys(BLOWS))('repairs each blow by itself, and every pair of it with another: %s', async (kind) => {
+it.each(Object.keys(BLOWS))('repairs each external change alone and combined with every other: %s', async (kind) => {
   for (const other of Object.keys(BLOWS)) {
     const world = await createdWorld({ size: 3 });
     await BLOWS[kind]?.(world, 2).catch(() => undefined);
@@ -150,7 +148,7 @@ it.each(Object.keys(BLOWS))('repairs each blow by itself, and every pair of it w
   }
 });
 
-it('keeps the credential of an ensemble through everything but the loss of all configurations', async () => {
+it('keeps the credential of an ensemble unless all configurations are lost', async () => {
   const world = await createdWorld({ size: 3 });
   const before = (await world.engine.readFile('zkd-zk-1', '/conf/zkd-super'))?.toString();
   await BLOWS['lose conf']?.(world, 1);

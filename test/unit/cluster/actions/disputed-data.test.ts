@@ -60,7 +60,7 @@ describe('under a leader that lacks a znode', () => {
     ['a resize', (world) => world.up({ explicitSettings: { size: 5 } })],
   ];
 
-  it.each(commands)('%s is refused, and suggests the rebuild', async (_, command) => {
+  it.each(commands)('%s is rejected with a suggestion to rebuild the leader', async (_, command) => {
     const world = await withZnode();
     loseZnode(world, 3);
     const before = await world.inventory();
@@ -88,7 +88,7 @@ describe('under a leader that lacks a znode', () => {
     expect(holders(world)).toEqual([1, 2, 3]);
   });
 
-  it('the removal of a user, which restarts members, is refused', async () => {
+  it('the removal of a user, which restarts members, is rejected', async () => {
     const world = await withZnode(3, { secure: true });
     const { user } = await issueUser('alice', 3_600_000);
     await world.up({ users: () => [user] });
@@ -148,7 +148,7 @@ describe('with a follower that lacks a znode', () => {
   });
 });
 
-describe('if one member stands against one', () => {
+describe('if two members disagree and there is no majority', () => {
   async function undecided(): Promise<World> {
     const world = await withZnode();
     await world.stop({ members: [2] });

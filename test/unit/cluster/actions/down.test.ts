@@ -46,7 +46,7 @@ describe('down', () => {
     );
   });
 
-  it('ends a running member at once before it removes it', async () => {
+  it('stops a running member immediately before it removes it', async () => {
     const world = await upWorld(1);
     world.engine.calls.length = 0;
     await world.down();
@@ -57,7 +57,7 @@ describe('down', () => {
     ]);
   });
 
-  it('unpauses a paused member before it ends it', async () => {
+  it('unpauses a paused member before it stops it', async () => {
     const world = await upWorld(1);
     await world.engine.pauseContainer('zkd-zk-1');
     world.engine.calls.length = 0;
@@ -68,7 +68,7 @@ describe('down', () => {
     expect(methods).toEqual(['unpauseContainer', 'stopContainer', 'removeContainer']);
   });
 
-  it('removes the data too when told to, and names it', async () => {
+  it('also removes the volumes on request, and lists them', async () => {
     const world = await upWorld(1);
     expect((await world.down({ volumes: true })).volumes).toEqual(volumesOf(1));
     expect(await world.inventory()).toEqual([]);
@@ -82,7 +82,7 @@ describe('down', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('is a success that changed nothing where there is nothing', async () => {
+  it('succeeds without changes if the ensemble does not exist', async () => {
     expect(await createWorld().down({ volumes: true })).toMatchObject({
       cluster: 'zk',
       changed: false,
@@ -95,7 +95,7 @@ describe('down', () => {
     expect(await world.down({ volumes: true })).toMatchObject({ changed: true, members: [], volumes: volumesOf(1) });
   });
 
-  it.each(['paused', 'exited', 'created', 'restarting'])('takes a member that is %s', async (state) => {
+  it.each(['paused', 'exited', 'created', 'restarting'])('removes a member that is %s', async (state) => {
     const world = await upWorld(1);
     if (state === 'paused') await world.engine.pauseContainer('zkd-zk-1');
     if (state === 'exited') await world.engine.killContainer('zkd-zk-1', 'KILL');
@@ -113,7 +113,7 @@ describe('down', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('refuses while others use the network, touching nothing; force disconnects them', async () => {
+  it('changes nothing while other containers use the network, unless force disconnects them', async () => {
     const world = await upWorld(1);
     await joinNetwork(world, 'app');
     const before = await world.inventory();
@@ -147,7 +147,7 @@ describe('down', () => {
     });
   });
 
-  it('never removes a network that was given, nor minds who else uses it', async () => {
+  it('never removes an external network, and ignores its other containers', async () => {
     const world = createWorld();
     await world.engine.createNetwork({ name: 'shared' });
     await world.up({ explicitSettings: { size: 1, network: 'shared' } });
@@ -172,7 +172,7 @@ describe('down', () => {
     ['stopContainer', ['container zkd-zk-1 running']],
     ['removeContainer', ['container zkd-zk-1 exited']],
   ] as const)(
-    'acts on all where one %s fails, tells which, and keeps all volumes; up mends it',
+    'continues if one %s fails, reports the member and keeps all volumes; up repairs the ensemble',
     async (method, left) => {
       const world = await upWorld();
       world.engine.failNext(method, broken());
@@ -192,14 +192,14 @@ describe('down', () => {
     },
   );
 
-  it('removes the network after the stops where a member cannot be taken off it before', async () => {
+  it('removes the network after the stops if a member cannot be disconnected first', async () => {
     const world = await upWorld();
     world.engine.failNext('disconnectNetwork', broken());
     await world.down({ volumes: true });
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('keeps the network of a member that can neither be stopped nor taken off it', async () => {
+  it('keeps the network of a member that can be neither stopped nor disconnected', async () => {
     const world = await upWorld();
     world.engine.failNext('stopContainer', broken());
     world.engine.failNext('disconnectNetwork', broken());
@@ -210,7 +210,7 @@ describe('down', () => {
     ]);
   });
 
-  it('tells which volume could not be removed', async () => {
+  it('reports which volume could not be removed', async () => {
     const world = await upWorld(1);
     world.engine.failNext('removeVolume', broken());
     const failure = await failureOf(world.down({ volumes: true }));
@@ -218,7 +218,7 @@ describe('down', () => {
     expect(await world.inventory()).toHaveLength(1);
   });
 
-  it('tells that the network could not be removed, and removes the data nevertheless', async () => {
+  it('reports that the network could not be removed, and still removes the data', async () => {
     const world = await upWorld(1);
     world.engine.failNext('removeNetwork', broken());
     const failure = await failureOf(world.down({ volumes: true }));
@@ -232,7 +232,7 @@ describe('down', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('removes both networks where two have the name', async () => {
+  it('removes both networks if two have the same name', async () => {
     const world = await upWorld(1);
     await world.engine.createNetwork({
       name: 'zkd-zk',
@@ -244,7 +244,7 @@ describe('down', () => {
 });
 
 describe('rm', () => {
-  it('does not find an ensemble or a member that is not there', async () => {
+  it('fails with not-found for an unknown ensemble or member', async () => {
     expect((await failureOf(createWorld().rm())).code).toBe('not-found');
     const world = await upWorld(1);
     expect(await failureOf(world.rm({ members: [2] }))).toMatchObject({
@@ -254,7 +254,7 @@ describe('rm', () => {
     expect(world.engine.container('zkd-zk-1').state).toBe('running');
   });
 
-  it('refuses running members without force, touching nothing', async () => {
+  it('rejects running members without force, and changes nothing', async () => {
     const world = await upWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     const failure = await failureOf(world.rm());
@@ -284,7 +284,7 @@ describe('rm', () => {
     expect(await world.engine.listVolumes({})).toHaveLength(6);
   });
 
-  it('takes the network with the last container, unless others use it', async () => {
+  it('removes the network with the last container, unless other containers use it', async () => {
     const world = await upWorld(1);
     await joinNetwork(world, 'app');
     await world.rm({ force: true });

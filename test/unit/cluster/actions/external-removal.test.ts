@@ -1,4 +1,4 @@
-/** Somebody takes containers away while zkd works, or took them away without their volumes. */
+/** Another process removes containers while zkd works, or has removed them without their volumes. */
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../../src/errors.js';
 import { listClusters } from '../../../../src/cluster/index.js';
@@ -12,8 +12,8 @@ useFakeHostPorts();
 
 const never = new AbortController().signal;
 
-describe('up beside somebody who takes the containers away', () => {
-  it('ends the wait at once, as a conflict', async () => {
+describe('up while another process removes the containers', () => {
+  it('stops waiting immediately with a conflict', async () => {
     const world = createWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     const failing = failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));
@@ -22,7 +22,7 @@ describe('up beside somebody who takes the containers away', () => {
     expect(await failing).toMatchObject({ code: 'conflict' });
   });
 
-  it('is a conflict too where a step finds its container gone', async () => {
+  it('also fails with a conflict if a step finds its container missing', async () => {
     const world = createWorld();
     world.engine.failNext(
       'setRestartPolicy',
@@ -41,7 +41,7 @@ describe('an ephemeral ensemble whose containers were removed without their volu
     return world;
   }
 
-  it('is no ensemble any more', async () => {
+  it('no longer counts as an ensemble', async () => {
     const world = await orphaned();
     expect(await listClusters(world.engine)).toEqual([]);
     expect(await world.up({ mode: 'run', explicitSettings: { size: 1, ephemeral: true } })).toMatchObject({
@@ -58,7 +58,7 @@ describe('an ephemeral ensemble whose containers were removed without their volu
 });
 
 describe('rm of a member that is named twice', () => {
-  it('counts it once, and leaves the network of the others alone', async () => {
+  it('counts the member once, and keeps the network for the others', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
     expect((await world.rm({ members: [1, 1], force: true })).members).toHaveLength(1);
@@ -67,7 +67,7 @@ describe('rm of a member that is named twice', () => {
 });
 
 describe('an interruption of down', () => {
-  it('ends it before network and volumes are touched', async () => {
+  it('stops it before the network and volumes are removed', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     const stop = new AbortController();
@@ -110,7 +110,7 @@ describe('an interruption of down', () => {
   });
 });
 
-it('counts a quorum that is there at the last look', async () => {
+it('accepts a quorum that appears at the last check', async () => {
   const world = createWorld();
   expect(await world.up({ explicitSettings: { size: 1 }, timeoutMs: 1 }, never)).toMatchObject({ changed: true });
 });

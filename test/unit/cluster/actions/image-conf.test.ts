@@ -54,7 +54,7 @@ describe("the files in an image's /conf", () => {
     expect(await read(world, '/conf/logback.xml')).toContain('<root level="INFO">');
   });
 
-  it('keep their manual edits in the member that a rescue continues with', async () => {
+  it('keep their manual edits in the surviving member of a rescue', async () => {
     const world = createWorld();
     await runImage(world, 'own:1', { '/conf/jaas.conf': 'one' });
     await edit(world, '/conf/jaas.conf', 'by hand');

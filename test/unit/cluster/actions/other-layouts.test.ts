@@ -1,4 +1,4 @@
-/** What a zkd of another version made, by the layout its labels name: nothing of it is touched. */
+/** zkd does not change resources whose labels have the layout version of another release. */
 import { describe, expect, it } from 'vitest';
 import { readEnvironment } from '../../../../src/cluster/observe/environment.js';
 import { listMembers } from '../../../../src/cluster/health/status/list-members.js';
@@ -30,7 +30,7 @@ const MADE: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
 };
 
 describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
-  it.each(Object.entries(MADE))('refuses a %s of another layout, and touches nothing', async (__, make) => {
+  it.each(Object.entries(MADE))('rejects a %s of another layout, and changes nothing', async (__, make) => {
     const world = createWorld();
     await make(world);
     const before = await world.inventory();
@@ -38,7 +38,7 @@ describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('refuses one volume of another layout among its own too', async () => {
+  it('also rejects a single volume of another layout among its own', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.engine.createVolume('zkd-zk-1-snapshots', LATER);

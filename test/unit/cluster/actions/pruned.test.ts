@@ -143,7 +143,7 @@ describe('an ensemble whose settings volume and containers were pruned', () => {
     expect((await recordOf(world)).settings.heapBytes).toBe(heapBytes);
   });
 
-  it('is refused if a newer zkd has written its record', async () => {
+  it('is rejected if a newer zkd has written its record', async () => {
     const world = await worldAfter({ size: 1 }, { heapBytes });
     const labels = JSON.parse(String(await world.engine.readFile('zkd-zk-1', RECORD_FILE))) as object;
     await overwriteRecord(world, 1, JSON.stringify({ ...labels, 'zkd.schema': '99' }));
@@ -170,7 +170,7 @@ describe('a pruned ensemble that has keys, but no record of them', () => {
   }
 
   it.each<Partial<UpRequest>>([{}, { dryRun: true }, { explicitSettings: { secure: false } }])(
-    'refuses up with %j',
+    'rejects up with %j',
     async (request) => {
       const world = await createWithoutRecord();
       const before = await world.inventory();
@@ -200,7 +200,7 @@ describe('a running ensemble whose settings volume was pruned', () => {
     expect((await recordOf(world)).security?.users).toMatchObject([{ name: 'bob' }]);
   });
 
-  it('is listed with its present size, and gets the volume back from up', async () => {
+  it('is listed with its current size, and gets the volume back from up', async () => {
     const world = await worldAfter({ size: 3 }, { size: 1 });
     const before = await world.inventory();
     await pruneSettings(world);

@@ -45,21 +45,21 @@ it.each([
   expect(await world.inventory()).toEqual(before);
 });
 
-it('files that cannot be copied stay where they are', async () => {
+it('files that cannot be copied are left in place', async () => {
   const world = await diverged();
   world.engine.onExec = () => ({ exitCode: 1, stderr: Buffer.from('No space left on device') });
   expect((await failureOf(world.up({ rebuild: [1] }))).message).toContain('they stay where they are: No space');
   expect(world.engine.container('zkd-zk-1').files.get(LOG)).toBeDefined();
 });
 
-it('no member joins while one has other data', async () => {
+it('no member joins while one has diverged data', async () => {
   const world = await diverged();
   const { suggestions } = await failureOf(world.up({ explicitSettings: { size: 5 } }));
   expect(suggestions).toEqual(['zkd cluster up zk --rebuild 1']);
   expect((await statusOf(world)).cluster.members).toHaveLength(3);
 });
 
-it('containers that show other data stay after a failed up', async () => {
+it('containers with diverged data are kept after a failed up', async () => {
   const world = await diverged();
   await world.down();
   await failureOf(world.up());
@@ -76,7 +76,7 @@ it.each(['up', 'start', 'restart'] as const)('%s does not start an emptied major
   expect(await world.inventory()).toEqual(before);
 });
 
-it('a restart without containers says that they are gone', async () => {
+it('a restart without containers reports that they no longer exist', async () => {
   const world = await diverged();
   await world.down();
   expect((await failureOf(world.restart())).message).toBe(

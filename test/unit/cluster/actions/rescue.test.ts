@@ -26,7 +26,7 @@ useQuickTime();
 
 const TIMEOUT = { timeoutMs: 20_000 };
 
-/** Five members, of which only these still have data; each says how recent it is. */
+/** Creates five members, of which only these still have data, each with its last zxid. */
 async function createLossy(last: Readonly<Record<number, string>>): Promise<World> {
   const world = createWorld();
   await world.up({ ...TIMEOUT, explicitSettings: { size: 5 } });
@@ -104,7 +104,7 @@ describe('members whose servers crash while they load their data', () => {
     expect(await world.inventory()).not.toContainEqual(expect.stringContaining('container zkd-zk-1'));
   });
 
-  it('leave only a restore if they are all, and every command says so', async () => {
+  it('leave only a restore if all members are affected, and every command suggests it', async () => {
     const world = createWorld();
     await world.up({ ...TIMEOUT, explicitSettings: { size: 1 } });
     await makeUnloadable(world, [1]);
@@ -134,13 +134,13 @@ describe('a rescue', () => {
     ]);
   });
 
-  it('takes a member that is not known to be damaged, of two with the same zxid', async () => {
+  it('prefers the member that is not known to be damaged if two have the same zxid', async () => {
     const world = await createLossy({ 2: '0x100000009', 4: '0x100000009' });
     writeAtStart(world, 2, ['ERROR - First digest mismatch on txn: 1']);
     expect(await rescueIn(world)).toMatchObject({ from: 4, survivors: [{ damaged: true }, { damaged: false }] });
   });
 
-  it('does not take a server without data for the most recent one', async () => {
+  it('does not treat a server without data as the most recent one', async () => {
     const world = await createLossy({ 2: '0xffffffffffffffff', 4: '0x100000009' });
     expect(await rescueIn(world)).toMatchObject({ from: 4 });
   });
@@ -164,7 +164,7 @@ describe('a rescue', () => {
     expect(await world.up(TIMEOUT)).toMatchObject({ changed: false });
   });
 
-  it('does not believe what a server wrote in an earlier run', async () => {
+  it('ignores what a server logged in an earlier run', async () => {
     const world = await createLossy({ 2: '0x100000009', 4: '0x10000000a' });
     world.engine.log('zkd-zk-4', electionLine(4, '0x100000001'));
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
@@ -194,7 +194,7 @@ describe('a rescue', () => {
     expect(calls.filter((method) => /^(re)?startContainer$/.test(method))).toEqual([]);
   });
 
-  it('changes nothing if the chosen member has lost its data during the question', async () => {
+  it('changes nothing if the chosen member has lost its data during the prompt', async () => {
     const world = await createLossy({ 2: '0x100000009', 4: '0x10000000a' });
     let before: string[] = [];
     const confirm = async (): Promise<boolean> => {
@@ -216,7 +216,7 @@ describe('a rescue', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('is refused while a quorum can return, and where nothing is left', async () => {
+  it('is rejected while a quorum can return, and if no data is left', async () => {
     const whole = await createLossy({ 1: '0x1', 2: '0x1', 3: '0x1' });
     expect(await failureOf(rescueIn(whole))).toMatchObject({
       code: 'refused',
@@ -245,7 +245,7 @@ describe('a rescue', () => {
       if (call.method === 'createVolume') saved = changes;
     });
     expect(saved).toBeGreaterThan(10);
-    // When the last record is saved, the ensemble needs no rescue any more.
+    // Once the last record is saved, the ensemble no longer needs a rescue.
     for (const point of sampleSteps(1, saved)) {
       const world = await createDamaged();
       let seen = 0;

@@ -1,4 +1,4 @@
-/** Changes of size that are killed at any engine call, that fail, and that meet another one. */
+/** Resizes that are killed at any engine call, that fail, or that run concurrently. */
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { copiesRecord, interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
@@ -41,7 +41,7 @@ async function createEnsemble(size: number): Promise<World> {
   return world;
 }
 
-/** The changes that a change of size makes on the engine. */
+/** Returns the changes that a resize makes on the engine. */
 async function countChanges(from: number, to: number, isIgnored: typeof copiesRecord = () => false): Promise<number> {
   let changes = 0;
   await resizeThrough(await createEnsemble(from), to, (call) => {
@@ -102,7 +102,7 @@ describe.each([
     }
   });
 
-  it('is done once where two zkd do it at the same time', async () => {
+  it('is applied once if two zkd processes run it concurrently', async () => {
     const world = await createEnsemble(from);
     const both = await Promise.allSettled([1, 2].map(() => resizeThrough(world, to, () => undefined)));
     expect(
@@ -113,7 +113,7 @@ describe.each([
   });
 });
 
-/** Runs a change of size that stops before a change of the engine until `goOn` is called. */
+/** Starts a resize that pauses before a change of the engine until it is resumed. */
 function holdUpBefore(
   change: number,
   world: World,
@@ -133,7 +133,7 @@ function holdUpBefore(
   return { isHeld, end, goOn };
 }
 
-/** The ids in the configuration that the servers use. */
+/** Returns the member ids in the configuration that the servers use. */
 async function serversOf(world: World): Promise<number[]> {
   const [container] = await world.engine.listContainers({});
   const port = container?.ports[0]?.hostPort ?? 0;
@@ -145,7 +145,7 @@ describe.each([
   [3, 5, 4],
   [5, 3, 5],
 ])('an ensemble of %i members that one zkd changes to %i and a later one to %i', (from, to, later) => {
-  it('has the later size, wherever the first one was held up', async () => {
+  it('has the later size, wherever the first zkd was paused', async () => {
     const changes = await countChanges(from, to, copiesRecord);
     // Before the first change there is nothing to finish, and the last ones only save the result.
     for (const point of sampleSteps(2, changes - 2)) {
@@ -169,7 +169,7 @@ const createdIds = (size: number): number[] => Array.from({ length: size }, (_, 
 it.each([
   [3, 5],
   [5, 3],
-])('a change from %i members to %i is finished after the engine has failed at any moment', async (from, to) => {
+])('a change from %i members to %i is finished after an engine failure at any point', async (from, to) => {
   const changes = await countChanges(from, to);
   for (const point of sampleSteps(1, changes, 3)) {
     const world = await createEnsemble(from);
@@ -183,7 +183,7 @@ it.each([
     );
     const where = `failed at change ${point}\n${world.progressLines.join('\n')}`;
     expect(failure, where).toMatchObject({ code: 'engine-unavailable' });
-    // The engine starts members again, but none that had not joined yet.
+    // The engine restarts the members, except those that had not joined yet.
     for (const { id, state } of await world.engine.listContainers({}))
       if (state === 'running' && (await world.engine.findContainer(id))?.restartPolicy === 'no')
         world.engine.exit(id, 137);
@@ -197,7 +197,7 @@ describe('a new member that does not get the data', () => {
   it.each([
     [3, 5],
     [1, 3],
-  ])('is removed, and the ensemble is as it was: from %i members to %i', async (from, to) => {
+  ])('is removed, and the ensemble is unchanged: from %i members to %i', async (from, to) => {
     const world = await createEnsemble(from);
     const before = await world.inventory();
     world.zooKeeper.setMisbehaviour(`zkd-zk-${to}`, { probeFailure: 'not-serving' });
@@ -226,11 +226,11 @@ describe.each(['createContainer', 'startContainer', 'exec'])('a leader that fail
   });
 });
 
-it('a new member that ends before it has the data is started again', async () => {
+it('a new member that exits before it has the data is started again', async () => {
   const world = await createEnsemble(3);
   let starts = 0;
   const { cluster } = await resizeThrough(world, 5, ({ method }) => {
-    // Once both new members run.
+    // Wait until both new members run.
     if (method === 'startContainer' && (starts += 1) === 2) setTimeout(() => world.engine.exit('zkd-zk-4', 1), 1);
   });
   expect(starts).toBeGreaterThanOrEqual(2);
@@ -238,7 +238,7 @@ it('a new member that ends before it has the data is started again', async () =>
   await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
-it('growth that was killed goes on although a new member is paused', async () => {
+it('a killed scale-up resumes although a new member is paused', async () => {
   const world = await createEnsemble(3);
   await killBefore(15, world, 5);
   await world.engine.pauseContainer('zkd-zk-4');
@@ -246,7 +246,7 @@ it('growth that was killed goes on although a new member is paused', async () =>
   await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
-it('growth that was killed is called off by the old size', async () => {
+it('a killed scale-up is cancelled by an up with the old size', async () => {
   const world = await createEnsemble(3);
   await killBefore(13, world, 5);
   const { cluster } = await resizeThrough(world, 3, () => undefined);

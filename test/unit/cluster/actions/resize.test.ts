@@ -23,7 +23,7 @@ const resize = (world: World, size: number, further = {}) =>
 const idsOf = async (world: World): Promise<string[]> =>
   (await world.inventory()).flatMap((line) => /^container zkd-zk-(\d+) running$/.exec(line)?.[1] ?? []);
 
-describe('an ensemble of three that is to have five members', () => {
+describe('an ensemble that grows from three members to five', () => {
   it('gets two more, which join when they have the data', async () => {
     const world = await createEnsemble(3);
     const { cluster, changed, plan } = await resize(world, 5);
@@ -66,7 +66,7 @@ describe('a new member', () => {
   });
 });
 
-describe('an ensemble of five that is to have three members', () => {
+describe('an ensemble that shrinks from five members to three', () => {
   it('needs consent', async () => {
     const world = await createEnsemble(5);
     const failure = await failureOf(resize(world, 3));
@@ -74,7 +74,7 @@ describe('an ensemble of five that is to have three members', () => {
     expect(await idsOf(world)).toHaveLength(5);
   });
 
-  it('loses those with the highest ids, the leader last, and their ids are not used again', async () => {
+  it('removes the members with the highest ids, the leader last, and does not reuse their ids', async () => {
     const world = await createEnsemble(5);
     const { plan, cluster } = await resize(world, 3, { yes: true });
     expect(plan).toMatchInlineSnapshot(`
@@ -104,7 +104,7 @@ it('a leader that leaves is stopped as soon as others lead, since its clients ca
   engine.exec = async (...call) => {
     const result = await exec(...call);
     changedAt = performance.now();
-    // zkCli.sh ends long after the servers have made the change.
+    // zkCli.sh exits long after the servers have made the change.
     await sleep(10_000);
     return result;
   };
@@ -118,7 +118,7 @@ it('a leader that leaves is stopped as soon as others lead, since its clients ca
   expect(await idsOf(world)).toEqual(['1', '2']);
 });
 
-it('a single member restarts once before it takes others in, which needs consent', async () => {
+it('a single member restarts once before others can join, which needs consent', async () => {
   const world = await createEnsemble(1);
   expect(await failureOf(resize(world, 3))).toMatchObject({ code: 'refused' });
   const { cluster, outages } = await resize(world, 3, { yes: true });

@@ -1,4 +1,4 @@
-/** A living ensemble whose settings are changed: members are replaced one at a time, and the quorum never breaks. */
+/** Changed settings of a running ensemble: members are replaced one at a time, and the quorum never breaks. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../../src/errors.js';
@@ -29,7 +29,7 @@ const whole = (size: number, settings?: number): string[] => [
   ...(settings === undefined ? [] : [`volume zkd-zk-settings-${settings}`]),
 ];
 
-/** A world with an ensemble in it; from then on somebody sees every engine call. */
+/** Creates a world with a running ensemble, and records every engine call from then on. */
 async function livingWorld(
   explicitSettings: UpRequest['explicitSettings'] = {},
   interceptor: Interceptor = () => undefined,
@@ -77,7 +77,7 @@ describe('a changed heap', () => {
     expect(order).toEqual([1, 2, 3].flatMap(() => ['setRestartPolicy', 'renameContainer']));
   });
 
-  it('is what a later up after down keeps, though the labels of the data volumes tell the creation', async () => {
+  it('is kept by an up after down, although the data volumes are labelled with the original settings', async () => {
     const world = await livingWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.down();
@@ -87,7 +87,7 @@ describe('a changed heap', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('takes members that do not run at once, without waiting for a quorum', async () => {
+  it('replaces stopped members immediately, without waiting for a quorum', async () => {
     const world = await livingWorld();
     for (const id of [1, 2, 3]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
     const { plan, outages } = await world.up({ explicitSettings: HEAP_512 });
@@ -96,7 +96,7 @@ describe('a changed heap', () => {
     expect(await world.inventory()).toEqual(whole(3, 2));
   });
 
-  it('takes a stopped member at once, also where another ensemble answers at its port', async () => {
+  it('replaces a stopped member immediately, even if another ensemble responds on its port', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.stop();
@@ -104,11 +104,11 @@ describe('a changed heap', () => {
     expect((await world.up({ explicitSettings: { clientPort: 3000 } })).cluster?.connect).toBe('127.0.0.1:3000');
   });
 
-  it('repairs first, and takes whoever is not well before those who are', async () => {
+  it('repairs first, and replaces unhealthy members before healthy ones', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-3', { timeoutMs: 1 });
     await world.engine.removeContainer('zkd-zk-1', { force: true });
-    // Member 2 alone is no quorum: it is not well either.
+    // Member 2 alone has no quorum, so it is unhealthy, too.
     const { plan } = await world.up({ explicitSettings: HEAP_512 });
     expect(plan.map((line) => line.replace(/ \(.*/, ''))).toEqual([
       'save the new settings',
@@ -121,7 +121,7 @@ describe('a changed heap', () => {
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
   });
 
-  it('goes on where a roll was killed, with or without saying it again', { timeout: 60_000 }, async () => {
+  it('resumes a killed roll, with or without repeating the setting', { timeout: 60_000 }, async () => {
     let total = 0;
     const counted = await livingWorld({}, ({ method }) => void (total += isReadOnlyCall(method) ? 0 : 1));
     await counted.up({ explicitSettings: HEAP_512 });
@@ -157,7 +157,7 @@ describe('a changed heap', () => {
     );
   });
 
-  it('is made by one of two zkd at the same time, and never takes two members down', async () => {
+  it('is applied by one of two concurrent zkd processes, and never stops two members at once', async () => {
     let fewest = 3;
     const world = await livingWorld({}, async () => {
       await new Promise((resolve) => setImmediate(resolve));
@@ -175,7 +175,7 @@ describe('a changed heap', () => {
     expect(await world.inventory()).toEqual(whole(3, 2));
   });
 
-  it('and another one at the same time do not mix', { timeout: 30_000 }, async () => {
+  it('is not mixed with a different concurrent change', { timeout: 30_000 }, async () => {
     const world = await livingWorld();
     const heaps = [512, 1024];
     const outcomes = await Promise.allSettled(
@@ -202,7 +202,7 @@ describe('an ephemeral ensemble', () => {
   it.each([
     ['a single voter', { size: 1 }, []],
     ['voters that do not run', { size: 3 }, [1, 2, 3]],
-  ])('of %s is not replaced without being told that its data goes', async (_, { size }, stopped) => {
+  ])('of %s is not replaced unless the data loss is accepted', async (_, { size }, stopped) => {
     const world = await livingWorld({ ephemeral: true, size });
     for (const id of stopped) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512, yes: true }));
@@ -211,8 +211,8 @@ describe('an ephemeral ensemble', () => {
   });
 });
 
-describe('what was asked', () => {
-  it('is not forgotten by an up that fails afterwards', async () => {
+describe('a requested change', () => {
+  it('stays saved if the up fails afterwards', async () => {
     const world = await livingWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
@@ -224,7 +224,7 @@ describe('what was asked', () => {
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
   });
 
-  it('can be taken back by the flags that a stopped roll suggests', async () => {
+  it('can be reverted with the flags that a stopped roll suggests', async () => {
     const world = await livingWorld();
     world.zooKeeper.crashWhere(() => true);
     const { suggestions } = await failureOf(world.up({ explicitSettings: { memoryBytes: 1024 ** 3, cpus: 2 } }));
@@ -233,7 +233,7 @@ describe('what was asked', () => {
     expect(SETTINGS.cpus.parse('none')).toBeNull();
   });
 
-  it('after an ephemeral ensemble of the same name is not mistaken for its change', async () => {
+  it('is not mistaken for a change to an earlier ephemeral ensemble of the same name', async () => {
     const world = await livingWorld({ ephemeral: true });
     await world.up({ explicitSettings: HEAP_512 });
     for (const { id } of await world.engine.listContainers({}))
@@ -243,8 +243,8 @@ describe('what was asked', () => {
   });
 });
 
-describe('a member that comes to itself', () => {
-  it('is waited for although it was sick when the plan was made', async () => {
+describe('a member that recovers', () => {
+  it('is waited for although it was unhealthy when the plan was made', async () => {
     let running = 3;
     const world = await livingWorld({}, async ({ method }) => {
       if (method === 'createContainer') world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined);
@@ -259,8 +259,8 @@ describe('a member that comes to itself', () => {
   });
 });
 
-describe('a roll that cannot go on', () => {
-  it('takes away nothing that the same up has made before', async () => {
+describe('a roll that cannot continue', () => {
+  it('keeps the resources that the same up has created before', async () => {
     const world = await livingWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
@@ -270,7 +270,7 @@ describe('a roll that cannot go on', () => {
     expect(await world.inventory()).toEqual(whole(3, 2));
   });
 
-  it('stops with the quorum whole, and says how to go on and back', async () => {
+  it('stops with an intact quorum, and suggests how to continue and how to revert', async () => {
     const world = await livingWorld();
     const bad = { set: { initLimit: 'abc' } };
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('initLimit=abc'));
@@ -284,7 +284,7 @@ describe('a roll that cannot go on', () => {
     expect(await read(world, 1, '/conf/zoo.cfg')).toContain('initLimit=10');
   });
 
-  it('touches no member that is well while another one is not in sync', async () => {
+  it('replaces no healthy member while another one is not in sync', async () => {
     const world = await livingWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
@@ -297,7 +297,7 @@ describe('a roll that cannot go on', () => {
 });
 
 describe('consent', () => {
-  it.each([1, 2])('is needed for the outage of a size %i, and given by --yes or a person', async (size) => {
+  it.each([1, 2])('is required for the outage at size %i, and comes from --yes or a prompt', async (size) => {
     const world = await livingWorld({ size });
     const before = await world.inventory();
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
@@ -323,7 +323,7 @@ describe('an image', () => {
     return world;
   };
 
-  it('of an older ZooKeeper is refused', async () => {
+  it('of an older ZooKeeper is rejected', async () => {
     const world = await withImages();
     expect(await failureOf(world.up({ explicitSettings: { image: 'zoo:3.8.4' }, yes: true }))).toMatchObject({
       code: 'refused',
@@ -331,7 +331,7 @@ describe('an image', () => {
     });
   });
 
-  it('of another minor version needs consent, of the same one does not', async () => {
+  it('needs consent only if it has another minor version', async () => {
     const world = await withImages();
     expect((await failureOf(world.up({ explicitSettings: { image: 'zoo:3.10.0' } }))).message).toContain(
       'an upgrade from ZooKeeper 3.9.3 to 3.10.0',
@@ -343,14 +343,14 @@ describe('an image', () => {
   });
 });
 
-describe('an official image, which says its release in its PATH only', () => {
+describe('an official image, which has its release only in PATH', () => {
   const official = (version: string) => ({
     env: { PATH: `/usr/bin:/apache-zookeeper-${version}-bin/bin`, ZOO_CONF_DIR: '/conf' },
     command: ['/docker-entrypoint.sh', 'zkServer.sh', 'start-foreground'],
     volumes: ['/data', '/datalog', '/logs'],
   });
 
-  it('is pulled again by --pull always, with or without its name, and rolled out where the tag has moved', async () => {
+  it('is pulled again by --pull always, with or without its name, and rolled out if the tag has moved', async () => {
     const world = createWorld();
     world.engine.onPull = () => official('3.9.3');
     await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
@@ -366,7 +366,7 @@ describe('an official image, which says its release in its PATH only', () => {
     });
   });
 
-  it('may be older where only the tag says the release, so that is asked first', async () => {
+  it('needs consent if only the tag has the release, because it may be older', async () => {
     const world = createWorld();
     await world.up();
     world.engine.addImage('mirror/zookeeper:3.9', { ...official('3.9.9'), env: { ZOO_CONF_DIR: '/conf' } });
@@ -382,7 +382,7 @@ describe('an image with another layout', () => {
   it.each([
     ['Bitnami', { BITNAMI_APP_NAME: 'zookeeper' }],
     ['Confluent', { CUB_CLASSPATH: '/usr/share/java' }],
-  ])('of %s is refused before anything is made', async (vendor, env) => {
+  ])('of %s is rejected before anything is created', async (vendor, env) => {
     const world = createWorld();
     world.engine.addImage('other/zookeeper:3.9', { env });
     const failure = await failureOf(world.up({ explicitSettings: { image: 'other/zookeeper:3.9' } }));
@@ -402,7 +402,7 @@ describe('an image with another layout', () => {
 });
 
 describe('zoo.cfg', () => {
-  it('gets the changed keys only; what somebody edited stays, and is told', async () => {
+  it('gets only the changed keys; manual edits are kept and reported', async () => {
     const world = await livingWorld({ set: { snapCount: '1000' } });
     const edited = (await read(world, 2, '/conf/zoo.cfg')).replace('syncLimit=5', 'syncLimit=7');
     await world.engine.writeFiles('zkd-zk-2', [
@@ -424,7 +424,7 @@ describe('zoo.cfg', () => {
 });
 
 describe('ports', () => {
-  it('cannot be changed while a member does not run', async () => {
+  it('cannot be changed while a member is not running', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     const failure = await failureOf(world.up({ explicitSettings: { clientPort: 3000 } }));
@@ -445,7 +445,7 @@ describe('restart', () => {
   const startedAt = async ({ engine }: World) =>
     Promise.all([1, 2, 3].map(async (id) => (await engine.findContainer(`zkd-zk-${id}`))?.startedAt ?? ''));
 
-  it('takes followers first and the leader last, and leaves nothing behind', async () => {
+  it('restarts the followers first and the leader last, and leaves nothing behind', async () => {
     const world = await livingWorld();
     const before = await startedAt(world);
     const result = await restart(world);
@@ -471,7 +471,7 @@ describe('restart', () => {
     expect((await startedAt(world)).slice(0, 2)).toEqual(before.slice(0, 2));
   });
 
-  it('of members the quorum hangs on is refused without --force', async () => {
+  it('of members that the quorum depends on is rejected without --force', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     expect(await failureOf(restart(world, { members: [2] }))).toMatchObject({
@@ -488,7 +488,7 @@ describe('restart', () => {
     expect(world.progressLines.join('\n')).toMatch(/^start: restart member 2 \((follower|leader)\)$/m);
   });
 
-  it('starts what does not run, and goes on where another one was killed', { timeout: 30_000 }, async () => {
+  it('starts stopped members, and resumes a killed restart', { timeout: 30_000 }, async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     await world.engine.createContainer({ ...world.engine.container('zkd-zk-2').spec, name: 'zkd-zk-roll' });
@@ -496,19 +496,19 @@ describe('restart', () => {
     expect(await world.inventory()).toEqual(whole(3));
   });
 
-  it('says so where a member that was down does not get in sync', async () => {
+  it('reports a member that was down and does not get in sync', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect((await failureOf(restart(world, { members: [2] }))).code).toBe('timeout');
   });
 
-  it('of two members by name is one after the other, and no loss of the quorum', async () => {
+  it('of two named members restarts them in turn and keeps the quorum', async () => {
     const world = await livingWorld();
     expect((await restart(world, { members: [1, 2] })).outages.map(({ member }) => member)).toEqual([1, 2]);
   });
 
-  it('stops where a member does not come back', async () => {
+  it('stops if a member does not come back', async () => {
     const world = await livingWorld();
     const { engine } = world;
     const broken = (await read(world, 1, '/conf/zoo.cfg')).replace('initLimit=10', 'initLimit=abc');

@@ -1,4 +1,4 @@
-/** Rotations of the keys on fakes. Whether two parties get along is decided by a real handshake with their files. */
+/** Key rotations on fakes. A real TLS handshake with their files decides whether two parties trust each other. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -127,7 +127,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     );
   });
 
-  it('gives all members the same keys when two zkd begin at once', async () => {
+  it('gives all members the same keys if two zkd processes start at once', async () => {
     const world = await secureWorld();
     const [old] = await filesOfMembers(world);
     await Promise.allSettled([world.up(ROTATE), world.up(ROTATE)]);
@@ -143,7 +143,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     for (let round = 0; round <= MAX_LINKS; round += 1) await world.up(ROTATE);
     const own = (await filesOfMembers(world))[0]?.own ?? '';
     expect(await isTrustedBy(own, oldCa)).toBe(true);
-    // Its own, and links from the previous CA and from that of the user.
+    // The CA's own certificate, and links from the previous CA and from the user's CA.
     expect(findPemBlocks(own, 'CERTIFICATE')).toHaveLength(3);
     expect(await warningsOf(world)).toEqual([expect.stringContaining('zkd cluster user add alice --out DIR')]);
     const newCa = await addUser(world, 'alice');
@@ -187,7 +187,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     await expectRotated(world, old, 2);
   });
 
-  it('is refused for a plain ensemble, and creates none', async () => {
+  it('is rejected for a plain ensemble, and does not create a missing one', async () => {
     const world = createWorld();
     expect(await failureOf(world.up(ROTATE))).toMatchObject({ code: 'not-found' });
     await world.up({ explicitSettings: { size: 1 }, timeoutMs });

@@ -1,4 +1,4 @@
-/** Secure ensembles on fakes: what is refused, and changes that are killed at any engine call. */
+/** Secure ensembles on fakes: rejected requests, and changes that are killed at any engine call. */
 import { X509Certificate } from 'node:crypto';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -58,7 +58,7 @@ const remove = (context: UpContext, onlyOld = false) =>
   removeUser({ cluster: 'zk', name: 'alice', onlyOld, timeoutMs }, context);
 const alice = async (): Promise<X509Certificate> => new X509Certificate(await readFile(join(out, 'alice/user.pem')));
 
-/** How many members trust the certificate. */
+/** Returns the number of members that trust the certificate. */
 const trusting = async (world: World, certificate: X509Certificate): Promise<number> =>
   (await filesOf(world, TLS_FILE.users)).filter((text) =>
     findPemBlocks(text, 'CERTIFICATE').some((issuer) => certificate.verify(new X509Certificate(issuer).publicKey)),
@@ -93,7 +93,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
       LONG_STRIDE,
     ));
 
-  it('closes its plain ports also if all members restart in the middle of that', async () => {
+  it('closes its plain ports even if all members restart during the conversion', async () => {
     const halfway = async (): Promise<World> => {
       const world = createWorld();
       await world.up({ ...SECURE, allowPlain: true });
@@ -119,7 +119,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
     expect(await filesOf(world, TLS_FILE.keys)).toEqual(keys);
   });
 
-  it('has the settings without which some clients are refused, or a failover takes twice as long', async () => {
+  it('has the settings without which some clients are rejected, or a failover takes twice as long', async () => {
     const [zooCfg = ''] = await filesOf(await worldWith({ secure: true }), '/conf/zoo.cfg');
     for (const line of [
       'ssl.enabledProtocols=TLSv1.3,TLSv1.2',
@@ -150,7 +150,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
     expect(await statusOf(world)).toMatchObject({ healthy: true, warnings: [] });
   });
 
-  it('gets further names into its certificates', async () => {
+  it('gets additional names in its certificates', async () => {
     const world = await worldWith({ secure: true });
     await world.up({ timeoutMs, explicitSettings: { tlsName: ['10.1.2.3', 'zk.example.com'] } });
     for (const pem of await filesOf(world, TLS_FILE.member))
@@ -219,7 +219,7 @@ describe.each([false, true])('a user (ephemeral ensemble: %s)', { timeout: 180_0
   });
 });
 
-it('a user is refused without a secure ensemble, twice, and over the key for another ensemble', async () => {
+it('a user is rejected for a plain ensemble, as a duplicate, and in a folder with the key of another ensemble', async () => {
   const world = await worldWith({ secure: true });
   const context = contextOf(world);
   expect(await failureOf(add(contextOf(await worldWith({}))))).toMatchObject({ code: 'refused' });
@@ -231,6 +231,6 @@ it('a user is refused without a secure ensemble, twice, and over the key for ano
   expect(await trusting(world, await alice())).toBe(3);
 });
 
-it.each(['zkd', 'ZKD', '', '../a', 'a,O=b', 'a b'])('%j is no name for a user', (name) => {
+it.each(['zkd', 'ZKD', '', '../a', 'a,O=b', 'a b'])('%j is not a valid user name', (name) => {
   expect(() => parseUserName(name)).toThrow('User name');
 });

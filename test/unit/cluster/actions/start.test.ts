@@ -20,8 +20,8 @@ const planned = (members: Members, ids: readonly number[] = [], observation: Obs
   planStart(observedEnsemble({ record: RECORD, members, ...observation }), RECORD, ids);
 const linesOf = (...args: Parameters<typeof planned>): string[] => formatPlan(planned(...args).plan);
 
-describe('what start decides', () => {
-  it('is to start what ended, to unpause what is paused, and to leave what runs', () => {
+describe('the plan of start', () => {
+  it('starts exited members, unpauses paused ones and skips running ones', () => {
     expect(linesOf({ 1: EXITED, 2: { state: 'paused' } })).toEqual([
       'start member 1: exited with code 143',
       'unpause member 2',
@@ -31,7 +31,7 @@ describe('what start decides', () => {
     ]);
   });
 
-  it('is about the members that are named only, each once', () => {
+  it('covers only the named members, each once', () => {
     const { plan, chosen } = planned({ 1: EXITED, 2: EXITED, 3: null }, [2, 2]);
     expect({ lines: formatPlan(plan), chosen: chosen.map(({ id }) => id) }).toEqual({
       lines: ['start member 2: exited with code 143'],
@@ -39,7 +39,7 @@ describe('what start decides', () => {
     });
   });
 
-  it('is to reconnect what was disconnected while it was stopped', () => {
+  it('reconnects a member that was disconnected while it was stopped', () => {
     expect(linesOf({ 1: { ...EXITED, networks: [] } })).toEqual(['reconnect member 1 to network zkd-zk']);
   });
 
@@ -66,17 +66,17 @@ describe('what start decides', () => {
       'refused',
       'Member 2 of ensemble "zk" was never started',
     ],
-  ])('%s is left to up', (_, members, ids, code, message) => {
+  ])('fails and suggests up for %s', (_, members, ids, code, message) => {
     expect(() => planned(members, ids)).toThrow(
       expect.objectContaining({ code, message, suggestions: [cmd`zkd cluster up zk`] }) as Error,
     );
   });
 
-  it('does not know a member beyond the membership', () => {
+  it('rejects a member id that is not in the ensemble', () => {
     expect(() => planned({}, [4])).toThrow('Ensemble "zk" has no member 4');
   });
 
-  it('needs the network, but only where something is to be started', () => {
+  it('requires the network only if a member has to be started', () => {
     expect(() => planned({ 1: EXITED }, [], { networks: [] })).toThrow('Network "zkd-zk" of ensemble "zk" is gone');
     expect(linesOf({}, [], { networks: [] })).toEqual([]);
     const record = sampleRecord({ network: 'shared' });
@@ -103,7 +103,7 @@ const member = (id: number, action: string, error: string | null = null) => ({
 });
 
 describe('start', () => {
-  it('starts all members, waits until they are ready, and answers what it did', async () => {
+  it('starts all members, waits until they are ready, and returns the operations', async () => {
     const world = await stoppedWorld();
     expect(await world.start()).toEqual({
       cluster: 'zk',
@@ -129,7 +129,7 @@ describe('start', () => {
     expect((await world.engine.readFile('zkd-zk-1', '/data/kept'))?.toString()).toBe('yes');
   });
 
-  it('is a success that changed nothing where all run, and writes nothing', async () => {
+  it('succeeds without changes or writes if all members are running', async () => {
     const world = createWorld();
     await world.up();
     world.engine.calls.length = 0;
@@ -140,7 +140,7 @@ describe('start', () => {
     expect(world.engine.calls.filter(({ method }) => /^(write|start|set|create)/.test(method))).toEqual([]);
   });
 
-  it('unpauses', async () => {
+  it('unpauses a paused member', async () => {
     const world = createWorld();
     await world.up();
     await world.engine.pauseContainer('zkd-zk-2');
@@ -151,7 +151,7 @@ describe('start', () => {
     ]);
   });
 
-  it('finds a member whose network was removed meanwhile by its name again', async () => {
+  it('reconnects a member by name after its network was recreated', async () => {
     const world = await stoppedWorld();
     const [network] = await world.engine.listNetworks({ name: 'zkd-zk' });
     await world.engine.removeNetwork(network?.id ?? '');
@@ -160,14 +160,14 @@ describe('start', () => {
     expect(await world.start()).toMatchObject({ changed: true });
   });
 
-  it('gives back the restart policy where somebody took it', async () => {
+  it('restores a restart policy that was removed', async () => {
     const world = await stoppedWorld();
     await world.engine.setRestartPolicy('zkd-zk-1', 'no');
     await world.start();
     expect(world.engine.container('zkd-zk-1').restartPolicy).toBe('unless-stopped');
   });
 
-  it('does not find an ensemble that is not there, and leaves one that was taken down to up', async () => {
+  it('fails for an unknown ensemble, and suggests up for one that was taken down', async () => {
     expect((await failureOf(createWorld().start())).code).toBe('not-found');
     const world = await stoppedWorld();
     await world.down();
@@ -178,7 +178,7 @@ describe('start', () => {
     });
   });
 
-  it('checks first: a member with the data of another is not started, the others are, exit 9', async () => {
+  it('starts all members except one that has the data of another, and exits with code 9', async () => {
     const world = await stoppedWorld();
     world.engine
       .container('zkd-zk-2')
@@ -193,7 +193,7 @@ describe('start', () => {
     expect(await failureOf(world.start({ members: [2] }))).toMatchObject({ code: 'refused', details: { myid: '3' } });
   });
 
-  it('tells that a configuration was edited, and leaves it', async () => {
+  it('reports an edited configuration and leaves it unchanged', async () => {
     const world = await stoppedWorld();
     const { files } = world.engine.container('zkd-zk-1');
     const text = files.get('/conf/zoo.cfg')?.content?.toString().replace('tickTime=2000', 'tickTime=3000') ?? '';
@@ -203,7 +203,7 @@ describe('start', () => {
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toBe(text);
   });
 
-  it('names the port that somebody else took: exit 4 for the one member that was meant', async () => {
+  it('names the port that is in use, and exits with code 4 if only that member was selected', async () => {
     const world = await stoppedWorld();
     world.engine.occupyPort(2182, '127.0.0.1');
     expect((await failureOf(world.start({ members: [2] }))).code).toBe('conflict');
@@ -214,7 +214,7 @@ describe('start', () => {
     });
   });
 
-  it('tells how to get out where another ensemble has the port now', async () => {
+  it('suggests a fix if another ensemble now has the port', async () => {
     const suggestionsFor = async (size: number): Promise<readonly string[]> => {
       const world = createWorld();
       await world.up({ explicitSettings: { size } });
@@ -226,7 +226,7 @@ describe('start', () => {
     expect(await suggestionsFor(3)).toEqual(['zkd cluster stop other', 'zkd cluster up zk']);
   });
 
-  it('begins nothing after an interruption, and what it started goes on running', async () => {
+  it('starts nothing after an interruption, and leaves the started members running', async () => {
     const stop = new AbortController();
     let starts = 0;
     const world = await stoppedWorld((engine) =>
@@ -244,8 +244,8 @@ describe('start', () => {
   });
 });
 
-describe('the wait of start', () => {
-  it('ends with the time, the causes of those that are not well, and all left running', async () => {
+describe('the readiness wait of start', () => {
+  it('times out with the causes of the unhealthy members, and leaves all members running', async () => {
     const world = await stoppedWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'not-serving' });
     expect(await failureOf(world.start())).toMatchObject({
@@ -256,13 +256,13 @@ describe('the wait of start', () => {
     expect(await world.start({ wait: false })).toMatchObject({ changed: false });
   });
 
-  it('is not waited where nobody wants it', async () => {
+  it('is skipped on request', async () => {
     const world = await stoppedWorld();
     for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
     expect(await world.start({ wait: false })).toMatchObject({ changed: true });
   });
 
-  it('ends at once where a member ends again', async () => {
+  it('fails immediately if a member exits again', async () => {
     const world = await stoppedWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { crash: { exitCode: 1 } });
     await world.engine.setRestartPolicy('zkd-zk-1', 'no');
@@ -271,7 +271,7 @@ describe('the wait of start', () => {
     expect(performance.now() - startedAt).toBeLessThan(10_000);
   });
 
-  it('is for the members that were named, in view of the others: a stopped or ill one is none of its business', async () => {
+  it('covers only the named members, and ignores others that are stopped or unhealthy', async () => {
     const world = await stoppedWorld();
     await world.start({ members: [1, 2] });
     expect(world.progressLines).toContain('done: wait until members 1, 2 are in sync');
@@ -283,7 +283,7 @@ describe('the wait of start', () => {
     expect(await other.start({ members: [1] })).toMatchObject({ changed: true });
   });
 
-  it('ends with the cause of the named member where that is not in sync', async () => {
+  it('fails with the cause of the named member if it is not in sync', async () => {
     const world = createWorld();
     await world.up();
     await world.stop({ members: [1] });
@@ -296,7 +296,7 @@ describe('the wait of start', () => {
     });
   });
 
-  it('is no wait where those that run can be no quorum, and says so', async () => {
+  it('is skipped with a message if the running members cannot form a quorum', async () => {
     const world = await stoppedWorld();
     const startedAt = performance.now();
     expect(await world.start({ members: [2], timeoutMs: 60_000 })).toMatchObject({ changed: true });
@@ -304,7 +304,7 @@ describe('the wait of start', () => {
     expect(world.progressLines).toContain('warning: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
   });
 
-  it('is a conflict where somebody takes the containers away meanwhile', async () => {
+  it('fails with a conflict if another process removes the containers', async () => {
     const world = await stoppedWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     const failing = failureOf(world.start({ timeoutMs: 60_000 }));

@@ -41,14 +41,14 @@ describe('stop', () => {
     expect(world.progressLines).toContain('done: stop member 2 (zkd-zk-2)');
   });
 
-  it('gives each server time to end', async () => {
+  it('gives each server time to shut down', async () => {
     const world = await upWorld({ size: 1 });
     await world.stop();
     const stops = world.engine.calls.filter(({ method }) => method === 'stopContainer');
     expect(stops.map(({ args }) => args[1])).toEqual([{ timeoutMs: 10_000 }]);
   });
 
-  it('stops them at the same time: none waits for another', async () => {
+  it('stops the members in parallel', async () => {
     let release: () => void = () => undefined;
     const allAsked = new Promise<void>((resolve) => (release = resolve));
     let asked = 0;
@@ -64,13 +64,13 @@ describe('stop', () => {
     expect(await world.stop()).toMatchObject({ changed: true });
   });
 
-  it('stops the whole ensemble although no server answers', async () => {
+  it('stops the whole ensemble although no server responds', async () => {
     const world = await upWorld();
     for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'silent' });
     expect(await world.stop()).toMatchObject({ changed: true });
   });
 
-  it('is a success that changed nothing where nothing runs, containers or not', async () => {
+  it('succeeds without changes if nothing is running, with or without containers', async () => {
     const world = await upWorld();
     await world.stop();
     expect(await world.stop()).toMatchObject({
@@ -81,7 +81,7 @@ describe('stop', () => {
     expect(await world.stop()).toMatchObject({ changed: false, members: [] });
   });
 
-  it('stops what is paused, and what the engine starts again and again', async () => {
+  it('stops paused and restarting members', async () => {
     const world = await upWorld();
     await world.engine.pauseContainer('zkd-zk-1');
     world.engine.restartDelayMs = 60_000;
@@ -91,13 +91,13 @@ describe('stop', () => {
     expect(await statesOf(world)).toEqual(['exited', 'exited', 'exited']);
   });
 
-  it('leaves the restart policy, so that only a stop of this kind keeps a member down', async () => {
+  it('does not change the restart policy', async () => {
     const world = await upWorld();
     await world.stop();
     expect(world.engine.container('zkd-zk-1').restartPolicy).toBe('unless-stopped');
   });
 
-  it('does not find an ensemble or a member that is not there, and touches nothing', async () => {
+  it('fails with not-found for an unknown ensemble or member, and changes nothing', async () => {
     expect((await failureOf(createWorld().stop())).code).toBe('not-found');
     const world = await upWorld();
     expect(await failureOf(world.stop({ members: [1, 7] }))).toMatchObject({
@@ -110,13 +110,13 @@ describe('stop', () => {
 });
 
 describe('stop of single members', () => {
-  it('stops those, once each, and no others', async () => {
+  it('stops only the named members, each once', async () => {
     const world = await upWorld({ size: 5 });
     expect((await world.stop({ members: [2, 4, 2] })).members).toEqual([member(2, 'stopped'), member(4, 'stopped')]);
     expect(await statesOf(world)).toEqual(['running', 'exited', 'running', 'exited', 'running']);
   });
 
-  it('is refused where the quorum goes with them, touching nothing; force does it', async () => {
+  it('is rejected without changes if it would break the quorum, unless it is forced', async () => {
     const world = await upWorld();
     await world.stop({ members: [1] });
     expect(await failureOf(world.stop({ members: [2] }))).toMatchObject({
@@ -128,7 +128,7 @@ describe('stop of single members', () => {
     expect(await statesOf(world)).toEqual(['exited', 'exited', 'running']);
   });
 
-  it('is allowed where there is no quorum to lose, and for what is stopped already', async () => {
+  it('is allowed if there is no quorum to lose, and for stopped members', async () => {
     const world = await upWorld();
     await world.stop({ members: [1, 2], force: true });
     expect(await world.stop({ members: [3] })).toMatchObject({ changed: true });
@@ -137,20 +137,20 @@ describe('stop of single members', () => {
     expect(await other.stop({ members: [1] })).toMatchObject({ changed: false });
   });
 
-  it('counts no observer for or against', async () => {
+  it('ignores observers when it checks the quorum', async () => {
     const world = await upWorld({ size: 3, observers: 2 });
     await world.stop({ members: [1] });
     expect(await world.stop({ members: [4, 5] })).toMatchObject({ changed: true });
     expect((await failureOf(world.stop({ members: [2] }))).code).toBe('refused');
   });
 
-  it('is refused also where every member is named: the whole ensemble is stopped by its name', async () => {
+  it('is also rejected if every member is named instead of the ensemble', async () => {
     expect((await failureOf((await upWorld()).stop({ members: [1, 2, 3] }))).code).toBe('refused');
   });
 });
 
 describe('stop that fails', () => {
-  it('acts on all where one fails, and tells which: exit 9', async () => {
+  it('continues if one member fails, reports it, and exits with code 9', async () => {
     const world = await upWorld();
     world.engine.failNext('stopContainer', broken());
     const failure = await failureOf(world.stop());
@@ -170,7 +170,7 @@ describe('stop that fails', () => {
     });
   });
 
-  it('keeps the code of the failure where nothing was done', async () => {
+  it('keeps the exit code of the failure if nothing was stopped', async () => {
     const world = await upWorld({ size: 2 });
     const lost = (): ZkdError =>
       new ZkdError('engine-unavailable', 'no engine', { details: { reason: 'unreachable' } });
@@ -184,7 +184,7 @@ describe('stop that fails', () => {
     });
   });
 
-  it('ends with an interruption at once; what is stopped stays so, and another stop finishes', async () => {
+  it('ends immediately when interrupted; stopped members stay stopped, and the next stop finishes', async () => {
     const stop = new AbortController();
     let stops = 0;
     const world = createWorld((engine) =>
@@ -203,7 +203,7 @@ describe('stop that fails', () => {
     expect(await statesOf(world)).toEqual(['exited', 'exited', 'exited']);
   });
 
-  it('begins nothing after an interruption', async () => {
+  it('stops nothing after an interruption', async () => {
     const world = await upWorld();
     expect(await failureOf(world.stop({}, AbortSignal.abort(interrupted())))).toMatchObject({ code: 'interrupted' });
     expect(await statesOf(world)).toEqual(['running', 'running', 'running']);

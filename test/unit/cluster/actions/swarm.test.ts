@@ -54,7 +54,7 @@ async function createEnsemble(
   return world;
 }
 
-/** The name of each member's host. */
+/** Returns the name of each member's host. */
 const placesOf = (world: World): Promise<string[]> =>
   world.engine
     .listContainers({ 'zkd.cluster': 'zk' })
@@ -115,19 +115,19 @@ describe('an ensemble on a swarm', () => {
       ['a', hostOf('a', { id: 'other' })],
       /Two hosts of the swarm are called "a"/,
     ],
-  ])('is refused with %s, before anything is made', async (_, explicitSettings, hosts, words) => {
+  ])('is rejected with %s, before anything is created', async (_, explicitSettings, hosts, words) => {
     const world = worldOf(...hosts);
     const failure = await failureOf(up(world, { swarm: true, ...explicitSettings }));
     expect(failure).toMatchObject({ code: 'refused', message: expect.stringMatching(words) as string });
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('is made once if another zkd makes it after this one has looked', async () => {
+  it('is created once if another zkd creates it after this one has observed the engine', async () => {
     const world = worldOf('a', 'b', 'c');
     const list = world.engine.listContainers.bind(world.engine);
     let isMade = false;
     world.engine.listContainers = async (labels) => {
-      // It looks for the hosts and ports that others have.
+      // This call lists the hosts and ports of other ensembles.
       const isPlacing = labels['zkd.cluster'] === true && !isMade;
       isMade ||= isPlacing;
       if (isPlacing) await up(world, { swarm: true });
@@ -137,14 +137,14 @@ describe('an ensemble on a swarm', () => {
     expect(await placesOf(world)).toHaveLength(3);
   });
 
-  it('is refused on an engine that manages no swarm', async () => {
+  it('is rejected on an engine that manages no swarm', async () => {
     expect(await failureOf(up(createWorld(), { swarm: true }))).toMatchObject({
       code: 'refused',
       details: { reason: 'no-manager' },
     });
   });
 
-  it('is refused on a worker, which knows only the network of the ensemble there', async () => {
+  it('is rejected on a worker, which sees only the network of the ensemble', async () => {
     const world = createWorld();
     await world.engine.createNetwork({ name: 'zkd-zk', labels: { 'zkd.cluster': 'zk' }, isOverlay: true });
     for (const failure of [
@@ -166,7 +166,7 @@ describe('an ensemble on a swarm', () => {
     expect(creation).toMatchObject({ suggestions: ['docker node ls', 'The same command with --size 1 --observers 0'] });
   });
 
-  it('cannot be made of one on a plain engine', async () => {
+  it('cannot be converted from an ensemble on a single engine', async () => {
     const world = worldOf('a', 'b', 'c');
     await up(world);
     expect(await failureOf(up(world, { swarm: true }))).toMatchObject({ code: 'refused' });
@@ -212,7 +212,7 @@ describe('an ensemble on a swarm', () => {
     expect(await failureOf(up(world, { size: 7 }))).toMatchObject({ code: 'refused' });
   });
 
-  it('stops, starts, and keeps its data and places when it is down', async () => {
+  it('stops, starts, and keeps its data and hosts across down', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c', 'd');
     await world.stop();
     await world.start(TIMEOUT);
@@ -227,7 +227,7 @@ describe('an ensemble on a swarm', () => {
   });
 });
 
-/** The host is lost, with its member. */
+/** Simulates the loss of a host and its member. */
 function lose(world: World, name: string): void {
   world.engine.hosts = world.engine.hosts?.map((host) =>
     host.name === name ? { ...host, unavailableReason: 'down' } : host,
@@ -273,7 +273,7 @@ describe.each([
   { what: 'a rescue', work: rescueWith },
   { what: 'a restore', work: restoreWith },
 ])('$what', ({ work }) => {
-  it('is refused while lost hosts may come back', async () => {
+  it('is rejected while lost hosts may come back', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     for (const name of ['b', 'c']) lose(world, name);
     const before = await world.inventory();
@@ -293,14 +293,14 @@ describe.each([
     expect(await statusOf(world)).toMatchObject({ healthy: true, warnings: [] });
   });
 
-  it('goes on with fewer members if there are no hosts for more', async () => {
+  it('continues with fewer members if there are not enough hosts', async () => {
     const world = await afterWorstDay();
     expect((await work(contextOf(world))).cluster).toMatchObject({ size: 1 });
     expect(world.progressLines.join()).toContain('Add hosts, then: zkd cluster up zk --size 3');
   });
 });
 
-it('a restore begins on the host of the engine, and opens ports only with consent', async () => {
+it('a restore starts on the host of the engine, and opens ports only with consent', async () => {
   const world = worldOf('b', 'c', 'd', hostOf('e', { isLocal: true }));
   const settings = () => ({ swarm: true });
   expect(await failureOf(restoreWith(contextOf(world), { settings, yes: false }))).toMatchObject({ code: 'usage' });
@@ -311,7 +311,7 @@ it('a restore begins on the host of the engine, and opens ports only with consen
   expect((await failureOf(restoreWith(contextOf(world)))).details).toMatchObject({ hosts: ['e', 'c', 'd'] });
 });
 
-it('a member is rebuilt, and its old files go with the ensemble', async () => {
+it('a member is rebuilt, and its old files are removed with the ensemble', async () => {
   const world = await createEnsemble({}, 'a', 'b', 'c');
   expect((await up(world, {}, { rebuild: [2] })).plan[0]).toBe('give member 2 new volumes; its old ones stay on b');
   expect((await world.inventory()).filter((entry) => entry.includes('zkd-zk-2-old-'))).toHaveLength(3);
@@ -347,7 +347,7 @@ describe('a lost host', () => {
     expect(states).toEqual(['running', 'unavailable', 'running']);
   });
 
-  it('is waited for less than the others, since its member may serve nevertheless', async () => {
+  it('gets a shorter wait than the others, since its member may still be serving', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     lose(world, 'b');
     const times: Record<string, number> = {};
@@ -385,7 +385,7 @@ describe('a lost host', () => {
   });
 });
 
-it('is not held up by a name server that does not answer: this machine does not know the names of the hosts', async () => {
+it('is not delayed by an unresponsive name server if this machine cannot resolve the host names', async () => {
   const { lookup } = dns;
   onTestFinished(() => {
     dns.lookup = lookup;
@@ -393,14 +393,14 @@ it('is not held up by a name server that does not answer: this machine does not 
   });
   dns.lookup = () => new Promise<never>(() => undefined);
   syncBuiltinESMExports();
-  // No other test asks for these names: the questions stay open.
+  // No other test resolves these names, because the lookups never finish.
   const world = worldOf('x', 'y', 'z');
   await up(world, { swarm: true });
   expect(world.progressLines.join('\n')).toContain('warning: x, y, z are names that this machine does not know');
 });
 
 describe('zkd is killed', () => {
-  /** Answers whether it was killed: after so many changes on the engine, none of its calls returns. */
+  /** Returns whether zkd was killed. After this number of changes on the engine, none of its calls returns. */
   async function killAfter(
     changes: number,
     world: World,
@@ -428,7 +428,7 @@ describe('zkd is killed', () => {
       for (let changes = 0, wasKilled = true; wasKilled; changes += isSoak ? 1 : 3) {
         const world = await afterWorstDay('d', 'e');
         wasKilled = await killAfter(changes, world, work);
-        // After its last change but one, a rescue is complete.
+        // A rescue is complete after its second-to-last change.
         if (wasKilled)
           await work(contextOf(world)).catch((error: unknown) => expect(messageOf(error)).toContain('needs no rescue'));
         expect(await placesOf(world), `after ${changes} changes`).toEqual(

@@ -62,7 +62,7 @@ async function worldWithAlice(given: UpRequest['explicitSettings'] = {}, world =
 const textOf = async (world: World, id: number, path: string): Promise<string> =>
   String(await world.engine.readFile(`zkd-zk-${id}`, path));
 
-/** How many users the trust store of each of three members has. */
+/** Returns the number of users in the trust store of each of the three members. */
 const userCounts = (world: World): Promise<number[]> =>
   Promise.all([1, 2, 3].map(async (id) => parseTrustStore(await textOf(world, id, TLS_FILE.users)).listed.length));
 
@@ -120,7 +120,7 @@ describe('a new user', { timeout: 60_000 }, () => {
     expect(world.progressLines.join()).not.toContain('has not reloaded');
   });
 
-  it('is added while another one is', async () => {
+  it('is added concurrently with another one', async () => {
     const world = await secureWorld();
     await Promise.all([add(world, 'alice'), add(world, 'bob')]);
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ state: 'active' }, { state: 'active' }]);

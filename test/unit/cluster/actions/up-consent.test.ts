@@ -139,7 +139,7 @@ describe('a confirmation of up', () => {
     expect(world.changes).toEqual([]);
   });
 
-  it('is asked for again, as for a new change, if the size was changed during the prompt', async () => {
+  it('is requested again, as for a new change, if the size was changed during the prompt', async () => {
     const world = await createEnsemble();
     const questions: string[] = [];
     const confirm = async (question: string): Promise<boolean> => {

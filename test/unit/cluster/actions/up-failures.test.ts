@@ -1,4 +1,4 @@
-/** What an `up` that fails, is interrupted, or meets another one leaves behind. */
+/** What `up` leaves behind if it fails, is interrupted or runs concurrently with another one. */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { observe } from '../../../../src/cluster/observe/observe.js';
@@ -16,7 +16,7 @@ useQuickTime();
 
 const intercepted = (interceptor: Interceptor): World => createWorld((engine) => interceptEngine(engine, interceptor));
 
-/** The engine calls of a fresh `up` of two members that comes up at once. */
+/** Returns the engine calls of a fresh `up` of two members that become ready immediately. */
 async function callsOfUp(): Promise<string[]> {
   const methods: string[] = [];
   await intercepted(({ method }) => void methods.push(method)).up({ explicitSettings: { size: 2 } });
@@ -29,7 +29,7 @@ describe('a failure at any engine call of a fresh up', () => {
   it('leaves nothing behind', async () => {
     const methods = await callsOfUp();
     expect(methods.length).toBeGreaterThan(15);
-    // The last step records the progress, and fails no command. It starts with a look at the containers.
+    // The last step records the progress and cannot fail the command. It starts by listing the containers.
     const required = methods.slice(0, methods.lastIndexOf('listContainers'));
     for (const [position, method] of required.entries()) {
       const world = intercepted(({ index }) => {
@@ -43,11 +43,11 @@ describe('a failure at any engine call of a fresh up', () => {
     }
   });
 
-  it('leaves no volumes of a container that the engine could not create to the end', async () => {
+  it('leaves no volumes of a container that the engine failed to create', async () => {
     const world = createWorld();
     const { engine } = world;
     const create = engine.createContainer.bind(engine);
-    // As engines do: volumes come first, and stay.
+    // Real engines create the volumes first and keep them.
     engine.createContainer = async (spec) => {
       await engine.removeContainer(await create(spec), { force: true });
       throw broken();
@@ -58,7 +58,7 @@ describe('a failure at any engine call of a fresh up', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('leaves what was made where that is wanted, and says so; the next up goes on with it', async () => {
+  it('keeps the new resources on request and reports that; the next up resumes with them', async () => {
     const methods = await callsOfUp();
     const position = methods.indexOf('startContainer') + 1;
     const world = intercepted(({ index }) => {
@@ -72,7 +72,7 @@ describe('a failure at any engine call of a fresh up', () => {
     expect((await world.up({ timeoutMs: 5000 })).cluster?.members).toHaveLength(2);
   });
 
-  it('does not leave what is made again with other ports, even where that is wanted', async () => {
+  it('removes resources that are recreated with other ports, even if they were to be kept', async () => {
     const world = createWorld();
     world.engine.occupyPort(2181);
     const { cluster } = await world.up({ explicitSettings: { size: 1 }, keepOnFailure: true });
@@ -80,7 +80,7 @@ describe('a failure at any engine call of a fresh up', () => {
     expect(await world.inventory()).toHaveLength(5);
   });
 
-  it('does not take away what was there before', async () => {
+  it('does not remove resources that existed before', async () => {
     const world = createWorld();
     await world.up();
     await world.engine.removeContainer('zkd-zk-2', { force: true });
@@ -90,7 +90,7 @@ describe('a failure at any engine call of a fresh up', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('names what it could not take away again', async () => {
+  it('names the resources that it could not remove', async () => {
     const world = createWorld();
     world.engine.failNext('startContainer', broken());
     world.engine.failNext('removeNetwork', broken());
@@ -100,7 +100,7 @@ describe('a failure at any engine call of a fresh up', () => {
     expect(await world.inventory()).toEqual(['network zkd-zk']);
   });
 
-  it('begins nothing more', async () => {
+  it('starts no further operation', async () => {
     const world = createWorld();
     world.engine.failNext('createNetwork', broken());
     await failureOf(world.up());
@@ -109,7 +109,7 @@ describe('a failure at any engine call of a fresh up', () => {
 });
 
 describe('an interruption at any engine call of a fresh up', () => {
-  it('leaves nothing behind, or came too late', async () => {
+  it('leaves nothing behind, unless the up had already finished', async () => {
     const methods = await callsOfUp();
     let interrupted = 0;
     for (const [position, method] of methods.entries()) {
@@ -129,7 +129,7 @@ describe('an interruption at any engine call of a fresh up', () => {
     expect(interrupted).toBeGreaterThan(methods.length / 2);
   });
 
-  it('ends the wait for readiness at once', async () => {
+  it('ends the wait for readiness immediately', async () => {
     const stop = new AbortController();
     const world = createWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
@@ -144,7 +144,7 @@ describe('an interruption at any engine call of a fresh up', () => {
 });
 
 describe('an ensemble that does not become ready', () => {
-  it('is a timeout with each member’s cause and last words, and is removed again', async () => {
+  it('times out with each member’s cause and last log lines, and is removed again', async () => {
     const world = createWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'port-closed' });
@@ -162,7 +162,7 @@ describe('an ensemble that does not become ready', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('is given up at once where a member crashes again and again', async () => {
+  it('fails immediately if a member is in a crash loop', async () => {
     const world = createWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', {
       crash: { exitCode: 1, logLines: ['java.lang.IllegalArgumentException: myid file is missing'] },
@@ -175,7 +175,7 @@ describe('an ensemble that does not become ready', () => {
     expect(await world.inventory()).toEqual([]);
   });
 
-  it('is left as it was where it was there before', async () => {
+  it('is left unchanged if it existed before', async () => {
     const world = createWorld();
     await world.up();
     const before = await world.inventory();
@@ -186,7 +186,7 @@ describe('an ensemble that does not become ready', () => {
 });
 
 describe('another zkd', () => {
-  it('that has the name of a member for something else is a conflict, with nothing left', async () => {
+  it('that uses the name of a member for something else causes a conflict, and nothing is left behind', async () => {
     const world = createWorld();
     await world.engine.createContainer({ name: 'zkd-zk-2', image: 'zookeeper:3.9' });
     const failure = await failureOf(world.up());
@@ -197,9 +197,9 @@ describe('another zkd', () => {
     expect(await world.engine.listVolumes({ labels: { 'zkd.cluster': true } })).toEqual([]);
   });
 
-  it('that was first is waited for, and its ensemble taken for ours', async () => {
+  it('that was first is waited for, and its ensemble is adopted', async () => {
     const world = intercepted(async ({ index, method }) => {
-      // At the moment of the claim somebody else makes the whole ensemble.
+      // Just before the claim, another process creates the whole ensemble.
       if (method !== 'createContainer' || index > 20 || world.progressLines.includes('other')) return;
       world.progressLines.push('other');
       await world.up();
@@ -210,7 +210,7 @@ describe('another zkd', () => {
     expect(await world.engine.listNetworks({ name: 'zkd-zk' })).toHaveLength(1);
   });
 
-  it('that was first is a conflict for run', async () => {
+  it('that was first causes a conflict for run', async () => {
     const world = intercepted(async ({ method }) => {
       if (method !== 'createContainer' || world.progressLines.includes('other')) return;
       world.progressLines.push('other');
@@ -220,7 +220,7 @@ describe('another zkd', () => {
     expect(await world.engine.listContainers({ 'zkd.cluster': 'zk' })).toHaveLength(3);
   });
 
-  it('that makes the network at the same moment leaves one: the earliest stays, the later zkd takes its own away', async () => {
+  it('that creates the network concurrently leaves only the earlier network', async () => {
     let earliest: string | undefined;
     const world = intercepted(async ({ method }) => {
       if (method !== 'createNetwork') return;
@@ -236,7 +236,7 @@ describe('another zkd', () => {
     expect(await world.engine.listAttachments(earliest ?? '')).toHaveLength(3);
   });
 
-  it('that repairs the same lost network at the same time leaves one, and all members on it', async () => {
+  it('that repairs the same lost network concurrently leaves one network with all members on it', async () => {
     const world = intercepted(() => setImmediate());
     await world.up();
     for (const { id } of await world.engine.listContainers({})) await world.engine.stopContainer(id, { timeoutMs: 1 });
@@ -249,7 +249,7 @@ describe('another zkd', () => {
   });
 
   it.each(Array.from({ length: 20 }, (_, round) => [round + 1, round % 2 === 0 ? 'Docker' : 'podman'] as const))(
-    'at the same time: both end well or one is a conflict, one network, all healthy (round %i, as on %s)',
+    'that runs concurrently succeeds or gets a conflict, with one network and healthy members (round %i, as on %s)',
     async (seed, kind) => {
       let random = seed;
       const dawdle: Interceptor = async () => {

@@ -1,4 +1,4 @@
-/** `up`, `status` and lists where zkd itself runs in a container of the engine. */
+/** `up`, `status` and lists when zkd itself runs in a container on the engine. */
 import { describe, expect, it } from 'vitest';
 import { listClusters } from '../../../../src/cluster/observe/list.js';
 import { listMembers } from '../../../../src/cluster/health/status/list-members.js';
@@ -15,7 +15,7 @@ const asked = ({ zooKeeper }: World): string[] =>
   [...new Set(zooKeeper.queries.map((question) => question.replace(/^\w+ /, '')))].sort();
 
 describe('on the network of the ensemble', () => {
-  it('up asks the members by their names and ports, and shows these', async () => {
+  it('up probes the members by their names and ports, and shows these addresses', async () => {
     const world = createWorld();
     await world.runInContainer('job');
     const { cluster } = await world.up({ explicitSettings: { size: 2, network: 'job' } });
@@ -28,7 +28,7 @@ describe('on the network of the ensemble', () => {
     expect(await listClusters(world.engine)).toMatchObject([{ connect: 'zkd-zk-1:2181,zkd-zk-2:2182' }]);
   });
 
-  it('ports of the own container are not taken for the host’s', async () => {
+  it('the ports of zkd’s own container are not mistaken for the host’s', async () => {
     const world = createWorld();
     taken.add(2181);
     await world.runInContainer('job');
@@ -37,7 +37,7 @@ describe('on the network of the ensemble', () => {
     expect((await choosePorts(world.engine, 'zk', DEFAULT_SETTINGS, undefined)).ports[1]).not.toBe(2181);
   });
 
-  it('a network that is connected in the middle of the wait counts from then on', async () => {
+  it('a network that is connected during the wait is used from then on', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     await world.runInContainer('bridge');
@@ -49,7 +49,7 @@ describe('on the network of the ensemble', () => {
 });
 
 describe('off the network of the ensemble', () => {
-  it('up makes nothing, and says on which network to put it: exit 2', async () => {
+  it('up creates nothing, suggests a network, and exits with code 2', async () => {
     const world = createWorld();
     await world.runInContainer('bridge');
     const before = await world.inventory();
@@ -60,7 +60,7 @@ describe('off the network of the ensemble', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
-  it('up --no-wait makes it, and says that nobody looked', async () => {
+  it('up --no-wait creates the ensemble, and reports that its health was not checked', async () => {
     const world = createWorld();
     await world.runInContainer('bridge');
     const { changed, cluster } = await world.up({ explicitSettings: { size: 1 }, wait: false });
@@ -71,7 +71,7 @@ describe('off the network of the ensemble', () => {
     expect(asked(world)).toEqual([]);
   });
 
-  it('up changes nothing of a living one, and says how to get there: exit 6', async () => {
+  it('up does not change a running ensemble, suggests how to connect, and exits with code 6', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 3 } });
     await world.runInContainer('bridge');
@@ -87,7 +87,7 @@ describe('off the network of the ensemble', () => {
     expect((await world.up({ wait: false })).changed).toBe(true);
   });
 
-  it('status asks nobody: what answers on the own loopback is somebody else', async () => {
+  it('status probes no member, because another server may respond on the container’s loopback', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 3 } });
     await world.runInContainer('bridge');
@@ -108,7 +108,7 @@ describe('off the network of the ensemble', () => {
 });
 
 describe('with the network of the engine’s host', () => {
-  it('all is as on that host', async () => {
+  it('zkd behaves as it does on that host', async () => {
     const world = createWorld();
     await world.runInContainer('host');
     const { cluster } = await world.up({ explicitSettings: { size: 1 } });
@@ -116,7 +116,7 @@ describe('with the network of the engine’s host', () => {
   });
 });
 
-it('costs no engine call where zkd runs on a host', async () => {
+it('the detection costs no engine call if zkd runs on a host', async () => {
   const world = createWorld();
   await world.up({ explicitSettings: { size: 1 } });
   expect(world.engine.calls.filter(({ method }) => method === 'findOwnContainer')).toEqual([]);

@@ -9,8 +9,8 @@ useQuickTime();
 
 const taken = useFakeHostPorts();
 
-describe('up, where nothing is there', () => {
-  it('makes a healthy ensemble and answers what it is', async () => {
+describe('up of a new ensemble', () => {
+  it('creates a healthy ensemble and returns its description', async () => {
     const world = createWorld();
     const { cluster, changed, plan, tookMs } = await world.up({ explicitSettings: { size: 3, observers: 1 } });
     expect(changed).toBe(true);
@@ -44,13 +44,13 @@ describe('up, where nothing is there', () => {
     expect(world.engine.container('zkd-zk-1').restartPolicy).toBe('unless-stopped');
   });
 
-  it('sets no restart policy where none was wanted', async () => {
+  it('sets no restart policy if the policy is "no"', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1, restart: 'no' } });
     expect(world.engine.calls.map(({ method }) => method)).not.toContain('setRestartPolicy');
   });
 
-  it('makes the claim before the network and before any other member', async () => {
+  it('creates the claim before the network and any other member', async () => {
     const world = createWorld();
     await world.up();
     const made = world.engine.calls
@@ -60,7 +60,7 @@ describe('up, where nothing is there', () => {
     expect(made.slice(1).sort()).toEqual(['zkd-zk', 'zkd-zk-2', 'zkd-zk-3']);
   });
 
-  it('does nothing in a dry run, not even pull, and says what it would do', async () => {
+  it('returns the plan in a dry run, and does not even pull', async () => {
     const world = createWorld();
     const { cluster, changed, plan } = await world.up({
       dryRun: true,
@@ -72,7 +72,7 @@ describe('up, where nothing is there', () => {
     expect(world.zooKeeper.queries).toEqual([]);
   });
 
-  it('moves away from 2181 where that is taken, and says so', async () => {
+  it('moves to other ports with a message if 2181 is in use', async () => {
     taken.add(2182);
     const world = createWorld();
     const { cluster } = await world.up();
@@ -82,7 +82,7 @@ describe('up, where nothing is there', () => {
     );
   });
 
-  it('warns of an even size once', async () => {
+  it('warns once about an even size', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
     await world.up();
@@ -91,7 +91,7 @@ describe('up, where nothing is there', () => {
     ]);
   });
 
-  it('does not ask the servers to be ready where nobody wants to wait', async () => {
+  it('does not probe the servers if waiting is off', async () => {
     const world = createWorld();
     for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
     const { cluster, changed } = await world.up({ wait: false });
@@ -109,8 +109,8 @@ describe('up, where nothing is there', () => {
   });
 });
 
-describe('up, where it is there already', () => {
-  it('is a success that changed nothing, and only looks', async () => {
+describe('up of an existing ensemble', () => {
+  it('succeeds without changes and only reads', async () => {
     const world = createWorld();
     const created = await world.up();
     world.engine.calls.length = 0;
@@ -156,7 +156,7 @@ describe('up, where it is there already', () => {
     expect(await read()).toBe(before);
   });
 
-  it('leaves an edited setting as it is and says so', async () => {
+  it('keeps a manually edited setting and warns about it', async () => {
     const world = createWorld();
     await world.up();
     const { files } = world.engine.container('zkd-zk-1');
@@ -198,7 +198,7 @@ describe('up, where it is there already', () => {
     expect(cluster?.members.map(({ error }) => error)).toEqual([null, null, null]);
   });
 
-  it('takes the data up again after down, and run does not', async () => {
+  it('reuses the data after down, unlike run', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1, heapBytes: 128 * 1024 ** 2 } });
     await world.down();
@@ -208,7 +208,7 @@ describe('up, where it is there already', () => {
     expect(world.engine.container('zkd-zk-1').spec.env?.['ZK_SERVER_HEAP']).toBe('128');
   });
 
-  it('goes on with a creation that was cut short, once nothing moves any more', async () => {
+  it('resumes an interrupted creation once the ensemble is idle', async () => {
     const world = createWorld();
     world.engine.failNext('startContainer', new ZkdError('failure', 'killed', { details: { reason: 'other' } }));
     await failureOf(world.up({ keepOnFailure: true, explicitSettings: { size: 1 } }));

@@ -157,7 +157,7 @@ it('a mistyped name is not found, also while the removal of another user is unfi
   expect(await remove('shop', contextOf(world))).toMatchObject({ changed: true });
 });
 
-it('users are told about a new CA after the keys were lost, and keep their own keys', async () => {
+it('users are notified of a new CA after the keys were lost, and keep their own keys', async () => {
   const world = await createWithUser();
   const key = await readKey('shop');
   await world.down();
@@ -175,7 +175,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
     return world;
   }
 
-  it('is reused if that ensemble is gone, and its key is saved', async () => {
+  it('is reused if that ensemble no longer exists, and its key is saved', async () => {
     await createWithUser();
     const old = await readKey('shop');
     const world = await createSecond(2181);
@@ -189,7 +189,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
     expect(await isTrusted(world, await readKey('shop'))).toBe(true);
   });
 
-  it('is refused if that ensemble is on another host', async () => {
+  it('is rejected if that ensemble is on another host', async () => {
     await createWithUser();
     const old = await readKey('shop');
     await writeFile(join(out, 'shop/zkd.env'), 'ZKD_CONNECT=production.invalid:2181\n');
@@ -198,7 +198,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
     expect(await readKey('shop')).toBe(old);
   });
 
-  it('is refused if that ensemble still answers on this host', async () => {
+  it('is rejected if that ensemble still responds on this host', async () => {
     const first = await createWithUser();
     const old = await readKey('shop');
     const context = { ...contextOf(await createSecond(3181)), probe: first.zooKeeper.probe };
@@ -207,7 +207,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
   });
 });
 
-it('a folder with the key of another user is refused', async () => {
+it('a folder with the key of another user is rejected', async () => {
   const world = await createWithUser();
   await cp(join(out, 'shop'), join(out, 'bob'), { recursive: true });
   expect((await failureOf(add(contextOf(world), { names: ['bob'] }))).message).toContain('the key of user "shop"');

@@ -16,7 +16,7 @@ const underWay = (world: World): Promise<unknown> =>
   expect.poll(() => world.progressLines.join('\n')).toContain('start: wait until ensemble "zk"');
 
 describe('waiting for ready', () => {
-  it('ends at once where it is', async () => {
+  it('returns immediately if the ensemble is ready', async () => {
     expect(await (await upWorld()).wait()).toEqual({
       cluster: 'zk',
       for: 'ready',
@@ -24,7 +24,7 @@ describe('waiting for ready', () => {
     });
   });
 
-  it('waits for members that do not run until somebody starts them', async () => {
+  it('waits for stopped members until they are started', async () => {
     const world = await upWorld();
     await world.stop();
     const waiting = world.wait({ timeoutMs: 20_000 });
@@ -33,7 +33,7 @@ describe('waiting for ready', () => {
     expect(await waiting).toMatchObject({ for: 'ready' });
   });
 
-  it('waits for members that are taken away and recreated', async () => {
+  it('waits for members that are removed and recreated', async () => {
     const world = await upWorld();
     await world.engine.removeContainer('zkd-zk-2', { force: true });
     const waiting = world.wait({ timeoutMs: 20_000 });
@@ -52,7 +52,7 @@ describe('waiting for ready', () => {
       'it does not answer on its client port (timeout)',
       'zkd cluster restart zk --member 1',
     ],
-  ])('ends with the time where members are %s, with the causes and what helps', async (_, harm, cause, suggestion) => {
+  ])('times out with causes and a suggestion if members are %s', async (_, harm, cause, suggestion) => {
     const world = await upWorld();
     await harm(world);
     const failure = await failureOf(world.wait());
@@ -66,7 +66,7 @@ describe('waiting for ready', () => {
     expect(failure.suggestions[0]).toBe(suggestion);
   });
 
-  it('ends at once at a crash loop', async () => {
+  it('fails immediately at a crash loop', async () => {
     const world = await upWorld();
     world.engine.restartDelayMs = 1;
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { crash: { exitCode: 1 } });
@@ -78,7 +78,7 @@ describe('waiting for ready', () => {
     expect(performance.now() - startedAt).toBeLessThan(10_000);
   });
 
-  it('does not find what is not there, nor what goes away for good meanwhile', async () => {
+  it('fails with not-found if the ensemble does not exist or is removed during the wait', async () => {
     expect((await failureOf(createWorld().wait())).code).toBe('not-found');
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
@@ -90,7 +90,7 @@ describe('waiting for ready', () => {
 });
 
 describe('waiting for stopped', () => {
-  it('ends when the last member has ended, and at once where none runs', async () => {
+  it('returns when the last member has exited, and immediately if none is running', async () => {
     const world = await upWorld();
     const waiting = world.wait({ for: 'stopped', timeoutMs: 20_000 });
     await underWay(world);
@@ -101,7 +101,7 @@ describe('waiting for stopped', () => {
     expect(await world.wait({ for: 'stopped', timeoutMs: 1 })).toMatchObject({ for: 'stopped' });
   });
 
-  it('counts what is paused as running, and tells who runs when the time is up', async () => {
+  it('counts paused members as running, and names the running members at the timeout', async () => {
     const world = await upWorld();
     await world.stop({ members: [1] });
     await world.engine.pauseContainer('zkd-zk-2');
@@ -114,7 +114,7 @@ describe('waiting for stopped', () => {
     });
   });
 
-  it('does not find what is not there; what is taken away meanwhile is stopped', async () => {
+  it('fails for an unknown ensemble, but counts one that is removed during the wait as stopped', async () => {
     expect((await failureOf(createWorld().wait({ for: 'stopped' }))).code).toBe('not-found');
     const world = await upWorld();
     const waiting = world.wait({ for: 'stopped', timeoutMs: 20_000 });
@@ -125,7 +125,7 @@ describe('waiting for stopped', () => {
 });
 
 describe('waiting for gone', () => {
-  it('is done where nothing is there, and when the last of it is', async () => {
+  it('returns if nothing exists, and when the last resource is removed', async () => {
     expect(await createWorld().wait({ for: 'gone' })).toMatchObject({ cluster: 'zk', for: 'gone' });
     const world = await upWorld();
     const waiting = world.wait({ for: 'gone', timeoutMs: 20_000 });
@@ -134,7 +134,7 @@ describe('waiting for gone', () => {
     expect(await waiting).toMatchObject({ for: 'gone' });
   });
 
-  it('is not done while a network or data is left, and names what is', async () => {
+  it('times out while a network or volume is left, and names it', async () => {
     const world = await upWorld(1);
     await world.down();
     const volumes = ['conf', 'data', 'datalog'].map((kind) => `data volume zkd-zk-1-${kind}`);
@@ -153,7 +153,7 @@ describe('waiting for gone', () => {
 });
 
 it.each(['ready', 'stopped', 'gone'] as const)(
-  'waiting for %s ends with an interruption, and is not told as failed',
+  'waiting for %s can be interrupted, and the step is not reported as failed',
   async (state) => {
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });

@@ -17,7 +17,7 @@ it('lists the first ten sessions of all members, and counts the others', () => {
   expect(formatConsequence(describeClosing(answers))).toMatch(/0x1 from 10\.0\.0\.1, .*0xa from 10\.0\.0\.10, 2 more/);
 });
 
-it('reports that there are no sessions only if all members have answered', () => {
+it('reports that there are no sessions only if all members have responded', () => {
   expect(formatConsequence(describeClosing(['\n', '\n']))).toContain('none');
   expect(formatConsequence(describeClosing(['\n', undefined]))).toContain('unknown');
 });

@@ -57,31 +57,31 @@ describe('the creation of an ensemble', () => {
     ]);
   });
 
-  it('creates no network where one was given', () => {
+  it('creates no network if an external one is specified', () => {
     const plan = planFor({ explicitSettings: { size: 1, network: 'shared' } }, { externalNetwork: 'shared' });
     expect(orderOf(plan)).toEqual(['create-1 <-', 'configure-1 <- create-1', 'start-1 <- create-1 configure-1']);
     expect(plan.network).toBe('shared');
   });
 
-  it('takes what creation would take, and what was given over the defaults', () => {
+  it('uses the resolved image and ports, and explicit settings override the defaults', () => {
     const plan = planFor({ explicitSettings: { size: 1, tickTimeMs: 500 } });
     expect(plan.isCreation).toBe(true);
     expect(plan.record).toEqual(sampleRecord({ size: 1, tickTimeMs: 500 }));
   });
 
-  it.each([2, 4, 6, 8])('of %d voters warns that it survives no more than with one less', (size) => {
+  it.each([2, 4, 6, 8])('of %d voters warns that it tolerates no more failures than with one fewer', (size) => {
     const { warnings } = planFor({ explicitSettings: { size } });
     expect(warnings).toEqual([
       `${size} voting members survive the loss of ${Math.ceil(size / 2) - 1}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
     ]);
   });
 
-  it.each([1, 3, 5, 7, 9])('of %d voters warns of nothing', (size) =>
+  it.each([1, 3, 5, 7, 9])('of %d voters has no warning', (size) =>
     expect(planFor({ explicitSettings: { size } }).warnings).toEqual([]),
   );
 });
 
-it('can be done in the order it is printed, for every size and number of observers', () => {
+it('can be applied in the printed order, for every size and number of observers', () => {
   for (let size = 1; size <= 9; size += 1) {
     for (let observers = 0; observers <= 9; observers += 1) {
       expect(() => assertDoable(planFor({ explicitSettings: { size, observers } }))).not.toThrow();

@@ -6,8 +6,8 @@ import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const record = sampleRecord();
 
-describe('settings an ensemble keeps for life', () => {
-  it('are refused, each by name, with what is and what was asked', async () => {
+describe('changes to immutable settings', () => {
+  it('are rejected, each with its name, current value and requested value', async () => {
     const failure = await failureOf(() =>
       planFor(
         { explicitSettings: { growable: true, ephemeral: true, tickTimeMs: 500, bind: '127.0.0.1' } },
@@ -26,7 +26,7 @@ describe('settings an ensemble keeps for life', () => {
     });
   });
 
-  it('are refused for volumes that were kept, too', async () => {
+  it('are also rejected if only volumes are left', async () => {
     expect(
       (await failureOf(() => planFor({ explicitSettings: { growable: true } }, { record, members: NO_CONTAINERS })))
         .code,
@@ -39,18 +39,19 @@ describe('run', () => {
     [{ record }, 'exists already'],
     [{ record, members: NO_CONTAINERS }, 'its data volumes were kept'],
     [{ record, members: { 1: { state: 'exited' } } }, 'exists already'],
-  ] as const)('is a conflict with an ensemble of the name: %#', async (observation, words) => {
+  ] as const)('conflicts with an ensemble of the same name: %#', async (observation, words) => {
     const failure = await failureOf(() => planFor({ mode: 'run' }, observation));
     expect(failure.code).toBe('conflict');
     expect(failure.message).toContain(words);
     expect(failure.suggestions).toContain('zkd cluster up zk');
   });
 
-  it('plans what up plans where there is none', () => expect(linesFor({ mode: 'run' })).toEqual(linesFor()));
+  it('has the same plan as up if the ensemble does not exist', () =>
+    expect(linesFor({ mode: 'run' })).toEqual(linesFor()));
 });
 
-describe('names that are taken', () => {
-  it('refuses a volume of another ensemble, at creation and later', async () => {
+describe('name conflicts', () => {
+  it('rejects a volume of another ensemble, at creation and later', async () => {
     const conflicts = { volumes: ['zkd-zk-2-data', 'zkd-zk-9-data'] };
     for (const observation of [{ conflicts }, { record, conflicts, lostVolumes: ['2/data'] }]) {
       const failure = await failureOf(() => planFor({}, observation));
@@ -59,20 +60,20 @@ describe('names that are taken', () => {
     }
   });
 
-  it('does not mind volumes it would not use', () => {
+  it('ignores volumes that it would not use', () => {
     expect(linesFor({}, { conflicts: { volumes: ['zkd-zk-4-data'] } })).toHaveLength(10);
     expect(
       linesFor({ explicitSettings: { ephemeral: true } }, { conflicts: { volumes: ['zkd-zk-1-data'] } }),
     ).toHaveLength(10);
   });
 
-  it('refuses a network of that name that is not its own', async () => {
+  it('rejects an external network that has the default name', async () => {
     const failure = await failureOf(() => planFor({}, { conflicts: { networks: ['abc'] } }));
     expect(failure).toMatchObject({ code: 'conflict', details: { networks: ['abc'] } });
     expect(failure.message).toContain('"zkd-zk"');
   });
 
-  it('joins that network when told to', () => {
+  it('joins that network if it is specified', () => {
     const lines = linesFor(
       { explicitSettings: { size: 1, network: 'zkd-zk' } },
       { conflicts: { networks: ['abc'] }, externalNetwork: 'zkd-zk' },
@@ -80,7 +81,7 @@ describe('names that are taken', () => {
     expect(lines[0]).toMatch(/^create member 1/);
   });
 
-  it('does not find a given network that is not there, at creation and later', async () => {
+  it('fails if the specified network does not exist, at creation and later', async () => {
     expect((await failureOf(() => planFor({ explicitSettings: { network: 'shared' } }))).code).toBe('not-found');
     const failure = await failureOf(() => planFor({}, { record: sampleRecord({ network: 'shared' }) }));
     expect(failure).toMatchObject({ code: 'not-found', message: 'Network "shared" does not exist' });
@@ -91,7 +92,7 @@ describe('names that are taken', () => {
   });
 });
 
-describe('a voter whose data is gone', () => {
+describe('a voter whose data is missing', () => {
   it.each([
     ['data', 'its data is gone; zkd-zk-2-datalog is recreated too, because it is useless without that data'],
     ['datalog', 'its data is gone'],
@@ -145,7 +146,7 @@ describe('a voter whose data is gone', () => {
     [sampleRecord({ size: 2 }), [2]],
     [sampleRecord({ size: 4 }), [3, 4]],
     [sampleRecord({ size: 5 }), [1, 2, 5]],
-  ])('is refused where the others are no quorum: %#', async (ensemble, lost) => {
+  ])('is rejected if the others cannot form a quorum: %#', async (ensemble, lost) => {
     const observation = {
       record: ensemble,
       members: NO_CONTAINERS,
@@ -166,7 +167,7 @@ describe('a voter whose data is gone', () => {
     ).toHaveLength(lost.length);
   });
 
-  it('starts, where the loss is accepted, only when those that have data can be elected: they follow no older epoch', () => {
+  it('starts after an accepted data loss only once the members with data can be elected', () => {
     const observation = { record, members: NO_CONTAINERS, networks: [], lostVolumes: ['1/data', '3/data'] };
     const { operations } = planFor({ acceptDataLoss: true }, observation);
     const afterOf = (key: string): readonly string[] =>
@@ -177,7 +178,7 @@ describe('a voter whose data is gone', () => {
     expect(afterOf('start-2')).not.toContain('await-answer');
   });
 
-  it('is not taken for lost while its container is there', () => {
+  it('is not treated as lost while its container exists', () => {
     expect(
       linesFor({}, { record, lostVolumes: ['1/data', '2/data', '3/data'], members: { 1: { state: 'exited' } } }),
     ).toHaveLength(1);

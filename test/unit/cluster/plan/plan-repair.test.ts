@@ -6,10 +6,10 @@ import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 const record = sampleRecord();
 const CUT_OFF = { networks: [] };
 
-describe('an ensemble that is as asked', () => {
+describe('an ensemble in its desired state', () => {
   it('needs nothing', () => expect(linesFor({}, { record })).toEqual([]));
 
-  it('needs nothing where what it lives with is given again', () => {
+  it('needs nothing if its current settings are specified again', () => {
     expect(linesFor({ explicitSettings: { size: 3, clientPort: 'auto', image: 'zookeeper:3.9' } }, { record })).toEqual(
       [],
     );
@@ -32,7 +32,7 @@ describe('an ensemble that is as asked', () => {
   });
 });
 
-describe('a member that does not run', () => {
+describe('a member that is not running', () => {
   it.each([
     [{ state: 'exited', exitCode: 137 }, 'exited with code 137'],
     [{ state: 'exited', exitCode: 0 }, 'exited with code 0'],
@@ -41,7 +41,7 @@ describe('a member that does not run', () => {
     expect(linesFor({}, { record, members: { 2: state } })).toEqual([`start member 2: ${cause}`]);
   });
 
-  it('is started at once, beside the others', () => {
+  it('is started in parallel with the others', () => {
     const plan = planFor(
       {},
       { record, members: { 1: { state: 'exited' }, 2: { state: 'exited' }, 3: { state: 'exited' } } },
@@ -49,7 +49,7 @@ describe('a member that does not run', () => {
     expect(orderOf(plan)).toEqual(['start-1 <-', 'start-2 <-', 'start-3 <-']);
   });
 
-  it('is replaced where it was never started: whoever made it may still be at work', () => {
+  it('is replaced if it was never started, because its creator may still be working', () => {
     const observation = { record, members: { 2: { state: 'created', exitCode: null, startedAt: null } } } as const;
     expect(linesFor({}, observation)).toEqual([
       'replace member 2 (participant, zkd-zk-2, 127.0.0.1:2182): never started',
@@ -59,12 +59,12 @@ describe('a member that does not run', () => {
     assertDoable(planFor({}, observation));
   });
 
-  it('is unpaused where it is paused', () => {
+  it('is unpaused if it is paused', () => {
     expect(linesFor({}, { record, members: { 3: { state: 'paused' } } })).toEqual(['unpause member 3']);
   });
 });
 
-describe('a member whose container is gone', () => {
+describe('a member whose container is missing', () => {
   it('is recreated with its data, and started when it is configured', () => {
     const observation = { record, members: { 2: null } };
     expect(linesFor({}, observation)).toEqual([
@@ -83,14 +83,14 @@ describe('a member whose container is gone', () => {
     expect(linesFor({}, { record, members: { 2: null }, lostVolumes: ['2/conf'] })[0]).toContain('container is gone');
   });
 
-  it('is recreated from nothing where it only observes', () => {
+  it('is recreated without data if it is an observer', () => {
     const observed = sampleRecord({ observers: 1 });
     const lines = linesFor({}, { record: observed, members: { 4: null }, lostVolumes: ['4/data', '4/datalog'] });
     expect(lines[0]).toBe('create member 4 (observer, zkd-zk-4, 127.0.0.1:2184): container is gone');
     expect(lines).toHaveLength(3);
   });
 
-  it('is recreated without a transaction log whose snapshots are gone, observer or not', () => {
+  it('is recreated without a transaction log whose snapshots are missing, in either role', () => {
     const observed = sampleRecord({ observers: 1 });
     expect(linesFor({}, { record: observed, members: { 4: null }, lostVolumes: ['4/data'] })[0]).toMatch(
       /^create member 4 .*: its data is gone; zkd-zk-4-datalog is recreated too/,
@@ -98,12 +98,12 @@ describe('a member whose container is gone', () => {
   });
 });
 
-describe('a network that is not as it should be', () => {
-  it('has a cut-off member reconnected', () => {
+describe('the repair of the network', () => {
+  it('reconnects a disconnected member', () => {
     expect(linesFor({}, { record, members: { 2: CUT_OFF } })).toEqual(['reconnect member 2 to network zkd-zk']);
   });
 
-  it('has a paused member that is cut off both unpaused and reconnected, in this order', () => {
+  it('unpauses and then reconnects a member that is paused and disconnected', () => {
     const plan = planFor({}, { record, members: { 2: { ...CUT_OFF, state: 'paused' } } });
     expect(linesFor({}, { record, members: { 2: { ...CUT_OFF, state: 'paused' } } })).toEqual([
       'unpause member 2',
@@ -113,12 +113,12 @@ describe('a network that is not as it should be', () => {
     expect(plan.operations[1]?.after).toContain(plan.operations[0]?.key);
   });
 
-  it('is created where it is gone, before anybody is attached to it', () => {
+  it('creates a missing network before any member is attached to it', () => {
     const plan = planFor({}, { record, networks: [], members: { 1: CUT_OFF, 2: CUT_OFF, 3: CUT_OFF } });
     expect(orderOf(plan)).toEqual(['network <-', 'start-1 <- network', 'start-2 <- network', 'start-3 <- network']);
   });
 
-  it('loses the later of two of one name, before anybody starts', () => {
+  it('removes the later of two networks with the same name before any member starts', () => {
     const observation = {
       record,
       networks: ['a'.repeat(64), 'b'.repeat(64)],
@@ -131,7 +131,7 @@ describe('a network that is not as it should be', () => {
     expect(orderOf(planFor({}, observation))[1]).toBe(`start-2 <- network-${'b'.repeat(64)}`);
   });
 
-  it('is left alone where it is somebody else’s', () => {
+  it('does not change an external network', () => {
     const joined = sampleRecord({ network: 'shared' });
     expect(linesFor({}, { record: joined, externalNetwork: 'shared' })).toEqual([]);
     expect(linesFor({}, { record: joined, externalNetwork: 'shared', members: { 1: CUT_OFF } })).toEqual([
@@ -140,10 +140,10 @@ describe('a network that is not as it should be', () => {
   });
 });
 
-describe('a creation that was cut short', () => {
+describe('an interrupted creation', () => {
   const neverStarted = { state: 'created', startedAt: null, exitCode: null } as const;
 
-  it('goes on where it stopped, with nothing to lose yet', () => {
+  it('resumes where it stopped, because there is no data to lose yet', () => {
     const observation = {
       record,
       members: { 1: neverStarted, 2: null, 3: null },
@@ -165,7 +165,7 @@ describe('a creation that was cut short', () => {
     assertDoable(planFor({}, observation));
   });
 
-  it('is gone on with member by member: the first is the claim, and nothing is configured before the old containers are gone', () => {
+  it('resumes member by member: the first is the claim, and nothing is configured before the old containers are removed', () => {
     const plan = planFor({}, { record, members: { 1: neverStarted, 2: neverStarted, 3: null } });
     expect(orderOf(plan).slice(0, 6)).toEqual([
       'create-1 <-',
@@ -178,7 +178,7 @@ describe('a creation that was cut short', () => {
     assertDoable(plan);
   });
 
-  it('is as old as the containers that were replaced', () => {
+  it('is dated by the containers that were replaced', () => {
     const { labels } = observedMember(record, 1).container;
     const late = { ...neverStarted, createdAt: '2026-01-01T10:30:00.000Z' };
     const observationOf = (first: typeof late) => ({
@@ -193,7 +193,7 @@ describe('a creation that was cut short', () => {
     expect(() => linesFor({}, observationOf(late))).toThrow('is gone');
   });
 
-  it('loses a container that was to take a place and did not', () => {
+  it('removes a leftover replacement container', () => {
     const { container } = observedMember(record, 2, neverStarted);
     const spare = {
       id: 2,
@@ -203,7 +203,7 @@ describe('a creation that was cut short', () => {
     expect(linesFor({}, { record, orphans: [spare] })).toEqual(['remove leftover container zkd-zk-2-new-0a1b2c3d']);
   });
 
-  it('is no such thing where a member ran once, or volumes are older than the containers', () => {
+  it('is not assumed if a member has run, or if the volumes are older than the containers', () => {
     const lost = { record, lostVolumes: ['2/data', '3/data'] };
     expect(() => linesFor({}, { ...lost, members: { 1: neverStarted, 2: null, 3: null }, oldVolumes: true })).toThrow(
       'is gone',
@@ -213,7 +213,7 @@ describe('a creation that was cut short', () => {
 });
 
 describe('after down, with the volumes kept', () => {
-  it('all are made again; member 1 is the claim and tells the credential', () => {
+  it('all members are recreated; member 1 is the claim and provides the credential', () => {
     const observation = { record, members: NO_CONTAINERS, networks: [] };
     const cause = 'container is gone';
     expect(linesFor({}, observation).slice(0, 5)).toEqual([

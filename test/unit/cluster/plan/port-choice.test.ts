@@ -17,15 +17,15 @@ async function publish(engine: FakeEngine, hostPort: number, hostAddress = '127.
 const choose = (engine: FakeEngine, wanted: number | 'auto' | undefined, given = {}, name = 'zk') =>
   choosePorts(engine, name, { ...DEFAULT_SETTINGS, ...given }, wanted);
 
-describe('ports that nobody asked for', () => {
-  it('are 2181 and on where all are free', async () => {
+describe('default ports', () => {
+  it('start at 2181 if all are free', async () => {
     expect(await choose(new FakeEngine(), undefined, { size: 3, observers: 1 })).toEqual({
       ports: { 1: 2181, 2: 2182, 3: 2183, 4: 2184 },
       movedFrom: null,
     });
   });
 
-  it('move as a block where one is taken by a container, and the caller learns of it', async () => {
+  it('move as a block if a container uses one, and the result reports the move', async () => {
     const engine = new FakeEngine();
     await publish(engine, 2183);
     const { ports, movedFrom } = await choose(engine, undefined);
@@ -41,12 +41,12 @@ describe('ports that nobody asked for', () => {
     expect((await restored()).movedFrom).toBe('ports 2281-2283 are not all');
   });
 
-  it('move where one is taken by a process of this machine', async () => {
+  it('move if a local process uses one', async () => {
     taken.add(2181);
     expect((await choose(new FakeEngine(), undefined)).movedFrom).toBe('ports 2181-2183 are not all');
   });
 
-  it('do not mind this machine’s ports where the engine is elsewhere', async () => {
+  it('ignore local ports if the engine is remote', async () => {
     taken.add(2181);
     const engine = new FakeEngine();
     engine.endpoint = { kind: 'tcp', url: 'tcp://far:2375', remoteHost: 'far', source: 'a test' };
@@ -55,13 +55,13 @@ describe('ports that nobody asked for', () => {
 });
 
 describe('ports for auto', () => {
-  it('are never the usual ones, and no news', async () => {
+  it('are never the default ports, and are not reported as moved', async () => {
     const { ports, movedFrom } = await choose(new FakeEngine(), 'auto');
     expect(movedFrom).toBeNull();
     expect(ports[1]).not.toBe(2181);
   });
 
-  it('are the same for the same name, and lie where nothing is handed out by the system', async () => {
+  it('are the same for the same name, and lie outside the ephemeral port range', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.stringMatching(/^[a-z0-9]{1,32}$/),
@@ -81,7 +81,7 @@ describe('ports for auto', () => {
     );
   });
 
-  it('skip what is taken', async () => {
+  it('skip ports that are in use', async () => {
     const engine = new FakeEngine();
     const first = (await choose(engine, 'auto')).ports[1] ?? 0;
     await publish(engine, first + 2);
@@ -92,19 +92,19 @@ describe('ports for auto', () => {
     expect([first, second]).not.toContain(third);
   });
 
-  it('are a conflict where none are free', async () => {
+  it('cause a conflict if none are free', async () => {
     for (let port = 20_000; port < 32_768; port += 1) taken.add(port);
     expect(await failureOf(choose(new FakeEngine(), 'auto'))).toMatchObject({ code: 'conflict' });
   });
 });
 
-describe('a port that was asked for', () => {
-  it('is that, and the ones after it', async () => {
+describe('an explicit port', () => {
+  it('is used for the first member, and the following ports for the others', async () => {
     expect((await choose(new FakeEngine(), 12_181)).ports).toEqual({ 1: 12_181, 2: 12_182, 3: 12_183 });
   });
 
   it.each(['127.0.0.1', '0.0.0.0'])(
-    'is a conflict that names the container that has one of them on %s',
+    'causes a conflict that names the container that uses one of the ports on %s',
     async (address) => {
       const engine = new FakeEngine();
       await publish(engine, 12_183, address);
@@ -118,7 +118,7 @@ describe('a port that was asked for', () => {
     },
   );
 
-  it('is a conflict where a process has it', async () => {
+  it('causes a conflict if a process uses it', async () => {
     taken.add(12_182);
     expect(await failureOf(choose(new FakeEngine(), 12_181))).toMatchObject({
       code: 'conflict',

@@ -38,8 +38,8 @@ const ensemble = (...members: Is[]): MemberView[] => members.map((is, index) => 
 const lossOf = (members: readonly MemberView[], ...affected: number[]) =>
   findQuorumLoss({ name: 'zk', members, affected, command: 'stop' });
 
-describe('taking members away', () => {
-  it('is refused where the quorum goes with them, and names the way past it', () => {
+describe('stopping or removing members', () => {
+  it('is rejected with a suggestion if it would break the quorum', () => {
     const loss = lossOf(ensemble('serving', 'serving', 'serving'), 3, 1);
     expect(loss).toMatchObject({
       code: 'refused',
@@ -51,7 +51,7 @@ describe('taking members away', () => {
     );
   });
 
-  it('is said in the word of the command', () => {
+  it('is described with the verb of the command', () => {
     const members = ensemble('serving');
     const words = (['stop', 'restart', 'rm'] as const).map(
       (command) => findQuorumLoss({ name: 'zk', members, affected: [1], command })?.message,
@@ -83,11 +83,11 @@ describe('taking members away', () => {
     ['the second of three, while the first only says that it follows', ['serving', 'serving', 'cut-off'], [1]],
     ['a voter whose partner may serve without answering zkd', ['serving', 'port-closed', 'silent'], [1]],
     ['a voter that answers but may not say how it is', ['not-whitelisted', 'not-whitelisted', 'port-closed'], [1]],
-  ])('is refused: %s', (_, members, affected) =>
+  ])('is rejected: %s', (_, members, affected) =>
     expect(lossOf(ensemble(...members), ...affected)).toMatchObject({ code: 'refused' }),
   );
 
-  it('is refused exactly where a quorum that is there would not be any more', () => {
+  it('is rejected exactly if an existing quorum would be lost', () => {
     const is = fc.constantFrom<Is>('serving', 'observing', 'port-closed', 'not-serving');
     fc.assert(
       fc.property(
