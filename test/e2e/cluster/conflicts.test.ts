@@ -39,7 +39,7 @@ async function freePorts(count: number): Promise<number> {
 }
 
 /** Starts a container that zkd does not manage, on a network that the test owns. */
-async function foreignContainer(container: string, ...options: string[]): Promise<void> {
+async function startExternalContainer(container: string, ...options: string[]): Promise<void> {
   ensembles.later(() => docker('rm', '--force', '--volumes', container));
   await docker('run', '--detach', '--name', container, ...options, '--entrypoint', 'sleep', IMAGE, '600');
 }
@@ -50,7 +50,13 @@ describe('a port that is in use', () => {
     const port = await freePorts(3);
     await docker('network', 'create', `${name}-outer`);
     ensembles.later(() => docker('network', 'rm', `${name}-outer`));
-    await foreignContainer(`${name}-holder`, '--network', `${name}-outer`, '--publish', `127.0.0.1:${port + 1}:80`);
+    await startExternalContainer(
+      `${name}-holder`,
+      '--network',
+      `${name}-outer`,
+      '--publish',
+      `127.0.0.1:${port + 1}:80`,
+    );
     const failure = await expectFailure(['cluster', 'up', name, '--client-port', String(port), '--image', IMAGE], {
       exitCode: 4,
       code: 'conflict',
@@ -117,7 +123,7 @@ describe('a name that is in use', () => {
 
   it('by an external container: exit 4, the new resources are removed, the container is unchanged', async () => {
     const name = ensembles.name();
-    await foreignContainer(`zkd-${name}-2`, '--network', 'none');
+    await startExternalContainer(`zkd-${name}-2`, '--network', 'none');
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
     await expectFailure(args, { exitCode: 4, code: 'conflict', says: [`Container name "zkd-${name}-2" is taken`] });
     await expectNothingLeft(name);
@@ -153,7 +159,7 @@ describe('down and up of a single-member ensemble', () => {
   it('down exits with code 12 and lists an external container on the network, until --force disconnects it', async () => {
     const { cluster } = await up(name, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m');
     port = Number(cluster.connect.split(':')[1]);
-    await foreignContainer(`${name}-guest`, '--network', `zkd-${name}`);
+    await startExternalContainer(`${name}-guest`, '--network', `zkd-${name}`);
     const failure = await expectFailure(['cluster', 'down', name], {
       exitCode: 12,
       code: 'refused',
@@ -195,10 +201,10 @@ describe('down and up of a single-member ensemble', () => {
       volume,
     );
     await succeed(['cluster', 'down', name, '--volumes']);
-    const onlyThat = { containers: [], networks: [], volumes: [volume] };
-    expect(await belongingsOf(name)).toEqual(onlyThat);
+    const expectedResources = { containers: [], networks: [], volumes: [volume] };
+    expect(await belongingsOf(name)).toEqual(expectedResources);
     const args = ['cluster', 'up', name, '--size', '3', '--client-port', 'auto', '--image', IMAGE];
     await expectFailure(args, { exitCode: 4, code: 'conflict', says: [volume] });
-    expect(await belongingsOf(name)).toEqual(onlyThat);
+    expect(await belongingsOf(name)).toEqual(expectedResources);
   });
 });

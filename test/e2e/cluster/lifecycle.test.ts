@@ -197,8 +197,8 @@ describe('an ensemble of three', () => {
   it('has restrictive defaults and hides its credential', async () => {
     const secrets: string[] = [];
     const { containers, volumes } = await belongingsOf(name);
-    const told = await docker('inspect', ...containers, ...volumes);
-    const inspected = JSON.parse(told) as Inspection[];
+    const inspectOutput = await docker('inspect', ...containers, ...volumes);
+    const inspected = JSON.parse(inspectOutput) as Inspection[];
     for (const { container, id } of cluster.members) {
       const facts = inspected[id - 1] as Inspection;
       expect(facts.Config).toMatchObject({ User: '1000:1000', Hostname: container });
@@ -236,7 +236,7 @@ describe('an ensemble of three', () => {
       const [, password = ''] = secret.split(':');
       expect(password.length).toBeGreaterThan(20);
       secrets.push(secret);
-      expect(told).not.toContain(password);
+      expect(inspectOutput).not.toContain(password);
       expect(text).not.toContain(password);
       expect(owner).toBe('600 1000');
       expect(text).toMatch(/^Uid:\s+1000[^]*^CapEff:\s+0{16}[^]*^NoNewPrivs:\s+1/m);
@@ -257,8 +257,8 @@ describe('an ensemble of three', () => {
     expect(clusters.find((entry) => entry.name === name)).toMatchObject({ state: 'stopped' });
     await expectFailure(['cluster', 'run', name], { exitCode: 4, code: 'conflict', says: ['data volumes were kept'] });
 
-    const risen = await up(name);
-    expect(risen).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
+    const recreated = await up(name);
+    expect(recreated).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
     expect(await readFrom(cluster.members[1] as Member, '/kept')).toBe('written-before-down');
     expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
     expect(await status(name)).toMatchObject({ healthy: true });

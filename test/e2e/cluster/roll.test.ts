@@ -56,11 +56,11 @@ async function digestIn(container: string): Promise<string | undefined> {
 }
 
 /** Asserts that every member has the desired settings and this revision. */
-async function expectWhole(revision: number): Promise<void> {
-  const whole = wholeEnsemble(name, 3);
+async function expectIntact(revision: number): Promise<void> {
+  const intactEnsemble = wholeEnsemble(name, 3);
   expect(await belongingsOf(name)).toEqual({
-    ...whole,
-    volumes: [...whole.volumes, `zkd-${name}-settings-${revision}`].sort(),
+    ...intactEnsemble,
+    volumes: [...intactEnsemble.volumes, `zkd-${name}-settings-${revision}`].sort(),
   });
   const facts = '{{.State.Status}} {{.HostConfig.RestartPolicy.Name}} {{.HostConfig.Memory}}';
   const seen = (await docker('inspect', '--format', facts, ...containers)).split('\n');
@@ -75,19 +75,19 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   await until('it writes', () => writer.acknowledged() >= 20);
   const before = await identities();
 
-  const wanted = ['--image', IMAGE, '--heap', '80m', '--set', 'snapCount=5000'];
-  const refused = await expectFailure(['cluster', 'up', name, ...wanted], {
+  const desired = ['--image', IMAGE, '--heap', '80m', '--set', 'snapCount=5000'];
+  const rejected = await expectFailure(['cluster', 'up', name, ...desired], {
     exitCode: 2,
     code: 'usage',
     says: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.9\.\d+/, '--yes'],
   });
-  expect(refused.suggestions).toEqual(['The same command with --yes']);
+  expect(rejected.suggestions).toEqual(['The same command with --yes']);
 
   const [first = 0, ...others] = leaderLast();
   const oldContainerIsRemoved = nth(1, /^DELETE \/containers\/\w+$/);
-  expect(await killUp(name, oldContainerIsRemoved, [...wanted, '--yes', '--timeout', '120s'])).toBeDefined();
+  expect(await killUp(name, oldContainerIsRemoved, [...desired, '--yes', '--timeout', '120s'])).toBeDefined();
   expect((await look(name)).causes.map(({ member }) => member)).toEqual([first]);
-  const finished = await roll(...wanted, '--yes');
+  const finished = await roll(...desired, '--yes');
   expect(finished.outages.map(({ member }) => member)).toEqual(others);
   const acknowledged = writer.acknowledged();
   await until('it writes on', () => writer.acknowledged() >= acknowledged + 20);
@@ -99,7 +99,7 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   expect(await docker('exec', containers[1] ?? '', 'cat', '/conf/zoo.cfg')).toContain('snapCount=5000');
   const credential = await docker('exec', containers[1] ?? '', 'cat', '/conf/zkd-super');
   expect(await digestIn(containers[1] ?? '')).toBe(createHash('sha256').update(credential).digest('base64'));
-  await expectWhole(2);
+  await expectIntact(2);
   expect((await roll()).changed).toBe(false);
   const back = ['cluster', 'up', name, '--image', IMAGE_3_8, '--yes'];
   await expectFailure(back, { exitCode: 12, code: 'refused', says: ['older'] });
@@ -111,8 +111,8 @@ itInSoak(
   async () => {
     ({ cluster } = await look(name));
     const [first = 0, second = 0] = leaderLast();
-    const asked = ['cluster', 'up', name, '--set', 'initLimit=abc', '--timeout', '30s'];
-    const failure = expectJsonFailure(await run(asked), {
+    const args = ['cluster', 'up', name, '--set', 'initLimit=abc', '--timeout', '30s'];
+    const failure = expectJsonFailure(await run(args), {
       exitCode: 7,
       code: 'timeout',
       says: [`Member ${first} is not in sync after it was replaced: the command stopped there`, 'abc'],
@@ -120,7 +120,7 @@ itInSoak(
     expect(failure.details).toMatchObject({ replaced: [], failed: first, remaining: [second, cluster.leader] });
     expect(failure.suggestions).toContain(`zkd cluster up ${name} --set initLimit=`);
     // Repeating the command with the invalid setting affects no other member.
-    expectHumanFailure(await zkd(asked), {
+    expectHumanFailure(await zkd(args), {
       exitCode: 7,
       says: [`Member ${second} was not replaced: the command stopped there`, 'abc'],
     });
@@ -143,6 +143,6 @@ itInSoak(
       `server.1=zkd-${name}-1:2888:3888:participant;zkd-${name}-1:${port}`,
     );
     expect(await look(name)).toMatchObject({ healthy: true });
-    await expectWhole(5);
+    await expectIntact(5);
   },
 );

@@ -76,9 +76,9 @@ it('stop shuts the servers down gracefully and keeps containers, identity and da
   expect(started).toMatchObject({ cluster: name, changed: true, volumes: [] });
   expect(actionsOf(started)).toEqual(['started', 'started', 'started']);
   // `start` has waited, so the ensemble is healthy at the first check.
-  const seen = await look(name);
-  expect(seen).toMatchObject({ healthy: true, cluster: { connect: cluster.connect } });
-  expect(seen.cluster.members.map(({ containerId }) => containerId)).toEqual(
+  const status = await look(name);
+  expect(status).toMatchObject({ healthy: true, cluster: { connect: cluster.connect } });
+  expect(status.cluster.members.map(({ containerId }) => containerId)).toEqual(
     cluster.members.map(({ containerId }) => containerId),
   );
   expect(await readFrom(cluster.members[1] as Member, '/kept')).toBe('written-before-stop');
@@ -129,9 +129,9 @@ it('members that restart with each other’s addresses are reached there immedia
   const killedAt = new Date();
   await docker('kill', container(2), container(3));
   // Member 1 keeps resolving both names.
-  const hasLooked = async (): Promise<true | undefined> =>
+  const hasRetriedElection = async (): Promise<true | undefined> =>
     (await log(killedAt)).includes('Notification time out: 1600 ms') || undefined;
-  expect(await retryUntil(hasLooked, { timeoutMs: 60_000, intervalMs: 100 })).toBe(true);
+  expect(await retryUntil(hasRetriedElection, { timeoutMs: 60_000, intervalMs: 100 })).toBe(true);
   // The engine gives the lowest free address to the container that starts first.
   const lastByte = (address: string): number => Number(address.split('.')[3]);
   const order = lastByte(second) < lastByte(third) ? [3, 2] : [2, 3];

@@ -7,8 +7,8 @@ import { DEFAULT_SETTINGS, type ExplicitSettings } from '../../../src/cluster/mo
 export const IMAGE_ID = 'sha256:0123';
 
 /** Returns the record of ensemble `zk`, which by default has three voters with ports starting at 2181. */
-export function sampleRecord(given: ExplicitSettings = {}, firstPort = 2181): EnsembleRecord {
-  const settings = { ...DEFAULT_SETTINGS, ...given };
+export function sampleRecord(overrides: ExplicitSettings = {}, firstPort = 2181): EnsembleRecord {
+  const settings = { ...DEFAULT_SETTINGS, ...overrides };
   return {
     cluster: 'zk',
     ensemble: 'c0ffee',

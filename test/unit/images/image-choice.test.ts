@@ -10,7 +10,7 @@ import { ZkdError } from '../../../src/errors.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { failureOf } from '../../support/failure-of.js';
 
-const OURS = { labels: { 'zkd.zookeeper.version': '3.9.3' } };
+const BUILT_IMAGE = { labels: { 'zkd.zookeeper.version': '3.9.3' } };
 
 afterEach(() => {
   vi.useRealTimers();
@@ -55,7 +55,7 @@ describe('a local image', () => {
 
   it('is still pulled with policy "always", and there is no fallback if that fails', async () => {
     const engine = new FakeEngine();
-    engine.addImage('zookeeper:3.9', OURS);
+    engine.addImage('zookeeper:3.9', BUILT_IMAGE);
     engine.onPull = () => ({});
     await choose(engine, { pull: 'always' }).choice;
     expect(pulls(engine)).toEqual(['zookeeper:3.9']);
@@ -97,7 +97,7 @@ describe('an image that is missing', () => {
 
   it('is not pulled with policy "never"', async () => {
     const engine = new FakeEngine();
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     const failure = await failureOf(choose(engine, { explicitImage: 'elsewhere:1', pull: 'never' }).choice);
     expect(failure).toMatchObject({ code: 'engine-unavailable', details: { image: 'elsewhere:1' } });
     expect(failure.message).toMatch(/"elsewhere:1" is not available: .*never/);
@@ -106,13 +106,13 @@ describe('an image that is missing', () => {
 
   it('fails with the engine’s reason and without a fallback if it was specified explicitly', async () => {
     const engine = new FakeEngine();
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     engine.onPull = () => 'manifest for elsewhere:1 not found';
     const failure = await failureOf(choose(engine, { explicitImage: 'elsewhere:1' }).choice);
     expect(failure.code).toBe('engine-unavailable');
     expect(failure.message).toContain('manifest for elsewhere:1 not found');
-    const asked = await failureOf(choose(engine, { explicitImage: 'zookeeper:3.9' }).choice);
-    expect(asked.code).toBe('engine-unavailable');
+    const explicitFailure = await failureOf(choose(engine, { explicitImage: 'zookeeper:3.9' }).choice);
+    expect(explicitFailure.code).toBe('engine-unavailable');
   });
 });
 
@@ -121,7 +121,7 @@ describe('an unavailable default image', () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.8', { labels: { 'zkd.zookeeper.version': '3.8.4' } });
     engine.addImage('zkd/zookeeper:3.10', { labels: { 'zkd.zookeeper.version': '3.10.0' } });
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     engine.addImage('zookeeper-of-others:9', {});
     const { choice, progressLines } = choose(engine);
     expect(await choice).toMatchObject({ wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.10' });
@@ -132,13 +132,13 @@ describe('an unavailable default image', () => {
 
   it('also falls back with policy "never"', async () => {
     const engine = new FakeEngine();
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     expect(await choose(engine, { pull: 'never' }).choice).toMatchObject({ used: 'zkd/zookeeper:3.9' });
   });
 
   it('falls back to an image in the repository that ZKD_IMAGE_REPOSITORY names', async () => {
     const engine = new FakeEngine();
-    engine.addImage('team/zookeeper:3.9', OURS);
+    engine.addImage('team/zookeeper:3.9', BUILT_IMAGE);
     expect((await failureOf(choose(engine).choice)).code).toBe('engine-unavailable');
     vi.stubEnv('ZKD_IMAGE_REPOSITORY', 'team/zookeeper');
     expect(await choose(engine).choice).toMatchObject({ used: 'team/zookeeper:3.9' });
@@ -152,7 +152,7 @@ describe('an unavailable default image', () => {
 
   it('has no fallback if the engine itself is unreachable', async () => {
     const engine = new FakeEngine();
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     engine.failNext('pullImage', new ZkdError('engine-unavailable', 'gone', { details: { reason: 'unreachable' } }));
     expect(await failureOf(choose(engine).choice)).toMatchObject({
       message: 'gone',
@@ -197,7 +197,7 @@ describe('a pull that hangs', () => {
   function hangingEngine(): FakeEngine {
     vi.useFakeTimers();
     const engine = new FakeEngine();
-    engine.addImage('zkd/zookeeper:3.9', OURS);
+    engine.addImage('zkd/zookeeper:3.9', BUILT_IMAGE);
     engine.onPull = () => new Promise(() => undefined);
     return engine;
   }

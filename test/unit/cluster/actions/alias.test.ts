@@ -24,9 +24,9 @@ const timeoutMs = 20_000;
 const ALIAS = { alias: ['zookeeper'] };
 const ON_ONE_PORT = 'zkd-zk-1:2181,zkd-zk-2:2181,zkd-zk-3:2181';
 
-async function worldWith(given: ExplicitSettings): Promise<World> {
+async function worldWith(settings: ExplicitSettings): Promise<World> {
   const world = createWorld();
-  await world.up({ explicitSettings: { clientPort: 3000, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { clientPort: 3000, ...settings }, timeoutMs });
   return world;
 }
 
@@ -153,8 +153,8 @@ describe('the first alias of a running ensemble', () => {
 
   it.each([{ size: 1 }, { size: 1, growable: true }, { ephemeral: true }, { secure: true }, { observers: 1 }])(
     'reaches every member of %j',
-    async (given) => {
-      const world = await worldWith(given);
+    async (settings) => {
+      const world = await worldWith(settings);
       const { cluster } = await world.up({ explicitSettings: ALIAS, yes: true, timeoutMs });
       expect(cluster?.internalConnect).toMatch(/^(zkd-zk-\d:2181,?)+$/);
       expect((await statusOf(world)).healthy).toBe(true);

@@ -48,7 +48,7 @@ const upThrough = (
   );
 
 /** Returns `done` or the name of the error's code. */
-const endOf = (up: Promise<UpResult>): Promise<string> =>
+const outcomeOf = (up: Promise<UpResult>): Promise<string> =>
   up.then(
     () => 'done',
     (error: unknown) => {
@@ -58,7 +58,7 @@ const endOf = (up: Promise<UpResult>): Promise<string> =>
   );
 
 /** Starts an `up` that pauses before its call number `point` until it is resumed. */
-function holdUpAt(point: number) {
+function pauseAt(point: number) {
   let release = (): void => undefined;
   let arrive = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
@@ -82,22 +82,22 @@ async function killBefore(change: number, world: World): Promise<void> {
     die();
     return new Promise<void>(() => undefined);
   });
-  await Promise.race([dead, endOf(killed)]);
+  await Promise.race([dead, outcomeOf(killed)]);
 }
 
-async function expectOneWhole(world: World, where: string): Promise<void> {
+async function expectOneHealthyEnsemble(world: World, label: string): Promise<void> {
   const volumes = [1, 2, 3].flatMap((id) => ['conf', 'data', 'datalog'].map((kind) => `volume zkd-zk-${id}-${kind}`));
-  const whole = [...[1, 2, 3].map((id) => `container zkd-zk-${id} running`), 'network zkd-zk', ...volumes];
-  expect(await world.inventory(), where).toEqual(whole);
+  const expected = [...[1, 2, 3].map((id) => `container zkd-zk-${id} running`), 'network zkd-zk', ...volumes];
+  expect(await world.inventory(), label).toEqual(expected);
   const containers = await world.engine.listContainers({});
-  expect(new Set(containers.map(({ labels }) => labels['zkd.ensemble'])).size, where).toBe(1);
+  expect(new Set(containers.map(({ labels }) => labels['zkd.ensemble'])).size, label).toBe(1);
   const read = async (id: number, path: string) =>
     (await world.engine.readFile(`zkd-zk-${id}`, path))?.toString().trim() ?? '';
   const credentials = await Promise.all([1, 2, 3].map((id) => read(id, '/conf/zkd-super')));
-  expect(new Set(credentials).size, where).toBe(1);
+  expect(new Set(credentials).size, label).toBe(1);
   for (const id of [1, 2, 3])
-    expect(await read(id, '/conf/zoo.cfg'), where).toContain(superDigest(credentials[0] ?? ''));
-  expect(world.zooKeeper.leader('zk'), where).toBeDefined();
+    expect(await read(id, '/conf/zoo.cfg'), label).toContain(superDigest(credentials[0] ?? ''));
+  expect(world.zooKeeper.leader('zk'), label).toBeDefined();
 }
 
 /** Returns the engine calls of an undisturbed `up`. */
@@ -113,30 +113,30 @@ const pointsOf = (calls: number): number[] => Array.from({ length: calls }, (_, 
 it.each(['up', 'run'] as const)(
   'a slow %s and a quick up create one ensemble, wherever the slow one is paused',
   async (mode) => {
-    const ends = await Promise.all(
+    const outcomes = await Promise.all(
       pointsOf((await callsOfAnUp()).length).map(async (point) => {
         const world = createWorld();
-        const { interceptor, release, arrived } = holdUpAt(point);
-        const slow = endOf(upThrough(world, interceptor, mode));
+        const { interceptor, release, arrived } = pauseAt(point);
+        const slow = outcomeOf(upThrough(world, interceptor, mode));
         await Promise.race([arrived, slow]);
-        const quick = await endOf(upThrough(world, () => undefined));
+        const quick = await outcomeOf(upThrough(world, () => undefined));
         release();
-        const where = `held before call ${point}: slow ${await slow}, quick ${quick}\n${world.progressLines.join('\n')}`;
+        const label = `held before call ${point}: slow ${await slow}, quick ${quick}\n${world.progressLines.join('\n')}`;
         expect(
           [await slow, quick].every((end) => end === 'done' || end === 'conflict'),
-          where,
+          label,
         ).toBe(true);
-        expect([await slow, quick], where).toContain('done');
-        await expectOneWhole(world, where);
+        expect([await slow, quick], label).toContain('done');
+        await expectOneHealthyEnsemble(world, label);
         return quick;
       }),
     );
-    expect(ends.filter((end) => end === 'done').length).toBeGreaterThan(ends.length / 2);
+    expect(outcomes.filter((end) => end === 'done').length).toBeGreaterThan(outcomes.length / 2);
   },
 );
 
 // With `auto`, both names hash to the same ports.
-const TWINS = ['ci-21', 'ci-44'] as const;
+const COLLIDING_NAMES = ['ci-21', 'ci-44'] as const;
 
 it.each([{}, { clientPort: 'auto' }] as const)(
   'two new ensembles that choose the same ports concurrently get different ones, wherever the slow one is paused (%o)',
@@ -144,15 +144,15 @@ it.each([{}, { clientPort: 'auto' }] as const)(
     await Promise.all(
       pointsOf((await callsOfAnUp()).length).map(async (point) => {
         const world = createWorld();
-        const { interceptor, release, arrived } = holdUpAt(point);
-        const slow = endOf(upThrough(world, interceptor, 'up', TWINS[0], explicitSettings));
+        const { interceptor, release, arrived } = pauseAt(point);
+        const slow = outcomeOf(upThrough(world, interceptor, 'up', COLLIDING_NAMES[0], explicitSettings));
         await Promise.race([arrived, slow]);
-        const quick = await endOf(upThrough(world, () => undefined, 'up', TWINS[1], explicitSettings));
+        const quick = await outcomeOf(upThrough(world, () => undefined, 'up', COLLIDING_NAMES[1], explicitSettings));
         release();
-        const where = `held before call ${point}\n${world.progressLines.join('\n')}`;
-        expect([await slow, quick], where).toEqual(['done', 'done']);
+        const label = `held before call ${point}\n${world.progressLines.join('\n')}`;
+        expect([await slow, quick], label).toEqual(['done', 'done']);
         const containers = await world.engine.listContainers({});
-        expect(new Set(containers.flatMap(({ ports }) => ports.map(({ hostPort }) => hostPort))).size, where).toBe(6);
+        expect(new Set(containers.flatMap(({ ports }) => ports.map(({ hostPort }) => hostPort))).size, label).toBe(6);
       }),
     );
   },
@@ -163,22 +163,22 @@ it('an up that resumes a killed one moves to other ports if a new ensemble uses 
     pointsOf((await changesOfAnUp()).indexOf('startContainer') + 1).map(async (point) => {
       const world = createWorld();
       await killBefore(point, world);
-      expect(await endOf(upThrough(world, () => undefined, 'up', 'other', { clientPort: 2181 }))).toBe('done');
-      const where = `killed before change ${point}\n${world.progressLines.join('\n')}`;
-      expect(await endOf(upThrough(world, () => undefined)), where).toBe('done');
-      expect((await world.up()).changed, where).toBe(false);
+      expect(await outcomeOf(upThrough(world, () => undefined, 'up', 'other', { clientPort: 2181 }))).toBe('done');
+      const label = `killed before change ${point}\n${world.progressLines.join('\n')}`;
+      expect(await outcomeOf(upThrough(world, () => undefined)), label).toBe('done');
+      expect((await world.up()).changed, label).toBe(false);
       await world.down();
-      expect(await endOf(upThrough(world, () => undefined)), where).toBe('done');
+      expect(await outcomeOf(upThrough(world, () => undefined)), label).toBe('done');
     }),
   );
 });
 
 it('if two new ensembles have the same explicit port, the slow one fails and leaves nothing behind', async () => {
   const world = createWorld();
-  const { interceptor, release, arrived } = holdUpAt((await callsOfAnUp()).indexOf('startContainer'));
-  const slow = endOf(upThrough(world, interceptor, 'up', 'zk', { clientPort: 2181 }));
+  const { interceptor, release, arrived } = pauseAt((await callsOfAnUp()).indexOf('startContainer'));
+  const slow = outcomeOf(upThrough(world, interceptor, 'up', 'zk', { clientPort: 2181 }));
   await arrived;
-  expect(await endOf(upThrough(world, () => undefined, 'up', 'other', { clientPort: 2181 }))).toBe('done');
+  expect(await outcomeOf(upThrough(world, () => undefined, 'up', 'other', { clientPort: 2181 }))).toBe('done');
   release();
   expect(await slow).toBe('conflict');
   expect((await world.inventory()).filter((line) => line.includes('zkd-zk'))).toEqual([]);
@@ -193,14 +193,14 @@ it('an up that observes while another creates the first member does not treat th
   let creations = 0;
   let listings = 0;
   // The containers are listed before member 1 exists, and the volumes between those of members 1 and 2.
-  const late = endOf(
+  const late = outcomeOf(
     upThrough(world, async ({ method }) => {
       if (method !== 'listVolumes') return;
       if ((listings += 1) === 1) await isCreated;
       else listed();
     }),
   );
-  const early = endOf(
+  const early = outcomeOf(
     upThrough(world, async ({ method }) => {
       if (method !== 'createContainer' || (creations += 1) < 2) return;
       created();
@@ -208,7 +208,7 @@ it('an up that observes while another creates the first member does not treat th
     }),
   );
   expect([await early, await late]).toEqual(['done', 'done']);
-  await expectOneWhole(world, world.progressLines.join('\n'));
+  await expectOneHealthyEnsemble(world, world.progressLines.join('\n'));
 });
 
 it('two concurrent ups after a killed one create one ensemble, wherever it was killed', async () => {
@@ -216,14 +216,14 @@ it('two concurrent ups after a killed one create one ensemble, wherever it was k
     pointsOf((await changesOfAnUp()).length).map(async (point) => {
       const world = createWorld();
       await killBefore(point, world);
-      const ends = await Promise.all([1, 2].map(() => endOf(upThrough(world, () => undefined))));
-      const where = `killed before change ${point}: ${ends.join(', ')}\n${world.progressLines.join('\n')}`;
+      const outcomes = await Promise.all([1, 2].map(() => outcomeOf(upThrough(world, () => undefined))));
+      const label = `killed before change ${point}: ${outcomes.join(', ')}\n${world.progressLines.join('\n')}`;
       expect(
-        ends.every((end) => end === 'done' || end === 'conflict'),
-        where,
+        outcomes.every((end) => end === 'done' || end === 'conflict'),
+        label,
       ).toBe(true);
-      expect(ends, where).toContain('done');
-      await expectOneWhole(world, where);
+      expect(outcomes, label).toContain('done');
+      await expectOneHealthyEnsemble(world, label);
     }),
   );
 });
@@ -240,9 +240,9 @@ it('an up is finished by the next one after podman has created only the volumes 
     die();
     await new Promise(() => undefined);
   });
-  await Promise.race([dead, endOf(killed)]);
-  expect(await endOf(upThrough(world, () => undefined))).toBe('done');
-  await expectOneWhole(world, world.progressLines.join('\n'));
+  await Promise.race([dead, outcomeOf(killed)]);
+  expect(await outcomeOf(upThrough(world, () => undefined))).toBe('done');
+  await expectOneHealthyEnsemble(world, world.progressLines.join('\n'));
 });
 
 it('an up that was killed while it resumed another is finished by a third, wherever it was killed', async () => {
@@ -253,9 +253,9 @@ it('an up that was killed while it resumed another is finished by a third, where
       // All containers are there, some are configured, none runs.
       await killBefore(changes.lastIndexOf('createContainer') + 3, world);
       await killBefore(point, world);
-      const third = await endOf(upThrough(world, () => undefined));
+      const third = await outcomeOf(upThrough(world, () => undefined));
       expect(third, `killed before change ${point}\n${world.progressLines.join('\n')}`).toBe('done');
-      await expectOneWhole(world, `killed before change ${point}`);
+      await expectOneHealthyEnsemble(world, `killed before change ${point}`);
     }),
   );
 });

@@ -18,13 +18,13 @@ import { useQuickTime } from '../../../support/run/quick-time.js';
 
 useQuickTime();
 
-type Blow = (world: World, id: number) => Promise<unknown>;
+type ExternalChange = (world: World, id: number) => Promise<unknown>;
 
 const name = (id: number): string => `zkd-zk-${id}`;
 const networksOf = ({ engine }: World) => engine.listNetworks({ labels: { 'zkd.cluster': 'zk' } });
 
 /** The external changes to an ensemble. A change that is impossible in the current state has no effect. */
-const BLOWS: Readonly<Record<string, Blow>> = {
+const EXTERNAL_CHANGES: Readonly<Record<string, ExternalChange>> = {
   stop: ({ engine }, id) => engine.stopContainer(name(id), { timeoutMs: 1000 }),
   kill: ({ engine }, id) => engine.killContainer(name(id), 'KILL'),
   pause: ({ engine }, id) => engine.pauseContainer(name(id)),
@@ -102,17 +102,20 @@ async function createdWorld(given: ExplicitSettings): Promise<World> {
   return world;
 }
 
-const blow = fc.record({ kind: fc.constantFrom(...Object.keys(BLOWS)), id: fc.integer({ min: 1, max: 4 }) });
+const applyChange = fc.record({
+  kind: fc.constantFrom(...Object.keys(EXTERNAL_CHANGES)),
+  id: fc.integer({ min: 1, max: 4 }),
+});
 
 it('restores a healthy ensemble from any state in one run, and then has nothing to do', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom({ size: 3 }, { size: 1 }, { size: 3, observers: 1 }),
-      fc.array(blow, { maxLength: 8 }),
-      async (given, blows) => {
+      fc.array(applyChange, { maxLength: 8 }),
+      async (given, changes) => {
         const world = await createdWorld(given);
         expect(formatPlan(await planOnce(world, given))).toEqual([]);
-        for (const { kind, id } of blows) await BLOWS[kind]?.(world, id).catch(() => undefined);
+        for (const { kind, id } of changes) await EXTERNAL_CHANGES[kind]?.(world, id).catch(() => undefined);
         // If no volume is left, there is nothing to restore, and the next `up` creates a new ensemble.
         fc.pre((await observe(world.engine, 'zk')).record !== undefined);
 
@@ -138,20 +141,23 @@ it('restores a healthy ensemble from any state in one run, and then has nothing 
   );
 });
 
-it.each(Object.keys(BLOWS))('repairs each external change alone and combined with every other: %s', async (kind) => {
-  for (const other of Object.keys(BLOWS)) {
-    const world = await createdWorld({ size: 3 });
-    await BLOWS[kind]?.(world, 2).catch(() => undefined);
-    await BLOWS[other]?.(world, 2).catch(() => undefined);
-    await apply(world, await planOnce(world, { size: 3 }));
-    expect(formatPlan(await planOnce(world, { size: 3 })), `${kind}, then ${other}`).toEqual([]);
-  }
-});
+it.each(Object.keys(EXTERNAL_CHANGES))(
+  'repairs each external change alone and combined with every other: %s',
+  async (kind) => {
+    for (const other of Object.keys(EXTERNAL_CHANGES)) {
+      const world = await createdWorld({ size: 3 });
+      await EXTERNAL_CHANGES[kind]?.(world, 2).catch(() => undefined);
+      await EXTERNAL_CHANGES[other]?.(world, 2).catch(() => undefined);
+      await apply(world, await planOnce(world, { size: 3 }));
+      expect(formatPlan(await planOnce(world, { size: 3 })), `${kind}, then ${other}`).toEqual([]);
+    }
+  },
+);
 
 it('keeps the credential of an ensemble unless all configurations are lost', async () => {
   const world = await createdWorld({ size: 3 });
   const before = (await world.engine.readFile('zkd-zk-1', '/conf/zkd-super'))?.toString();
-  await BLOWS['lose conf']?.(world, 1);
+  await EXTERNAL_CHANGES['lose conf']?.(world, 1);
   await apply(world, await planOnce(world, { size: 3 }));
   expect((await world.engine.readFile('zkd-zk-1', '/conf/zkd-super'))?.toString()).toBe(before);
   await world.down();

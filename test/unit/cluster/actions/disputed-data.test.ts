@@ -48,7 +48,7 @@ const holders = ({ engine }: World, ids = [1, 2, 3]): number[] =>
   ids.filter((id) => dataOf(engine.container(`zkd-zk-${id}`)).znodes.some(([, name]) => name === 'precious'));
 
 const statusOf = ({ engine, zooKeeper }: World) => readStatus(engine, 'zk', zooKeeper.probe);
-const adviceOf = async (world: World): Promise<string[]> => (await statusOf(world)).suggestions.map(String);
+const suggestionsOf = async (world: World): Promise<string[]> => (await statusOf(world)).suggestions.map(String);
 
 describe('under a leader that lacks a znode', () => {
   const commands: [string, (world: World) => Promise<unknown>][] = [
@@ -107,7 +107,7 @@ describe('under a leader that lacks a znode', () => {
     const world = await withZnode(5);
     await world.stop({ members: [1] });
     loseZnode(world, 5);
-    expect(await adviceOf(world)).toEqual(['zkd cluster up zk --rebuild 5']);
+    expect(await suggestionsOf(world)).toEqual(['zkd cluster up zk --rebuild 5']);
     expect((await failureOf(world.start())).code).toBe('refused');
     await world.up({ rebuild: [5] });
     expect(holders(world, [1, 2, 3, 4, 5])).toHaveLength(5);
@@ -165,12 +165,12 @@ describe('if two members disagree and there is no majority', () => {
   it('the command up prints the same choices as status', async () => {
     const world = await undecided();
     const { document } = await runJson('cluster:up', ['zk'], world);
-    expect(document).toMatchObject({ error: { suggestions: await adviceOf(world) } });
+    expect(document).toMatchObject({ error: { suggestions: await suggestionsOf(world) } });
   });
 
   it('the user chooses the data to keep', async () => {
     const world = await undecided();
-    expect(await adviceOf(world)).toEqual([
+    expect(await suggestionsOf(world)).toEqual([
       'To compare member 3 with member 1: zkd znode diff / / --connect 127.0.0.1:2183 --to-connect 127.0.0.1:2181',
       'To keep the data of member 3: zkd cluster up zk --rebuild 1 --accept-data-loss',
       'To keep the data of member 1: zkd cluster up zk --rebuild 3 --accept-data-loss',
@@ -188,7 +188,7 @@ describe('if two members disagree and there is no majority', () => {
     expect(holders(world)).toEqual([1]);
     expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('member 2 has a fresh copy') as string }]);
     expect((await failureOf(world.up({ rebuild: [1] }))).code).toBe('refused');
-    expect(await adviceOf(world)).toContain(
+    expect(await suggestionsOf(world)).toContain(
       'To keep the data of member 1: zkd cluster up zk --rebuild 2 --rebuild 3 --accept-data-loss',
     );
     await world.up({ rebuild: [3, 2], acceptDataLoss: true });
@@ -197,14 +197,14 @@ describe('if two members disagree and there is no majority', () => {
 });
 
 describe('when the whole ensemble starts again', () => {
-  const ways: [string, (world: World) => Promise<unknown>, (world: World) => Promise<unknown>][] = [
+  const startCommands: [string, (world: World) => Promise<unknown>, (world: World) => Promise<unknown>][] = [
     ['stop and start', (world) => world.stop(), (world) => world.start()],
     ['stop and restart', (world) => world.stop(), (world) => world.restart()],
     ['down and up', (world) => world.down(), (world) => world.up()],
     ['stop and a change of the settings', (world) => world.stop(), (world) => world.up({ explicitSettings: HEAP })],
   ];
 
-  it.each(ways)('%s hold back a member that is behind while the others differ', async (_, end, start) => {
+  it.each(startCommands)('%s hold back a member that is behind while the others differ', async (_, end, start) => {
     const world = await withZnode();
     await world.stop({ members: [1] });
     world.zooKeeper.commit('zk', 10);
@@ -215,7 +215,7 @@ describe('when the whole ensemble starts again', () => {
     expect(holders(world)).toEqual([1, 2]);
   });
 
-  it.each(ways)('%s start a member that is behind if the others agree', async (_, end, start) => {
+  it.each(startCommands)('%s start a member that is behind if the others agree', async (_, end, start) => {
     const world = await withZnode();
     await world.stop({ members: [1] });
     world.zooKeeper.commit('zk', 10);
@@ -250,7 +250,7 @@ it('a copy counts as a vote once all members have agreed', async () => {
   await statusOf(world);
   world.zooKeeper.snapshotSyncAfter = Infinity;
   loseZnode(world, 1);
-  expect(await adviceOf(world)).toEqual(['zkd cluster up zk --rebuild 1']);
+  expect(await suggestionsOf(world)).toEqual(['zkd cluster up zk --rebuild 1']);
 });
 
 it('--accept-data-loss does not rebuild a member of the majority', async () => {

@@ -9,7 +9,7 @@ import { failureOf } from '../../../support/failure-of.js';
 
 useFakeHostPorts();
 
-const LATER = { 'zkd.schema': '3', 'zkd.cluster': 'zk', 'zkd.ensemble': 'c0ffee' };
+const LATER_LAYOUT = { 'zkd.schema': '3', 'zkd.cluster': 'zk', 'zkd.ensemble': 'c0ffee' };
 
 const COMMANDS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   up: (world) => world.up(),
@@ -22,15 +22,19 @@ const COMMANDS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   status: ({ engine, zooKeeper }) => readStatus(engine, 'zk', zooKeeper.probe),
 };
 
-const MADE: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
+const RESOURCES: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   container: ({ engine }) =>
-    engine.createContainer({ name: 'zkd-zk-1', image: 'zookeeper:3.9', labels: { ...LATER, 'zkd.member': '1' } }),
-  volume: ({ engine }) => engine.createVolume('zkd-zk-1-data', LATER),
-  network: ({ engine }) => engine.createNetwork({ name: 'zkd-zk', labels: LATER }),
+    engine.createContainer({
+      name: 'zkd-zk-1',
+      image: 'zookeeper:3.9',
+      labels: { ...LATER_LAYOUT, 'zkd.member': '1' },
+    }),
+  volume: ({ engine }) => engine.createVolume('zkd-zk-1-data', LATER_LAYOUT),
+  network: ({ engine }) => engine.createNetwork({ name: 'zkd-zk', labels: LATER_LAYOUT }),
 };
 
 describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
-  it.each(Object.entries(MADE))('rejects a %s of another layout, and changes nothing', async (__, make) => {
+  it.each(Object.entries(RESOURCES))('rejects a %s of another layout, and changes nothing', async (__, make) => {
     const world = createWorld();
     await make(world);
     const before = await world.inventory();
@@ -41,7 +45,7 @@ describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
   it('also rejects a single volume of another layout among its own', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
-    await world.engine.createVolume('zkd-zk-1-snapshots', LATER);
+    await world.engine.createVolume('zkd-zk-1-snapshots', LATER_LAYOUT);
     const before = await world.inventory();
     expect(await failureOf(command(world))).toMatchObject({ code: 'refused', details: { schema: '3', known: '6' } });
     expect(await world.inventory()).toEqual(before);

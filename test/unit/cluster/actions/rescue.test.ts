@@ -217,8 +217,8 @@ describe('a rescue', () => {
   });
 
   it('is rejected while a quorum can return, and if no data is left', async () => {
-    const whole = await createLossy({ 1: '0x1', 2: '0x1', 3: '0x1' });
-    expect(await failureOf(rescueIn(whole))).toMatchObject({
+    const intact = await createLossy({ 1: '0x1', 2: '0x1', 3: '0x1' });
+    expect(await failureOf(rescueIn(intact))).toMatchObject({
       code: 'refused',
       suggestions: ['zkd cluster up zk', 'zkd cluster status zk'],
     });
@@ -258,9 +258,9 @@ describe('a rescue', () => {
         return new Promise<void>(() => undefined);
       });
       await Promise.race([dead, killed.catch(() => undefined)]);
-      const where = `killed before change ${point}\n${world.progressLines.join('\n')}`;
-      expect(idsOf(await rescueIn(world)), where).toEqual([4, 6, 7, 8, 9]);
-      expect(await world.up(TIMEOUT), where).toMatchObject({ changed: false });
+      const label = `killed before change ${point}\n${world.progressLines.join('\n')}`;
+      expect(idsOf(await rescueIn(world)), label).toEqual([4, 6, 7, 8, 9]);
+      expect(await world.up(TIMEOUT), label).toMatchObject({ changed: false });
     }
   });
 });

@@ -68,14 +68,14 @@ const containersOf = async (world: World): Promise<string[]> =>
 
 const running = (...ids: number[]): string[] => ids.map((id) => `container zkd-zk-${id} running`);
 
-async function expectWhole(world: World, ids: readonly number[], where: string): Promise<void> {
-  expect(await containersOf(world), where).toEqual(running(...ids));
+async function expectHealthy(world: World, ids: readonly number[], label: string): Promise<void> {
+  expect(await containersOf(world), label).toEqual(running(...ids));
   const containers = await world.engine.listContainers({});
   const policies = await Promise.all(
     containers.map(async ({ id }) => (await world.engine.findContainer(id))?.restartPolicy),
   );
-  expect(new Set(policies), where).toEqual(new Set(['unless-stopped']));
-  expect(await resizeThrough(world, undefined, () => undefined), where).toMatchObject({ changed: false });
+  expect(new Set(policies), label).toEqual(new Set(['unless-stopped']));
+  expect(await resizeThrough(world, undefined, () => undefined), label).toMatchObject({ changed: false });
 }
 
 describe.each([
@@ -90,15 +90,15 @@ describe.each([
     for (const point of sampleSteps(1, changes, again === undefined ? 2 : 1)) {
       const world = await createEnsemble(from);
       await killBefore(point, world, to);
-      const where = `killed before change ${point}`;
+      const label = `killed before change ${point}`;
       const { cluster } = await resizeThrough(world, again, () => undefined);
       // The second change saves the new size.
       const expected = point <= 2 && again === undefined ? createdIds(from) : ids;
       expect(
         cluster?.members.map(({ id }) => id),
-        `${where}\n${world.progressLines.join('\n')}`,
+        `${label}\n${world.progressLines.join('\n')}`,
       ).toEqual(expected);
-      await expectWhole(world, expected, where);
+      await expectHealthy(world, expected, label);
     }
   });
 
@@ -109,28 +109,28 @@ describe.each([
       both.map(({ status }) => status),
       world.progressLines.join('\n'),
     ).toContain('fulfilled');
-    await expectWhole(world, ids, world.progressLines.join('\n'));
+    await expectHealthy(world, ids, world.progressLines.join('\n'));
   });
 });
 
 /** Starts a resize that pauses before a change of the engine until it is resumed. */
-function holdUpBefore(
+function pauseBefore(
   change: number,
   world: World,
   size: number,
 ): { readonly isHeld: Promise<unknown>; readonly end: Promise<UpResult>; goOn(): void } {
   let changes = 0;
   let hold = (): void => undefined;
-  let goOn = (): void => undefined;
+  let resume = (): void => undefined;
   const isHeld = new Promise<void>((resolve) => (hold = resolve));
-  const isReleased = new Promise<void>((resolve) => (goOn = resolve));
+  const isReleased = new Promise<void>((resolve) => (resume = resolve));
   const end = resizeThrough(world, size, (call) => {
     if (isReadOnlyCall(call.method) || copiesRecord(call) || (changes += 1) !== change) return undefined;
     hold();
     return isReleased;
   });
   end.catch(() => undefined);
-  return { isHeld, end, goOn };
+  return { isHeld, end, goOn: resume };
 }
 
 /** Returns the member ids in the configuration that the servers use. */
@@ -150,16 +150,16 @@ describe.each([
     // Before the first change there is nothing to finish, and the last ones only save the result.
     for (const point of sampleSteps(2, changes - 2)) {
       const world = await createEnsemble(from);
-      const first = holdUpBefore(point, world, to);
+      const first = pauseBefore(point, world, to);
       await first.isHeld;
       const { cluster } = await resizeThrough(world, later, () => undefined);
       first.goOn();
-      const where = `held up before change ${point}\n${world.progressLines.join('\n')}`;
-      expect(await failureOf(first.end), where).toMatchObject({ code: 'conflict' });
+      const label = `held up before change ${point}\n${world.progressLines.join('\n')}`;
+      expect(await failureOf(first.end), label).toMatchObject({ code: 'conflict' });
       const ids = cluster?.members.map(({ id }) => id) ?? [];
-      expect(ids, where).toHaveLength(later);
-      expect(await serversOf(world), where).toEqual(ids);
-      await expectWhole(world, ids, where);
+      expect(ids, label).toHaveLength(later);
+      expect(await serversOf(world), label).toEqual(ids);
+      await expectHealthy(world, ids, label);
     }
   });
 });
@@ -181,15 +181,15 @@ it.each([
         throw new ZkdError('engine-unavailable', 'The engine does not answer', { details: { reason: 'unreachable' } });
       }),
     );
-    const where = `failed at change ${point}\n${world.progressLines.join('\n')}`;
-    expect(failure, where).toMatchObject({ code: 'engine-unavailable' });
+    const label = `failed at change ${point}\n${world.progressLines.join('\n')}`;
+    expect(failure, label).toMatchObject({ code: 'engine-unavailable' });
     // The engine restarts the members, except those that had not joined yet.
     for (const { id, state } of await world.engine.listContainers({}))
       if (state === 'running' && (await world.engine.findContainer(id))?.restartPolicy === 'no')
         world.engine.exit(id, 137);
     const { cluster } = await resizeThrough(world, to, () => undefined);
-    expect(cluster?.members, where).toHaveLength(to);
-    await expectWhole(world, createdIds(to), where);
+    expect(cluster?.members, label).toHaveLength(to);
+    await expectHealthy(world, createdIds(to), label);
   }
 });
 
@@ -209,20 +209,20 @@ describe('a new member that does not get the data', () => {
   });
 });
 
-describe.each(['createContainer', 'startContainer', 'exec'])('a leader that fails before %s', (moment) => {
+describe.each(['createContainer', 'startContainer', 'exec'])('a leader that fails before %s', (failingMethod) => {
   it('does not stop the ensemble from growing', async () => {
     const world = await createEnsemble(3);
     const leader = `zkd-zk-${world.zooKeeper.leader('zk')}`;
     let isKilled = false;
     const { cluster } = await resizeThrough(world, 5, ({ method }) => {
-      if (method !== moment || isKilled) return;
+      if (method !== failingMethod || isKilled) return;
       isKilled = true;
       world.engine.exit(leader, 137);
       setTimeout(() => void world.engine.startContainer(leader), 1500);
     });
     expect(isKilled).toBe(true);
     expect(cluster?.members).toHaveLength(5);
-    await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
+    await expectHealthy(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
   });
 });
 
@@ -235,7 +235,7 @@ it('a new member that exits before it has the data is started again', async () =
   });
   expect(starts).toBeGreaterThanOrEqual(2);
   expect(cluster?.members).toHaveLength(5);
-  await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
+  await expectHealthy(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
 it('a killed scale-up resumes although a new member is paused', async () => {
@@ -243,7 +243,7 @@ it('a killed scale-up resumes although a new member is paused', async () => {
   await killBefore(15, world, 5);
   await world.engine.pauseContainer('zkd-zk-4');
   expect((await resizeThrough(world, 5, () => undefined)).cluster?.members).toHaveLength(5);
-  await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
+  await expectHealthy(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
 it('a killed scale-up is cancelled by an up with the old size', async () => {
@@ -251,5 +251,5 @@ it('a killed scale-up is cancelled by an up with the old size', async () => {
   await killBefore(13, world, 5);
   const { cluster } = await resizeThrough(world, 3, () => undefined);
   expect(cluster?.members.map(({ id }) => id)).toEqual([1, 2, 3]);
-  await expectWhole(world, [1, 2, 3], world.progressLines.join('\n'));
+  await expectHealthy(world, [1, 2, 3], world.progressLines.join('\n'));
 });

@@ -17,8 +17,8 @@ async function createEnsemble(size: number, observers = 0): Promise<World> {
   return world;
 }
 
-const resize = (world: World, size: number, further = {}) =>
-  world.up({ ...TIMEOUT, explicitSettings: { size }, ...further });
+const resize = (world: World, size: number, overrides = {}) =>
+  world.up({ ...TIMEOUT, explicitSettings: { size }, ...overrides });
 
 const idsOf = async (world: World): Promise<string[]> =>
   (await world.inventory()).flatMap((line) => /^container zkd-zk-(\d+) running$/.exec(line)?.[1] ?? []);

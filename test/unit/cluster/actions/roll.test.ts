@@ -20,7 +20,7 @@ const read = async ({ engine }: World, id: number, path: string): Promise<string
   (await engine.readFile(`zkd-zk-${id}`, path))?.toString() ?? '';
 const heapsOf = async ({ engine }: World): Promise<(string | undefined)[]> =>
   Promise.all([1, 2, 3].map(async (id) => (await engine.findContainer(`zkd-zk-${id}`))?.env['ZK_SERVER_HEAP']));
-const whole = (size: number, settings?: number): string[] => [
+const healthyInventory = (size: number, settings?: number): string[] => [
   ...Array.from({ length: size }, (_, index) => `container zkd-zk-${index + 1} running`),
   'network zkd-zk',
   ...Array.from({ length: size }, (_, index) =>
@@ -30,7 +30,7 @@ const whole = (size: number, settings?: number): string[] => [
 ];
 
 /** Creates a world with a running ensemble, and records every engine call from then on. */
-async function livingWorld(
+async function runningWorld(
   explicitSettings: UpRequest['explicitSettings'] = {},
   interceptor: Interceptor = () => undefined,
 ): Promise<World> {
@@ -44,7 +44,7 @@ async function livingWorld(
 describe('a changed heap', () => {
   it('replaces followers first and the leader last, one at a time, and keeps everything else', async () => {
     let fewest = 3;
-    const world = await livingWorld({}, async () => {
+    const world = await runningWorld({}, async () => {
       const containers = await world.engine.listContainers({});
       fewest = Math.min(fewest, containers.filter(({ state }) => state === 'running').length);
     });
@@ -62,14 +62,14 @@ describe('a changed heap', () => {
     expect(cluster?.connect).toBe('127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183');
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
     expect(await Promise.all([1, 2, 3].map((id) => read(world, id, '/conf/zkd-super')))).toEqual(before);
-    expect(await world.inventory()).toEqual(whole(3, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(3, 2));
     expect((await world.up()).changed).toBe(false);
     expect((await world.up({ explicitSettings: HEAP_512 })).changed).toBe(false);
   });
 
   it('renames no container while it is updated, which podman would undo', async () => {
     const order: string[] = [];
-    const world = await livingWorld({}, async ({ method }) => {
+    const world = await runningWorld({}, async ({ method }) => {
       if (method === 'setRestartPolicy') await sleep(100);
       if (method === 'setRestartPolicy' || method === 'renameContainer') order.push(method);
     });
@@ -78,7 +78,7 @@ describe('a changed heap', () => {
   });
 
   it('is kept by an up after down, although the data volumes are labelled with the original settings', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.down();
     await world.up();
@@ -88,12 +88,12 @@ describe('a changed heap', () => {
   });
 
   it('replaces stopped members immediately, without waiting for a quorum', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     for (const id of [1, 2, 3]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
     const { plan, outages } = await world.up({ explicitSettings: HEAP_512 });
     expect(plan.slice(1)).toEqual([1, 2, 3].map((id) => `replace member ${id} (unhealthy): heap 256m -> 512m`));
     expect(outages).toEqual([]);
-    expect(await world.inventory()).toEqual(whole(3, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(3, 2));
   });
 
   it('replaces a stopped member immediately, even if another ensemble responds on its port', async () => {
@@ -105,7 +105,7 @@ describe('a changed heap', () => {
   });
 
   it('repairs first, and replaces unhealthy members before healthy ones', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.stopContainer('zkd-zk-3', { timeoutMs: 1 });
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     // Member 2 alone has no quorum, so it is unhealthy, too.
@@ -123,7 +123,7 @@ describe('a changed heap', () => {
 
   it('resumes a killed roll, with or without repeating the setting', { timeout: 60_000 }, async () => {
     let total = 0;
-    const counted = await livingWorld({}, ({ method }) => void (total += isReadOnlyCall(method) ? 0 : 1));
+    const counted = await runningWorld({}, ({ method }) => void (total += isReadOnlyCall(method) ? 0 : 1));
     await counted.up({ explicitSettings: HEAP_512 });
     expect(total).toBeGreaterThan(12);
     const kills = [HEAP_512, {}].flatMap((again, round) =>
@@ -134,7 +134,7 @@ describe('a changed heap', () => {
         let now = 0;
         let arrive = (): void => undefined;
         const arrived = new Promise<void>((resolve) => (arrive = resolve));
-        const killed = await livingWorld({}, ({ method }) => {
+        const killed = await runningWorld({}, ({ method }) => {
           if (!isReadOnlyCall(method)) now += 1;
           if (now <= index) return undefined;
           arrive();
@@ -144,22 +144,22 @@ describe('a changed heap', () => {
         await arrived;
         now = Number.NEGATIVE_INFINITY;
         const { cluster } = await killed.up({ explicitSettings: again, timeoutMs: 3000 });
-        const where = `killed before change ${index + 1} of ${total}, then ${JSON.stringify(again)}`;
-        expect(cluster?.leader, where).not.toBeNull();
+        const label = `killed before change ${index + 1} of ${total}, then ${JSON.stringify(again)}`;
+        expect(cluster?.leader, label).not.toBeNull();
         const heaps = await heapsOf(killed);
-        expect(new Set(heaps).size, `${where}: ${heaps.join()}`).toBe(1);
-        if (again === HEAP_512) expect(heaps[0], where).toBe('512');
+        expect(new Set(heaps).size, `${label}: ${heaps.join()}`).toBe(1);
+        if (again === HEAP_512) expect(heaps[0], label).toBe('512');
         expect(
           (await killed.inventory()).filter((line) => !line.includes('settings')),
-          where,
-        ).toEqual(whole(3));
+          label,
+        ).toEqual(healthyInventory(3));
       }),
     );
   });
 
   it('is applied by one of two concurrent zkd processes, and never stops two members at once', async () => {
     let fewest = 3;
-    const world = await livingWorld({}, async () => {
+    const world = await runningWorld({}, async () => {
       await new Promise((resolve) => setImmediate(resolve));
       const containers = await world.engine.listContainers({});
       fewest = Math.min(fewest, containers.filter(({ state }) => state === 'running').length);
@@ -172,11 +172,11 @@ describe('a changed heap', () => {
     expect(outcomes.map(({ status }) => status)).toContain('fulfilled');
     expect(fewest).toBe(2);
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
-    expect(await world.inventory()).toEqual(whole(3, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(3, 2));
   });
 
   it('is not mixed with a different concurrent change', { timeout: 30_000 }, async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     const heaps = [512, 1024];
     const outcomes = await Promise.allSettled(
       heaps.map((heap) => world.up({ explicitSettings: { heapBytes: heap * 1024 ** 2 }, timeoutMs: 20_000 })),
@@ -189,7 +189,7 @@ describe('a changed heap', () => {
 
 describe('an ephemeral ensemble', () => {
   it('is replaced member by member while the others hold its data, and leaves no volume behind', async () => {
-    const world = await livingWorld({ ephemeral: true });
+    const world = await runningWorld({ ephemeral: true });
     const volumes = (await world.engine.listVolumes({})).length;
     const { outages } = await world.up({ explicitSettings: HEAP_512 });
     expect(outages).toHaveLength(3);
@@ -203,7 +203,7 @@ describe('an ephemeral ensemble', () => {
     ['a single voter', { size: 1 }, []],
     ['voters that do not run', { size: 3 }, [1, 2, 3]],
   ])('of %s is not replaced unless the data loss is accepted', async (_, { size }, stopped) => {
-    const world = await livingWorld({ ephemeral: true, size });
+    const world = await runningWorld({ ephemeral: true, size });
     for (const id of stopped) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512, yes: true }));
     expect(failure).toMatchObject({ code: 'refused', details: { override: '--accept-data-loss' } });
@@ -213,7 +213,7 @@ describe('an ephemeral ensemble', () => {
 
 describe('a requested change', () => {
   it('stays saved if the up fails afterwards', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
@@ -225,7 +225,7 @@ describe('a requested change', () => {
   });
 
   it('can be reverted with the flags that a stopped roll suggests', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     world.zooKeeper.crashWhere(() => true);
     const { suggestions } = await failureOf(world.up({ explicitSettings: { memoryBytes: 1024 ** 3, cpus: 2 } }));
     expect(suggestions).toContain('zkd cluster up zk --memory none --cpus none');
@@ -234,7 +234,7 @@ describe('a requested change', () => {
   });
 
   it('is not mistaken for a change to an earlier ephemeral ensemble of the same name', async () => {
-    const world = await livingWorld({ ephemeral: true });
+    const world = await runningWorld({ ephemeral: true });
     await world.up({ explicitSettings: HEAP_512 });
     for (const { id } of await world.engine.listContainers({}))
       await world.engine.removeContainer(id, { force: true, anonymousVolumes: true });
@@ -246,7 +246,7 @@ describe('a requested change', () => {
 describe('a member that recovers', () => {
   it('is waited for although it was unhealthy when the plan was made', async () => {
     let running = 3;
-    const world = await livingWorld({}, async ({ method }) => {
+    const world = await runningWorld({}, async ({ method }) => {
       if (method === 'createContainer') world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined);
       const containers = await world.engine.listContainers({});
       running = Math.min(running, containers.filter(({ state }) => state === 'running').length);
@@ -261,17 +261,17 @@ describe('a member that recovers', () => {
 
 describe('a roll that cannot continue', () => {
   it('keeps the resources that the same up has created before', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure.code).toBe('timeout');
     expect(failure.message).not.toMatch(/another zkd|has been removed/);
-    expect(await world.inventory()).toEqual(whole(3, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(3, 2));
   });
 
   it('stops with an intact quorum, and suggests how to continue and how to revert', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     const bad = { set: { initLimit: 'abc' } };
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('initLimit=abc'));
     const failure = await failureOf(world.up({ explicitSettings: bad }));
@@ -285,20 +285,20 @@ describe('a roll that cannot continue', () => {
   });
 
   it('replaces no healthy member while another one is not in sync', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [2], failed: null, remaining: [1, 3] } });
     expect(failure.message).toMatch(/^Member 1 was not replaced: the command stopped there/);
     const policies = await Promise.all([1, 2, 3].map((id) => world.engine.findContainer(`zkd-zk-${id}`)));
     expect(policies.map((container) => container?.restartPolicy)).toEqual(['unless-stopped', 'no', 'unless-stopped']);
-    expect(await world.inventory()).toEqual(whole(3, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(3, 2));
   });
 });
 
 describe('consent', () => {
   it.each([1, 2])('is required for the outage at size %i, and comes from --yes or a prompt', async (size) => {
-    const world = await livingWorld({ size });
+    const world = await runningWorld({ size });
     const before = await world.inventory();
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure).toMatchObject({ code: 'usage', suggestions: ['The same command with --yes'] });
@@ -307,7 +307,7 @@ describe('consent', () => {
     await world.up({ explicitSettings: HEAP_512, dryRun: true });
     expect(world.progressLines.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
     expect((await world.up({ explicitSettings: HEAP_512, yes: true })).outages).toHaveLength(size);
-    expect(await world.inventory()).toEqual(whole(size, 2));
+    expect(await world.inventory()).toEqual(healthyInventory(size, 2));
   });
 });
 
@@ -403,7 +403,7 @@ describe('an image with another layout', () => {
 
 describe('zoo.cfg', () => {
   it('gets only the changed keys; manual edits are kept and reported', async () => {
-    const world = await livingWorld({ set: { snapCount: '1000' } });
+    const world = await runningWorld({ set: { snapCount: '1000' } });
     const edited = (await read(world, 2, '/conf/zoo.cfg')).replace('syncLimit=5', 'syncLimit=7');
     await world.engine.writeFiles('zkd-zk-2', [
       { path: '/conf/zoo.cfg', content: `${edited}\n# by hand\nextra=1\n`, mode: 0o600, uid: 1000, gid: 1000 },
@@ -425,7 +425,7 @@ describe('zoo.cfg', () => {
 
 describe('ports', () => {
   it('cannot be changed while a member is not running', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     const failure = await failureOf(world.up({ explicitSettings: { clientPort: 3000 } }));
     expect(failure).toMatchObject({ code: 'refused', details: { notRunning: [2] } });
@@ -446,7 +446,7 @@ describe('restart', () => {
     Promise.all([1, 2, 3].map(async (id) => (await engine.findContainer(`zkd-zk-${id}`))?.startedAt ?? ''));
 
   it('restarts the followers first and the leader last, and leaves nothing behind', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     const before = await startedAt(world);
     const result = await restart(world);
     expect(result).toMatchObject({
@@ -461,18 +461,18 @@ describe('restart', () => {
       '3 restarted',
     ]);
     for (const [index, time] of (await startedAt(world)).entries()) expect(time > (before[index] ?? '')).toBe(true);
-    expect(await world.inventory()).toEqual(whole(3));
+    expect(await world.inventory()).toEqual(healthyInventory(3));
   });
 
   it('of one member leaves the others alone', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     const before = await startedAt(world);
     await restart(world, { members: [3] });
     expect((await startedAt(world)).slice(0, 2)).toEqual(before.slice(0, 2));
   });
 
   it('of members that the quorum depends on is rejected without --force', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     expect(await failureOf(restart(world, { members: [2] }))).toMatchObject({
       code: 'refused',
@@ -483,33 +483,33 @@ describe('restart', () => {
   });
 
   it('with --force does not report a healthy member as unhealthy', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await restart(world, { members: [2], force: true });
     expect(world.progressLines.join('\n')).toMatch(/^start: restart member 2 \((follower|leader)\)$/m);
   });
 
   it('starts stopped members, and resumes a killed restart', { timeout: 30_000 }, async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     await world.engine.createContainer({ ...world.engine.container('zkd-zk-2').spec, name: 'zkd-zk-roll' });
     await restart(world, { timeoutMs: 20_000 });
-    expect(await world.inventory()).toEqual(whole(3));
+    expect(await world.inventory()).toEqual(healthyInventory(3));
   });
 
   it('reports a member that was down and does not get in sync', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect((await failureOf(restart(world, { members: [2] }))).code).toBe('timeout');
   });
 
   it('of two named members restarts them in turn and keeps the quorum', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     expect((await restart(world, { members: [1, 2] })).outages.map(({ member }) => member)).toEqual([1, 2]);
   });
 
   it('stops if a member does not come back', async () => {
-    const world = await livingWorld();
+    const world = await runningWorld();
     const { engine } = world;
     const broken = (await read(world, 1, '/conf/zoo.cfg')).replace('initLimit=10', 'initLimit=abc');
     await engine.writeFiles('zkd-zk-1', [

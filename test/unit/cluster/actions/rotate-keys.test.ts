@@ -29,9 +29,9 @@ beforeEach(async () => {
   return () => rm(out, { recursive: true });
 });
 
-async function secureWorld(given: UpRequest['explicitSettings'] = {}): Promise<World> {
+async function secureWorld(settings: UpRequest['explicitSettings'] = {}): Promise<World> {
   const world = createWorld();
-  await world.up({ explicitSettings: { secure: true, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { secure: true, ...settings }, timeoutMs });
   return world;
 }
 
@@ -83,11 +83,11 @@ async function addUser(world: World, name: string): Promise<string> {
 }
 
 describe('a rotation of the keys', { timeout: 300_000 }, () => {
-  it.each([{}, { ephemeral: true }])('keeps the quorum wherever it is killed, and is repeated once: %j', (given) => {
+  it.each([{}, { ephemeral: true }])('keeps the quorum wherever it is killed, and is repeated once: %j', (settings) => {
     let old: MemberFiles | undefined;
     return killAtEachStep(
       async () => {
-        const world = await secureWorld(given);
+        const world = await secureWorld(settings);
         [old] = await filesOfMembers(world);
         return world;
       },

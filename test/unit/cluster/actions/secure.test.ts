@@ -49,9 +49,9 @@ const statusOf = async (world: World) =>
   withRenderedSuggestions(await readStatus(world.engine, 'zk', world.zooKeeper.probe), (all) => all.map(String));
 const filesOf = (world: World, path: string): Promise<string[]> =>
   Promise.all(MEMBERS.map(async (name) => String(await world.engine.readFile(name, path))));
-const add = (context: UpContext, further: Partial<AddUsersRequest> = {}) =>
+const add = (context: UpContext, overrides: Partial<AddUsersRequest> = {}) =>
   addUsers(
-    { cluster: 'zk', names: ['alice'], out, validMs: 90 * DAY_MS, renew: false, timeoutMs, ...further },
+    { cluster: 'zk', names: ['alice'], out, validMs: 90 * DAY_MS, renew: false, timeoutMs, ...overrides },
     context,
   );
 const remove = (context: UpContext, onlyOld = false) =>

@@ -80,10 +80,10 @@ describe('the plan of start', () => {
     expect(() => planned({ 1: EXITED }, [], { networks: [] })).toThrow('Network "zkd-zk" of ensemble "zk" is gone');
     expect(linesOf({}, [], { networks: [] })).toEqual([]);
     const record = sampleRecord({ network: 'shared' });
-    const foreign = (observation: Observation) =>
+    const external = (observation: Observation) =>
       planStart(observedEnsemble({ record, members: { 1: EXITED }, ...observation }), record, []);
-    expect(() => foreign({})).toThrow('Network "shared" of ensemble "zk" is gone');
-    expect(formatPlan(foreign({ externalNetwork: 'shared' }).plan)).toHaveLength(1);
+    expect(() => external({})).toThrow('Network "shared" of ensemble "zk" is gone');
+    expect(formatPlan(external({ externalNetwork: 'shared' }).plan)).toHaveLength(1);
   });
 });
 

@@ -50,14 +50,14 @@ describe('stop', () => {
 
   it('stops the members in parallel', async () => {
     let release: () => void = () => undefined;
-    const allAsked = new Promise<void>((resolve) => (release = resolve));
-    let asked = 0;
+    const allRequested = new Promise<void>((resolve) => (release = resolve));
+    let requested = 0;
     const world = createWorld((engine) =>
       interceptEngine(engine, async ({ method }) => {
         if (method !== 'stopContainer') return;
-        asked += 1;
-        if (asked === 3) release();
-        await allAsked;
+        requested += 1;
+        if (requested === 3) release();
+        await allRequested;
       }),
     );
     await world.up();

@@ -23,7 +23,7 @@ import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 useFakeHostPorts();
 useQuickTime();
 
-const hostOf = (name: string, further: Partial<SwarmHost> = {}): SwarmHost => ({
+const hostOf = (name: string, overrides: Partial<SwarmHost> = {}): SwarmHost => ({
   id: `node-${name}`,
   name,
   address: `10.0.0.${name.charCodeAt(0) - 96}`,
@@ -31,7 +31,7 @@ const hostOf = (name: string, further: Partial<SwarmHost> = {}): SwarmHost => ({
   isManager: true,
   isLocal: name === 'a',
   labels: {},
-  ...further,
+  ...overrides,
 });
 
 const TIMEOUT = { timeoutMs: 20_000 };
@@ -42,8 +42,8 @@ function worldOf(...hosts: readonly (string | SwarmHost)[]): World {
   return world;
 }
 
-const up = (world: World, explicitSettings: UpRequest['explicitSettings'] = {}, further: Partial<UpRequest> = {}) =>
-  world.up({ ...TIMEOUT, yes: true, explicitSettings, ...further });
+const up = (world: World, explicitSettings: UpRequest['explicitSettings'] = {}, overrides: Partial<UpRequest> = {}) =>
+  world.up({ ...TIMEOUT, yes: true, explicitSettings, ...overrides });
 
 async function createEnsemble(
   explicitSettings: UpRequest['explicitSettings'],
@@ -55,7 +55,7 @@ async function createEnsemble(
 }
 
 /** Returns the name of each member's host. */
-const placesOf = (world: World): Promise<string[]> =>
+const memberHostsOf = (world: World): Promise<string[]> =>
   world.engine
     .listContainers({ 'zkd.cluster': 'zk' })
     .then((containers) =>
@@ -73,7 +73,7 @@ describe('an ensemble on a swarm', () => {
       connect: '10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181',
       internalConnect: 'a:2181,b:2181,c:2181',
     });
-    expect(await placesOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
+    expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
     const { files } = world.engine.container('zkd-zk-2');
     expect(files.get('/conf/zoo.cfg.dynamic.100000000')?.content?.toString()).toBe(
       ['a', 'b', 'c'].map((name, index) => `server.${index + 1}=${name}:2888:3888:participant;2181`).join('\n'),
@@ -115,26 +115,26 @@ describe('an ensemble on a swarm', () => {
       ['a', hostOf('a', { id: 'other' })],
       /Two hosts of the swarm are called "a"/,
     ],
-  ])('is rejected with %s, before anything is created', async (_, explicitSettings, hosts, words) => {
+  ])('is rejected with %s, before anything is created', async (_, explicitSettings, hosts, pattern) => {
     const world = worldOf(...hosts);
     const failure = await failureOf(up(world, { swarm: true, ...explicitSettings }));
-    expect(failure).toMatchObject({ code: 'refused', message: expect.stringMatching(words) as string });
+    expect(failure).toMatchObject({ code: 'refused', message: expect.stringMatching(pattern) as string });
     expect(await world.inventory()).toEqual([]);
   });
 
   it('is created once if another zkd creates it after this one has observed the engine', async () => {
     const world = worldOf('a', 'b', 'c');
     const list = world.engine.listContainers.bind(world.engine);
-    let isMade = false;
+    let isCreated = false;
     world.engine.listContainers = async (labels) => {
       // This call lists the hosts and ports of other ensembles.
-      const isPlacing = labels['zkd.cluster'] === true && !isMade;
-      isMade ||= isPlacing;
+      const isPlacing = labels['zkd.cluster'] === true && !isCreated;
+      isCreated ||= isPlacing;
       if (isPlacing) await up(world, { swarm: true });
       return list(labels);
     };
     expect((await up(world, { swarm: true })).changed).toBe(false);
-    expect(await placesOf(world)).toHaveLength(3);
+    expect(await memberHostsOf(world)).toHaveLength(3);
   });
 
   it('is rejected on an engine that manages no swarm', async () => {
@@ -176,7 +176,7 @@ describe('an ensemble on a swarm', () => {
     const zone = (name: string, value: string) => hostOf(name, { labels: { zone: value } });
     const hosts = [zone('a', 'east'), zone('b', 'east'), zone('c', 'west'), zone('d', 'north')];
     const world = await createEnsemble({ spread: 'zone' }, ...hosts);
-    expect(await placesOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 c', 'zkd-zk-3 d']);
+    expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 c', 'zkd-zk-3 d']);
   });
 
   it('has another port than other ensembles on its hosts', async () => {
@@ -198,7 +198,7 @@ describe('an ensemble on a swarm', () => {
       'replace member 3 (leader): heap 256m -> 512m',
     ]);
     expect(outages).toHaveLength(3);
-    expect(await placesOf(world)).toHaveLength(3);
+    expect(await memberHostsOf(world)).toHaveLength(3);
     expect(world.engine.container('zkd-zk-1').spec.env?.['ZK_SERVER_HEAP']).toBe('512');
     expect(await up(world)).toMatchObject({ changed: false });
   });
@@ -206,9 +206,9 @@ describe('an ensemble on a swarm', () => {
   it('grows and shrinks', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c', 'd', 'e');
     expect((await up(world, { size: 5 })).cluster?.connect).toContain('10.0.0.5:2181');
-    expect(await placesOf(world)).toHaveLength(5);
+    expect(await memberHostsOf(world)).toHaveLength(5);
     expect((await up(world, { size: 3 })).cluster?.size).toBe(3);
-    expect(await placesOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
+    expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
     expect(await failureOf(up(world, { size: 7 }))).toMatchObject({ code: 'refused' });
   });
 
@@ -220,7 +220,7 @@ describe('an ensemble on a swarm', () => {
     await world.down();
     world.engine.hosts = world.engine.hosts?.toReversed();
     expect(await up(world)).toMatchObject({ changed: true });
-    expect(await placesOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
+    expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-2 b', 'zkd-zk-3 c']);
     expect(world.engine.container('zkd-zk-1').spec.env?.['ZKD_NEW_UNTIL']).toBe('0');
     await world.down({ volumes: true });
     expect(await world.inventory()).toEqual([]);
@@ -246,7 +246,7 @@ const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
 });
 const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.probe);
 const rescueWith = (context: UpContext) => rescue({ name: 'zk', yes: true, dryRun: false, ...TIMEOUT }, context);
-const restoreWith = (context: UpContext, further: Partial<RestoreRequest> = {}) =>
+const restoreWith = (context: UpContext, overrides: Partial<RestoreRequest> = {}) =>
   restore(
     {
       ...UP_WITH_STORED_SETTINGS,
@@ -257,12 +257,12 @@ const restoreWith = (context: UpContext, further: Partial<RestoreRequest> = {}) 
       acceptDataLoss: true,
       folder: '/nowhere',
       settings: () => ({}),
-      ...further,
+      ...overrides,
     },
     context,
   );
 
-async function afterWorstDay(...free: string[]): Promise<World> {
+async function afterTwoLostHosts(...free: string[]): Promise<World> {
   const world = await createEnsemble({}, 'a', 'b', 'c', ...free);
   remove(world, 'b', 'c');
   setLastZxid(world, 1, '0x100000009');
@@ -294,7 +294,7 @@ describe.each([
   });
 
   it('continues with fewer members if there are not enough hosts', async () => {
-    const world = await afterWorstDay();
+    const world = await afterTwoLostHosts();
     expect((await work(contextOf(world))).cluster).toMatchObject({ size: 1 });
     expect(world.progressLines.join()).toContain('Add hosts, then: zkd cluster up zk --size 3');
   });
@@ -306,7 +306,7 @@ it('a restore starts on the host of the engine, and opens ports only with consen
   expect(await failureOf(restoreWith(contextOf(world), { settings, yes: false }))).toMatchObject({ code: 'usage' });
   expect(await world.inventory()).toEqual([]);
   await restoreWith(contextOf(world), { settings });
-  expect(await placesOf(world)).toEqual(['zkd-zk-1 e', 'zkd-zk-2 c', 'zkd-zk-3 d']);
+  expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 e', 'zkd-zk-2 c', 'zkd-zk-3 d']);
   world.engine.hosts = world.engine.hosts?.map((host) => ({ ...host, isLocal: host.name === 'b' }));
   expect((await failureOf(restoreWith(contextOf(world)))).details).toMatchObject({ hosts: ['e', 'c', 'd'] });
 });
@@ -332,7 +332,7 @@ describe('a lost host', () => {
     expect((await failureOf(up(world))).suggestions).toContain(`zkd cluster up zk --replace-host b=${to}`);
     const replaceHost = { from: 'b', to };
     await up(world, {}, { replaceHost });
-    expect(await placesOf(world)).toEqual(places.map((place) => `zkd-zk-${place}`));
+    expect(await memberHostsOf(world)).toEqual(places.map((place) => `zkd-zk-${place}`));
     expect(await up(world, {}, { replaceHost })).toMatchObject({ changed: false });
   });
 
@@ -375,7 +375,7 @@ describe('a lost host', () => {
     const replaceHost = { from: 'b', to: 'd' };
     const { cluster } = await up(world, {}, { replaceHost, yes: false });
     expect(cluster).toMatchObject({ size: 3, connect: '10.0.0.1:2181,10.0.0.3:2181,10.0.0.4:2181' });
-    expect(await placesOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-3 c', 'zkd-zk-4 d']);
+    expect(await memberHostsOf(world)).toEqual(['zkd-zk-1 a', 'zkd-zk-3 c', 'zkd-zk-4 d']);
     expect(await up(world, {}, { replaceHost })).toMatchObject({ changed: false });
     expect(await failureOf(up(worldOf('a'), {}, { replaceHost }))).toMatchObject({ code: 'not-found' });
     expect(await failureOf(up(world, {}, { replaceHost: { from: 'x', to: 'b' } }))).toMatchObject({
@@ -426,12 +426,12 @@ describe('zkd is killed', () => {
     { timeout: 120_000 },
     async ({ work, ids }) => {
       for (let changes = 0, wasKilled = true; wasKilled; changes += isSoak ? 1 : 3) {
-        const world = await afterWorstDay('d', 'e');
+        const world = await afterTwoLostHosts('d', 'e');
         wasKilled = await killAfter(changes, world, work);
         // A rescue is complete after its second-to-last change.
         if (wasKilled)
           await work(contextOf(world)).catch((error: unknown) => expect(messageOf(error)).toContain('needs no rescue'));
-        expect(await placesOf(world), `after ${changes} changes`).toEqual(
+        expect(await memberHostsOf(world), `after ${changes} changes`).toEqual(
           ids.map((id, index) => `zkd-zk-${id} ${'ade'.charAt(index)}`),
         );
         expect(await statusOf(world)).toMatchObject({ healthy: true });
@@ -453,7 +453,7 @@ describe('zkd is killed', () => {
         bringUp({ ...UP_WITH_STORED_SETTINGS, name: 'zk', ...TIMEOUT, ...request }, context),
       );
       await up(world, {}, request);
-      expect(await placesOf(world), `after ${changes} changes`).toEqual(places.map((place) => `zkd-zk-${place}`));
+      expect(await memberHostsOf(world), `after ${changes} changes`).toEqual(places.map((place) => `zkd-zk-${place}`));
       if (!wasKilled) break;
       expect(changes).toBeLessThan(100);
     }

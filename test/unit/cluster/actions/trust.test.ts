@@ -46,16 +46,16 @@ const add = (world: World, name: string, interceptor?: Interceptor) =>
     contextOf(world, interceptor),
   );
 
-const removeAlice = (world: World, further: { yes?: boolean; dryRun?: boolean } = {}) =>
-  removeUser({ cluster: 'zk', name: 'alice', onlyOld: false, timeoutMs, ...further }, contextOf(world));
+const removeAlice = (world: World, overrides: { yes?: boolean; dryRun?: boolean } = {}) =>
+  removeUser({ cluster: 'zk', name: 'alice', onlyOld: false, timeoutMs, ...overrides }, contextOf(world));
 
-async function secureWorld(given: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
-  await world.up({ explicitSettings: { secure: true, ...given }, timeoutMs, yes: true });
+async function secureWorld(settings: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
+  await world.up({ explicitSettings: { secure: true, ...settings }, timeoutMs, yes: true });
   return world;
 }
 
-async function worldWithAlice(given: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
-  await add(await secureWorld(given, world), 'alice');
+async function worldWithAlice(settings: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
+  await add(await secureWorld(settings, world), 'alice');
   return world;
 }
 

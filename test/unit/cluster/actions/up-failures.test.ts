@@ -35,11 +35,11 @@ describe('a failure at any engine call of a fresh up', () => {
       const world = intercepted(({ index }) => {
         if (index === position + 1) throw broken();
       });
-      const where = `call ${position + 1}, ${method}`;
+      const label = `call ${position + 1}, ${method}`;
       const failure = await failureOf(world.up({ explicitSettings: { size: 2 } }));
-      expect(failure.message, where).toMatch(/^disk full/);
-      expect(failure.code, where).toBe('failure');
-      expect(await world.inventory(), where).toEqual([]);
+      expect(failure.message, label).toMatch(/^disk full/);
+      expect(failure.code, label).toBe('failure');
+      expect(await world.inventory(), label).toEqual([]);
     }
   });
 
@@ -225,10 +225,10 @@ describe('another zkd', () => {
     const world = intercepted(async ({ method }) => {
       if (method !== 'createNetwork') return;
       const { labels = {} } = world.engine.container('zkd-zk-1').spec;
-      const ours = ['zkd.schema', 'zkd.cluster', 'zkd.ensemble'].map((key) => [key, labels[key] ?? '']);
+      const ownLabels = ['zkd.schema', 'zkd.cluster', 'zkd.ensemble'].map((key) => [key, labels[key] ?? '']);
       earliest ??= await world.engine.createNetwork({
         name: 'zkd-zk',
-        labels: Object.fromEntries(ours) as Record<string, string>,
+        labels: Object.fromEntries(ownLabels) as Record<string, string>,
       });
     });
     await world.up();
@@ -252,11 +252,11 @@ describe('another zkd', () => {
     'that runs concurrently succeeds or gets a conflict, with one network and healthy members (round %i, as on %s)',
     async (seed, kind) => {
       let random = seed;
-      const dawdle: Interceptor = async () => {
+      const randomDelay: Interceptor = async () => {
         random = (random * 1_103_515_245 + 12_345) % 2 ** 31;
         for (let pauses = (random >> 8) % 6; pauses > 0; pauses -= 1) await setImmediate();
       };
-      const world = intercepted(dawdle);
+      const world = intercepted(randomDelay);
       world.engine.isLikePodman = kind === 'podman';
       const outcomes = await Promise.allSettled([
         world.up({ timeoutMs: 10_000 }),

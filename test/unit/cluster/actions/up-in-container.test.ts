@@ -11,7 +11,7 @@ import { failureOf } from '../../../support/failure-of.js';
 
 const taken = useFakeHostPorts();
 
-const asked = ({ zooKeeper }: World): string[] =>
+const probed = ({ zooKeeper }: World): string[] =>
   [...new Set(zooKeeper.queries.map((question) => question.replace(/^\w+ /, '')))].sort();
 
 describe('on the network of the ensemble', () => {
@@ -19,7 +19,7 @@ describe('on the network of the ensemble', () => {
     const world = createWorld();
     await world.runInContainer('job');
     const { cluster } = await world.up({ explicitSettings: { size: 2, network: 'job' } });
-    expect(asked(world)).toEqual(['zkd-zk-1:2181', 'zkd-zk-2:2182']);
+    expect(probed(world)).toEqual(['zkd-zk-1:2181', 'zkd-zk-2:2182']);
     expect(cluster?.connect).toBe('zkd-zk-1:2181,zkd-zk-2:2182');
     expect((await listMembers(world.engine, 'zk')).map(({ address }) => address)).toEqual([
       'zkd-zk-1:2181',
@@ -68,7 +68,7 @@ describe('off the network of the ensemble', () => {
     expect(world.progressLines.filter((line) => line.startsWith('warning'))).toEqual([
       expect.stringContaining('cannot be reached from here: zkd runs in container "ci"'),
     ]);
-    expect(asked(world)).toEqual([]);
+    expect(probed(world)).toEqual([]);
   });
 
   it('up does not change a running ensemble, suggests how to connect, and exits with code 6', async () => {
@@ -96,12 +96,12 @@ describe('off the network of the ensemble', () => {
     const { healthy, causes, cluster } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
     expect(world.zooKeeper.queries.slice(before)).toEqual([]);
     expect(healthy).toBe(false);
-    const why =
+    const reason =
       'cannot be reached from here: zkd runs in container "ci", which is not on network "zkd-zk" (docker network connect zkd-zk ci)';
     expect(causes).toEqual([
-      { member: 1, cause: why },
+      { member: 1, cause: reason },
       { member: 2, cause: expect.stringMatching(/^not running/) as string },
-      { member: 3, cause: why },
+      { member: 3, cause: reason },
     ]);
     expect(cluster.connect).toBe('127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183');
   });

@@ -53,11 +53,11 @@ describe('up of a new ensemble', () => {
   it('creates the claim before the network and any other member', async () => {
     const world = createWorld();
     await world.up();
-    const made = world.engine.calls
+    const creations = world.engine.calls
       .filter(({ method }) => /^create/.test(method))
       .map(({ args: [spec] }) => (spec as { name: string }).name);
-    expect(made[0]).toBe('zkd-zk-1');
-    expect(made.slice(1).sort()).toEqual(['zkd-zk', 'zkd-zk-2', 'zkd-zk-3']);
+    expect(creations[0]).toBe('zkd-zk-1');
+    expect(creations.slice(1).sort()).toEqual(['zkd-zk', 'zkd-zk-2', 'zkd-zk-3']);
   });
 
   it('returns the plan in a dry run, and does not even pull', async () => {

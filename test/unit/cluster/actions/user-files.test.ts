@@ -47,10 +47,10 @@ async function isTrusted(world: World, key: string): Promise<boolean> {
   return issuers.some((issuer) => new X509Certificate(key).verify(new X509Certificate(issuer).publicKey));
 }
 
-async function createWithUser(given: UpRequest['explicitSettings'] = {}): Promise<World> {
+async function createWithUser(settings: UpRequest['explicitSettings'] = {}): Promise<World> {
   await rm(join(out, 'shop'), { recursive: true, force: true });
   const world = createWorld();
-  await world.up({ explicitSettings: { secure: true, size: 1, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { secure: true, size: 1, ...settings }, timeoutMs });
   await add(contextOf(world));
   return world;
 }
@@ -59,12 +59,12 @@ describe.each([false, true])('a renewal (ephemeral ensemble: %s)', { timeout: 18
   it('never locks the user out, wherever it was killed, and the same command finishes it', async () => {
     const renew = (context: UpContext) => add(context, { renew: true });
     const warning = `the renewal of user shop is not finished: zkd cluster user add shop --renew --out ${out} --cluster zk`;
-    let refusals = 0;
+    let rejections = 0;
     const check = async (world: World, where: string): Promise<void> => {
       await world.up({ timeoutMs, yes: true });
       const warnings = await warningsOf(world);
       const [removal] = await Promise.allSettled([removeOld(world)]);
-      if (removal.status === 'rejected') refusals += 1;
+      if (removal.status === 'rejected') rejections += 1;
       expect(warnings, where).toEqual(removal.status === 'rejected' ? [warning] : []);
       expect(await isTrusted(world, await readKey('shop')), where).toBe(true);
       await renew(contextOf(world));
@@ -74,7 +74,7 @@ describe.each([false, true])('a renewal (ephemeral ensemble: %s)', { timeout: 18
       expect(await warningsOf(world), where).toEqual([]);
     };
     await killAtEachStep(() => createWithUser({ ephemeral }), renew, check);
-    expect(refusals).toBeGreaterThan(0);
+    expect(rejections).toBeGreaterThan(0);
   });
 });
 

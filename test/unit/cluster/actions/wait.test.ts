@@ -12,7 +12,7 @@ async function upWorld(size = 3): Promise<World> {
   return world;
 }
 
-const underWay = (world: World): Promise<unknown> =>
+const waitUntilPolling = (world: World): Promise<unknown> =>
   expect.poll(() => world.progressLines.join('\n')).toContain('start: wait until ensemble "zk"');
 
 describe('waiting for ready', () => {
@@ -28,7 +28,7 @@ describe('waiting for ready', () => {
     const world = await upWorld();
     await world.stop();
     const waiting = world.wait({ timeoutMs: 20_000 });
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.start({ wait: false });
     expect(await waiting).toMatchObject({ for: 'ready' });
   });
@@ -37,7 +37,7 @@ describe('waiting for ready', () => {
     const world = await upWorld();
     await world.engine.removeContainer('zkd-zk-2', { force: true });
     const waiting = world.wait({ timeoutMs: 20_000 });
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.up({ timeoutMs: 5000 });
     expect(await waiting).toMatchObject({ for: 'ready' });
   });
@@ -83,7 +83,7 @@ describe('waiting for ready', () => {
     const world = await upWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const failing = failureOf(world.wait({ timeoutMs: 60_000 }));
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.down({ volumes: true });
     expect((await failing).code).toBe('not-found');
   });
@@ -93,7 +93,7 @@ describe('waiting for stopped', () => {
   it('returns when the last member has exited, and immediately if none is running', async () => {
     const world = await upWorld();
     const waiting = world.wait({ for: 'stopped', timeoutMs: 20_000 });
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.stop();
     expect(await waiting).toMatchObject({ cluster: 'zk', for: 'stopped' });
     expect(await world.wait({ for: 'stopped', timeoutMs: 1 })).toMatchObject({ for: 'stopped' });
@@ -118,7 +118,7 @@ describe('waiting for stopped', () => {
     expect((await failureOf(createWorld().wait({ for: 'stopped' }))).code).toBe('not-found');
     const world = await upWorld();
     const waiting = world.wait({ for: 'stopped', timeoutMs: 20_000 });
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.down({ volumes: true });
     expect(await waiting).toMatchObject({ for: 'stopped' });
   });
@@ -129,7 +129,7 @@ describe('waiting for gone', () => {
     expect(await createWorld().wait({ for: 'gone' })).toMatchObject({ cluster: 'zk', for: 'gone' });
     const world = await upWorld();
     const waiting = world.wait({ for: 'gone', timeoutMs: 20_000 });
-    await underWay(world);
+    await waitUntilPolling(world);
     await world.down({ volumes: true });
     expect(await waiting).toMatchObject({ for: 'gone' });
   });
@@ -159,7 +159,7 @@ it.each(['ready', 'stopped', 'gone'] as const)(
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const stop = new AbortController();
     const failing = failureOf(world.wait({ for: state, timeoutMs: 60_000 }, stop.signal));
-    await underWay(world);
+    await waitUntilPolling(world);
     stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
     expect(await failing).toMatchObject({ code: 'interrupted' });
     expect(world.progressLines.filter((line) => line.startsWith('failed:'))).toEqual([]);

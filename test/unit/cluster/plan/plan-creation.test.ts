@@ -42,7 +42,7 @@ describe('the creation of an ensemble', () => {
   });
 
   it('creates member 1 first, as the claim, and starts none before all containers exist and are configured', () => {
-    const made = 'create-1 network configure-1 create-2 configure-2 create-3 configure-3';
+    const created = 'create-1 network configure-1 create-2 configure-2 create-3 configure-3';
     expect(orderOf(planFor())).toEqual([
       'create-1 <-',
       'network <- create-1',
@@ -51,9 +51,9 @@ describe('the creation of an ensemble', () => {
       'configure-2 <- create-2',
       'create-3 <- create-1',
       'configure-3 <- create-3',
-      `start-1 <- ${made}`,
-      `start-2 <- ${made}`,
-      `start-3 <- ${made}`,
+      `start-1 <- ${created}`,
+      `start-2 <- ${created}`,
+      `start-3 <- ${created}`,
     ]);
   });
 

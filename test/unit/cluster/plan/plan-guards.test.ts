@@ -39,10 +39,10 @@ describe('run', () => {
     [{ record }, 'exists already'],
     [{ record, members: NO_CONTAINERS }, 'its data volumes were kept'],
     [{ record, members: { 1: { state: 'exited' } } }, 'exists already'],
-  ] as const)('conflicts with an ensemble of the same name: %#', async (observation, words) => {
+  ] as const)('conflicts with an ensemble of the same name: %#', async (observation, fragment) => {
     const failure = await failureOf(() => planFor({ mode: 'run' }, observation));
     expect(failure.code).toBe('conflict');
-    expect(failure.message).toContain(words);
+    expect(failure.message).toContain(fragment);
     expect(failure.suggestions).toContain('zkd cluster up zk');
   });
 

@@ -14,8 +14,8 @@ async function publish(engine: FakeEngine, hostPort: number, hostAddress = '127.
   await engine.startContainer(await engine.createContainer({ name: `app-${hostPort}`, image: 'app:1', ports: ports }));
 }
 
-const choose = (engine: FakeEngine, wanted: number | 'auto' | undefined, given = {}, name = 'zk') =>
-  choosePorts(engine, name, { ...DEFAULT_SETTINGS, ...given }, wanted);
+const choose = (engine: FakeEngine, requested: number | 'auto' | undefined, settings = {}, name = 'zk') =>
+  choosePorts(engine, name, { ...DEFAULT_SETTINGS, ...settings }, requested);
 
 describe('default ports', () => {
   it('start at 2181 if all are free', async () => {

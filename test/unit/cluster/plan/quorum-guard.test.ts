@@ -10,16 +10,16 @@ import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const RECORD = sampleRecord({ size: 9 });
 
-type Is = 'serving' | 'observing' | 'cut-off' | ProbeFailure;
+type MemberCondition = 'serving' | 'observing' | 'cut-off' | ProbeFailure;
 
-function member(id: number, is: Is): MemberView {
-  const isSilent = is !== 'serving' && is !== 'observing' && is !== 'cut-off';
-  const mode = is === 'observing' ? 'observer' : 'follower';
+function member(id: number, condition: MemberCondition): MemberView {
+  const isUnresponsive = condition !== 'serving' && condition !== 'observing' && condition !== 'cut-off';
+  const mode = condition === 'observing' ? 'observer' : 'follower';
   const health: MemberHealth = {
     id,
-    role: is === 'observing' ? 'observer' : 'participant',
-    probeFailure: isSilent ? is : null,
-    status: isSilent
+    role: condition === 'observing' ? 'observer' : 'participant',
+    probeFailure: isUnresponsive ? condition : null,
+    status: isUnresponsive
       ? null
       : { version: '3.9.3', mode, zxid: 1n, nodeCount: 5, connections: 1, outstanding: 0, latencyMs: null },
     epoch: 1,
@@ -30,11 +30,14 @@ function member(id: number, is: Is): MemberView {
     mismatches: null,
   };
   const view = { id, health, observed: observedMember(RECORD, id), isAttached: true, unreachableReason: null };
-  if (is === 'cut-off') return { ...view, roundTrip: { outcome: 'silent' } };
-  return isSilent ? view : { ...view, roundTrip: { outcome: 'done', session: { id: 1n, password: Buffer.alloc(0) } } };
+  if (condition === 'cut-off') return { ...view, roundTrip: { outcome: 'silent' } };
+  return isUnresponsive
+    ? view
+    : { ...view, roundTrip: { outcome: 'done', session: { id: 1n, password: Buffer.alloc(0) } } };
 }
 
-const ensemble = (...members: Is[]): MemberView[] => members.map((is, index) => member(index + 1, is));
+const ensemble = (...members: MemberCondition[]): MemberView[] =>
+  members.map((condition, index) => member(index + 1, condition));
 const lossOf = (members: readonly MemberView[], ...affected: number[]) =>
   findQuorumLoss({ name: 'zk', members, affected, command: 'stop' });
 
@@ -53,17 +56,17 @@ describe('stopping or removing members', () => {
 
   it('is described with the verb of the command', () => {
     const members = ensemble('serving');
-    const words = (['stop', 'restart', 'rm'] as const).map(
+    const wording = (['stop', 'restart', 'rm'] as const).map(
       (command) => findQuorumLoss({ name: 'zk', members, affected: [1], command })?.message,
     );
-    expect(words).toEqual([
+    expect(wording).toEqual([
       expect.stringMatching(/^Stopping member 1 /),
       expect.stringMatching(/^Restarting member 1 /),
       expect.stringMatching(/^Removing member 1 /),
     ]);
   });
 
-  it.each<[string, Is[], number[]]>([
+  it.each<[string, MemberCondition[], number[]]>([
     ['one of three', ['serving', 'serving', 'serving'], [2]],
     ['two of five', ['serving', 'serving', 'serving', 'serving', 'serving'], [1, 5]],
     ['the same one twice', ['serving', 'serving', 'serving'], [2, 2]],
@@ -74,7 +77,7 @@ describe('stopping or removing members', () => {
     ['nobody', ['serving'], []],
   ])('is allowed: %s', (_, members, affected) => expect(lossOf(ensemble(...members), ...affected)).toBeUndefined());
 
-  it.each<[string, Is[], number[]]>([
+  it.each<[string, MemberCondition[], number[]]>([
     ['the only one', ['serving'], [1]],
     ['one of two', ['serving', 'serving'], [1]],
     ['two of four', ['serving', 'serving', 'serving', 'serving'], [1, 2]],
@@ -88,10 +91,10 @@ describe('stopping or removing members', () => {
   );
 
   it('is rejected exactly if an existing quorum would be lost', () => {
-    const is = fc.constantFrom<Is>('serving', 'observing', 'port-closed', 'not-serving');
+    const condition = fc.constantFrom<MemberCondition>('serving', 'observing', 'port-closed', 'not-serving');
     fc.assert(
       fc.property(
-        fc.array(is, { minLength: 1, maxLength: 9 }),
+        fc.array(condition, { minLength: 1, maxLength: 9 }),
         fc.array(fc.integer({ min: 1, max: 9 })),
         (members, affected) => {
           const voters = members.filter((state) => state !== 'observing').length;
