@@ -100,7 +100,7 @@ async function placeNewEnsemble(
 ): Promise<InitialPlacement> {
   const options = { refused, preferred: preferredPort };
   const { ports, movedFrom } = await choosePorts(engine, name, settings, explicitSettings.clientPort, options);
-  const moved = `${movedFrom} free; using ports starting at ${ports[1]} instead (choose others with --client-port)`;
+  const moved = `${movedFrom}; using ports starting at ${ports[1]} instead (choose others with --client-port)`;
   return { ports, questions: [], warnings: movedFrom === null ? [] : [moved] };
 }
 

@@ -23,7 +23,7 @@ const PORTS_PER_BLOCK = 20;
 
 export interface PortChoice {
   readonly ports: Ports;
-  /** The start of a notice that the default ports are not free, if the user specified none. Otherwise null. */
+  /** A notice that the default ports are in use, or null if they are free or the user has specified ports. */
   readonly movedFrom: string | null;
 }
 
@@ -34,7 +34,7 @@ export const consecutivePorts = (first: number, count: number): Ports =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [index + 1, first + index]));
 
 const describeTakenRange = (first: number, count: number): string =>
-  count === 1 ? `Port ${first} is not` : `Ports ${first}-${first + count - 1} are not all`;
+  count === 1 ? `Port ${first} is not free` : `Ports ${first}-${first + count - 1} are not all free`;
 
 async function areFree(first: number, count: number, isFree: PortCheck): Promise<boolean> {
   const results = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));

@@ -98,7 +98,7 @@ describe('a port that is in use', () => {
         '--no-wait',
       ]);
       expect(exitCode, stderr).toBe(0);
-      expect(stderr).toMatch(/Warning: port 2181 is not free; using ports from \d+ on/);
+      expect(stderr).toMatch(/Warning: Port 2181 is not free; using ports starting at \d+/);
       expect(stdout).not.toContain(':2181');
     } finally {
       await holder?.end();

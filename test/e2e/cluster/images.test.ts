@@ -59,7 +59,7 @@ function official({ configuration, layers }: ServedImage, release: string): Serv
   const { Env = [], ...config } = configuration.config;
   const path = (variable: string) =>
     variable.replace('/apache-zookeeper', `/apache-zookeeper-${release}-bin/bin:/apache-zookeeper`);
-  const changed = { ...config, Labels: {}, Env: Env.map((one) => (one.startsWith('PATH=') ? path(one) : one)) };
+  const changed = { ...config, Labels: {}, Env: Env.map((entry) => (entry.startsWith('PATH=') ? path(entry) : entry)) };
   return { configuration: { ...configuration, config: changed }, layers };
 }
 
@@ -75,7 +75,7 @@ itInSoak('pull --always applies a patch release with the same tag, and rejects a
 
   registry.serve('zookeeper:latest', official(current, '3.9.99'));
   const { plan } = await up();
-  expect(plan.join('\n')).toContain('(a newer image of this name)');
+  expect(plan.join('\n')).toContain('(a newer image with the same name)');
   const container = `zkd-${name}-1`;
   expect(await docker('exec', container, 'printenv', 'PATH')).toContain('3.9.99');
 

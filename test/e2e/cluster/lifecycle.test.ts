@@ -72,7 +72,7 @@ describe('an ensemble of three', () => {
     ]);
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(new RegExp(`^${name}: up, leader is member [123]\nconnect: (127\\.0\\.0\\.1:\\d+,?){3}$`));
-    const warning = /Warning: image zookeeper:3.9 is not available.*using zkd\/zookeeper:3.9 instead/;
+    const warning = /Warning: Image zookeeper:3.9 is not available.*using zkd\/zookeeper:3.9 instead/;
     expect(warning.test(stderr), stderr).toBe(image === BUILT_IMAGE);
     expect(stderr).toMatch(new RegExp(`next: zkd cluster status ${name}$`));
     expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
@@ -150,7 +150,7 @@ describe('an ensemble of three', () => {
     await expectFailure(['cluster', 'run', name], {
       exitCode: 4,
       code: 'conflict',
-      says: [`Ensemble "${name}" exists already`],
+      says: [`Ensemble "${name}" already exists`],
     });
     await expectFailure(['cluster', 'rm', name, '--member', '2'], {
       exitCode: 12,

@@ -81,7 +81,7 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
     code: 'usage',
     says: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.9\.\d+/, '--yes'],
   });
-  expect(rejected.suggestions).toEqual(['The same command with --yes']);
+  expect(rejected.suggestions).toEqual(['Run the same command with --yes']);
 
   const [first = 0, ...others] = leaderLast();
   const oldContainerIsRemoved = nth(1, /^DELETE \/containers\/\w+$/);
@@ -115,14 +115,14 @@ itInSoak(
     const failure = expectJsonFailure(await run(args), {
       exitCode: 7,
       code: 'timeout',
-      says: [`Member ${first} is not in sync after it was replaced: the command stopped there`, 'abc'],
+      says: [`Member ${first} is not in sync after it was replaced, so the command stopped`, 'abc'],
     });
     expect(failure.details).toMatchObject({ replaced: [], failed: first, remaining: [second, cluster.leader] });
     expect(failure.suggestions).toContain(`zkd cluster up ${name} --set initLimit=`);
     // Repeating the command with the invalid setting affects no other member.
     expectHumanFailure(await zkd(args), {
       exitCode: 7,
-      says: [`Member ${second} was not replaced: the command stopped there`, 'abc'],
+      says: [`Member ${second} was not replaced, so the command stopped`, 'abc'],
     });
     const seen = await look(name);
     expect(seen.causes.map(({ member }) => member)).toEqual([first]);

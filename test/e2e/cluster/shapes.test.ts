@@ -44,7 +44,7 @@ describe('sizes', () => {
     const failure = await expectFailure(['cluster', 'rm', name], {
       exitCode: 12,
       code: 'refused',
-      says: [`of ensemble "${name}" still runs`],
+      says: [`of ensemble "${name}" is still running`],
     });
     expect(failure.details).toMatchObject({ running: [1], override: '--force' });
     await docker('restart', `zkd-${name}-1`);
@@ -69,7 +69,9 @@ describe('sizes', () => {
     const shape = ['--size', '2', '--observers', '1', '--tick-time', '500ms', '--timeout', '120s'];
     const human = await zkd(['cluster', 'up', name, ...shape, ...AUTO]);
     expect(human.exitCode, human.stderr).toBe(0);
-    expect(human.stderr).toContain('Warning: 2 voting members survive the loss of 0, as 1 does: an odd size is better');
+    expect(human.stderr).toContain(
+      'Warning: 2 voting members tolerate 0 failures, the same as 1, so an odd size is better',
+    );
     const { healthy, cluster } = await look(name);
     expect(healthy).toBe(true);
     expect(cluster.members.map(({ role }) => role)).toEqual(['participant', 'participant', 'observer']);
@@ -193,7 +195,7 @@ describe('settings', () => {
     const human = await zkd(['cluster', 'up', name, '--dry-run', '--size', '1', ...AUTO]);
     expect(human.stdout).toBe([`${name}: planned changes`, ...plan].join('\n'));
     const four = await zkd(['cluster', 'up', name, '--dry-run', '--size', '4', ...AUTO]);
-    expect(four.stderr).toContain('Warning: 4 voting members survive the loss of 1, as 3 do');
+    expect(four.stderr).toContain('Warning: 4 voting members tolerate 1 failure');
     await expectNothingLeft(name);
   });
 });

@@ -96,13 +96,16 @@ it('one of three members can be stopped; stopping a second exits with code 12 un
   const failure = await expectFailure(['cluster', 'stop', name, '--member', '1'], {
     exitCode: 12,
     code: 'refused',
-    says: ['would take the quorum', '2 of 3 voting members serve, 1 would be left in sync, 2 are needed'],
+    says: [
+      'would break the quorum',
+      '2 of 3 voting members are serving, 1 would be left in sync, and a quorum needs 2',
+    ],
   });
   expect(failure.details).toMatchObject({ members: [1], serving: [1, 3], override: '--force' });
   await expectFailure(['cluster', 'rm', name, '--member', '3'], {
     exitCode: 12,
     code: 'refused',
-    says: ['would take the quorum'],
+    says: ['would break the quorum'],
   });
   expect(await states()).toEqual(['running', 'exited', 'running']);
 
@@ -114,7 +117,7 @@ it('one of three members can be stopped; stopping a second exits with code 12 un
 
 it('members start one by one: start does not wait for the first, and waits until the second is in sync', async () => {
   const first = await zkd(['cluster', 'start', name, '--member', '3']);
-  expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('not waiting for a quorum') as string });
+  expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('does not wait for one') as string });
   const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
   expect(second, second.stderr).toMatchObject({ exitCode: 0, stdout: `${name}: started ${container(1)}` });
   expect((await look(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);

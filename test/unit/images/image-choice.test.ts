@@ -126,7 +126,7 @@ describe('an unavailable default image', () => {
     const { choice, progressLines } = choose(engine);
     expect(await choice).toMatchObject({ wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.10' });
     expect(progressLines[1]).toMatch(
-      /^warning: image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
+      /^warning: Image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
     );
   });
 
@@ -162,7 +162,7 @@ describe('an unavailable default image', () => {
 });
 
 describe('the error of an unavailable image', () => {
-  const SETUP = 'In a clone of zkd: bin/setup --yes';
+  const SETUP = 'Run bin/setup --yes in a clone of zkd';
   const suggestionsOf = async (request: Partial<ImageRequest>, engine = new FakeEngine()) =>
     (await failureOf(choose(engine, request).choice)).suggestions;
 

@@ -115,7 +115,7 @@ describe('an ensemble with an alias', () => {
   it('rejects the removal of its last alias, and accepts the suggested name instead', async () => {
     const world = await worldWith(ALIAS);
     const error = await failureOf(world.up({ explicitSettings: { alias: [] }, timeoutMs }));
-    expect(error).toMatchObject({ code: 'refused', suggestions: ['The same command with --alias zk.zkd'] });
+    expect(error).toMatchObject({ code: 'refused', suggestions: ['Run the same command with --alias zk.zkd'] });
     await world.up({ explicitSettings: { alias: SETTINGS.alias.parse('zk.zkd') }, timeoutMs });
     expect(await namesOf(world, 'zkd-zk-1')).toEqual(['zkd-zk-1', 'zk.zkd']);
   });
@@ -223,7 +223,7 @@ describe('an alias that another container on the network has', () => {
     await world.up({ explicitSettings: SHARED, timeoutMs });
     await world.engine.createContainer({ name: 'zookeeper', image: TEST_IMAGE, network: 'shared' });
     await world.up({ timeoutMs });
-    expect(world.progressLines).toContainEqual(expect.stringMatching(/^warning: the alias "zookeeper"/));
+    expect(world.progressLines).toContainEqual(expect.stringMatching(/^warning: The alias "zookeeper"/));
   });
 });
 

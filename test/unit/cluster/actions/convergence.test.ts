@@ -43,8 +43,8 @@ const EXTERNAL_CHANGES: Readonly<Record<string, ExternalChange>> = {
   },
   'leave created only': async ({ engine }, id) => {
     const labels = (await engine.findContainer(name(id)))?.labels;
-    const given = JSON.parse(labels?.['zkd.settings'] ?? '{}') as ExplicitSettings;
-    const record = { ...sampleRecord(given), ensemble: labels?.['zkd.ensemble'] ?? '' };
+    const explicitSettings = JSON.parse(labels?.['zkd.settings'] ?? '{}') as ExplicitSettings;
+    const record = { ...sampleRecord(explicitSettings), ensemble: labels?.['zkd.ensemble'] ?? '' };
     const member = sampleMembers(record)[id - 1];
     if (!member || !labels) return;
     await engine.removeContainer(name(id), { force: true });
@@ -67,8 +67,8 @@ const EXTERNAL_CHANGES: Readonly<Record<string, ExternalChange>> = {
   down: (world) => world.down(),
 };
 
-async function planOnce({ engine }: World, given: ExplicitSettings, acceptDataLoss = false): Promise<Plan> {
-  const { ensemble, ports } = sampleRecord(given);
+async function planOnce({ engine }: World, explicitSettings: ExplicitSettings, acceptDataLoss = false): Promise<Plan> {
+  const { ensemble, ports } = sampleRecord(explicitSettings);
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };
   const creation = { ensemble, ports, image };
   return planEnsemble(
@@ -90,9 +90,9 @@ async function apply({ engine, observer }: World, plan: Plan): Promise<void> {
   });
 }
 
-async function createdWorld(given: ExplicitSettings): Promise<World> {
+async function createdWorld(explicitSettings: ExplicitSettings): Promise<World> {
   const world = createWorld();
-  const { ensemble, ports, settings } = sampleRecord(given);
+  const { ensemble, ports, settings } = sampleRecord(explicitSettings);
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };
   const creation = planEnsemble(
     { name: 'zk', mode: 'up', explicitSettings: settings, acceptDataLoss: false, creation: { ensemble, ports, image } },
@@ -112,24 +112,24 @@ it('restores a healthy ensemble from any state in one run, and then has nothing 
     fc.asyncProperty(
       fc.constantFrom({ size: 3 }, { size: 1 }, { size: 3, observers: 1 }),
       fc.array(applyChange, { maxLength: 8 }),
-      async (given, changes) => {
-        const world = await createdWorld(given);
-        expect(formatPlan(await planOnce(world, given))).toEqual([]);
+      async (explicitSettings, changes) => {
+        const world = await createdWorld(explicitSettings);
+        expect(formatPlan(await planOnce(world, explicitSettings))).toEqual([]);
         for (const { kind, id } of changes) await EXTERNAL_CHANGES[kind]?.(world, id).catch(() => undefined);
         // If no volume is left, there is nothing to restore, and the next `up` creates a new ensemble.
         fc.pre((await observe(world.engine, 'zk')).record !== undefined);
 
-        const plan = await planOnce(world, given).catch(async (error: unknown) => {
+        const plan = await planOnce(world, explicitSettings).catch(async (error: unknown) => {
           if (!(error instanceof ZkdError) || error.details['override'] !== '--accept-data-loss') throw error;
-          return planOnce(world, given, true);
+          return planOnce(world, explicitSettings, true);
         });
         assertDoable(plan);
         await apply(world, plan);
 
-        expect(formatPlan(await planOnce(world, given))).toEqual([]);
+        expect(formatPlan(await planOnce(world, explicitSettings))).toEqual([]);
         const members = await world.engine.listContainers({ 'zkd.cluster': 'zk' });
         expect(members.map(({ state }) => state)).toEqual(members.map(() => 'running'));
-        expect(members).toHaveLength(sampleMembers(sampleRecord(given)).length);
+        expect(members).toHaveLength(sampleMembers(sampleRecord(explicitSettings)).length);
         const networks = await networksOf(world);
         expect(networks).toHaveLength(1);
         expect(await world.engine.listAttachments(networks[0]?.id ?? '')).toHaveLength(members.length);

@@ -142,7 +142,7 @@ describe('down', () => {
         'docker compose -p shop down',
         'docker stop app',
         'To stop the ensemble and keep its network: zkd cluster stop zk',
-        'To disconnect the containers, which keep running, add --force',
+        'Add --force to disconnect the containers without stopping them',
       ],
     });
   });

@@ -84,7 +84,7 @@ it('a rebuild reports a member that it cannot start again, and keeps its files',
 it('a resize reports a saved change that it cannot cancel', async () => {
   const world = await createEnsemble('createContainer', `createVolume ${settingsVolumeName('zk', 3)}`);
   const { message, suggestions } = await failureOf(world.up({ explicitSettings: { size: 5 } }));
-  expect(message).toContain('createContainer is broken\nThe rollback failed to cancel the saved change');
+  expect(message).toContain('createContainer is broken\nThe rollback failed to cancel the saved membership change');
   expect(suggestions).toEqual(['To cancel the change: zkd cluster up zk --size 3 --observers 0']);
   world.broken.clear();
   await world.up({ explicitSettings: { size: 3, observers: 0 } });

@@ -48,7 +48,7 @@ it.each([
 it('files that cannot be copied are left in place', async () => {
   const world = await diverged();
   world.engine.onExec = () => ({ exitCode: 1, stderr: Buffer.from('No space left on device') });
-  expect((await failureOf(world.up({ rebuild: [1] }))).message).toContain('they stay where they are: No space');
+  expect((await failureOf(world.up({ rebuild: [1] }))).message).toContain('they were left in place: No space');
   expect(world.engine.container('zkd-zk-1').files.get(LOG)).toBeDefined();
 });
 
@@ -80,6 +80,6 @@ it('a restart without containers reports that they no longer exist', async () =>
   const world = await diverged();
   await world.down();
   expect((await failureOf(world.restart())).message).toBe(
-    'The containers of members 1, 2, 3 of ensemble "zk" are gone',
+    'The containers of members 1, 2, 3 of ensemble "zk" no longer exist',
   );
 });

@@ -266,7 +266,7 @@ describe('a roll that cannot continue', () => {
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure.code).toBe('timeout');
-    expect(failure.message).not.toMatch(/another zkd|has been removed/);
+    expect(failure.message).not.toMatch(/another (zkd|process)|has been removed/i);
     expect(await world.inventory()).toEqual(healthyInventory(3, 2));
   });
 
@@ -276,7 +276,7 @@ describe('a roll that cannot continue', () => {
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('initLimit=abc'));
     const failure = await failureOf(world.up({ explicitSettings: bad }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [], failed: 1, remaining: [2, 3] } });
-    expect(failure.message).toMatch(/^Member 1 is not in sync after it was replaced: the command stopped there/);
+    expect(failure.message).toMatch(/^Member 1 is not in sync after it was replaced, so the command stopped/);
     expect(failure.suggestions).toContain('zkd cluster up zk --set initLimit=');
     expect(world.zooKeeper.leader('zk')).toBe(3);
     const { plan } = await world.up({ explicitSettings: { set: { initLimit: '' } }, timeoutMs: 5000 });
@@ -289,7 +289,7 @@ describe('a roll that cannot continue', () => {
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [2], failed: null, remaining: [1, 3] } });
-    expect(failure.message).toMatch(/^Member 1 was not replaced: the command stopped there/);
+    expect(failure.message).toMatch(/^Member 1 was not replaced, so the command stopped/);
     const policies = await Promise.all([1, 2, 3].map((id) => world.engine.findContainer(`zkd-zk-${id}`)));
     expect(policies.map((container) => container?.restartPolicy)).toEqual(['unless-stopped', 'no', 'unless-stopped']);
     expect(await world.inventory()).toEqual(healthyInventory(3, 2));
@@ -301,11 +301,11 @@ describe('consent', () => {
     const world = await runningWorld({ size });
     const before = await world.inventory();
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
-    expect(failure).toMatchObject({ code: 'usage', suggestions: ['The same command with --yes'] });
+    expect(failure).toMatchObject({ code: 'usage', suggestions: ['Run the same command with --yes'] });
     expect(failure.message).toContain('outage');
     expect(await world.inventory()).toEqual(before);
     await world.up({ explicitSettings: HEAP_512, dryRun: true });
-    expect(world.progressLines.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
+    expect(world.progressLines.join('\n')).toContain('warning: This change to ensemble "zk" means an outage');
     expect((await world.up({ explicitSettings: HEAP_512, yes: true })).outages).toHaveLength(size);
     expect(await world.inventory()).toEqual(healthyInventory(size, 2));
   });
@@ -354,10 +354,10 @@ describe('an official image, which has its release only in PATH', () => {
     const world = createWorld();
     world.engine.onPull = () => official('3.9.3');
     await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
-    expect((await world.up({ pull: 'always' })).plan[1]).toContain('(a newer image of this name)');
+    expect((await world.up({ pull: 'always' })).plan[1]).toContain('(a newer image with the same name)');
     world.engine.onPull = () => official('3.9.4');
     const { plan, cluster } = await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
-    expect(plan[1]).toContain('(a newer image of this name)');
+    expect(plan[1]).toContain('(a newer image with the same name)');
     expect(cluster?.image).toBe('zookeeper:latest');
     world.engine.onPull = () => official('3.8.0');
     expect(await failureOf(world.up({ pull: 'always', yes: true }))).toMatchObject({
@@ -417,7 +417,7 @@ describe('zoo.cfg', () => {
     expect(now.join('\n')).not.toContain('snapCount');
     expect(await read(world, 2, '/conf/zoo.cfg.dynamic.100000000')).toBe(dynamic);
     expect(world.progressLines).toContain(
-      'warning: the configuration of member 2 was edited (syncLimit); it is left as it is',
+      'warning: The configuration of member 2 was edited by hand (syncLimit), so it is left unchanged',
     );
     expect(world.progressLines.filter((line) => line.includes('was edited'))).toHaveLength(1);
   });

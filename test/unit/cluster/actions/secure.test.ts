@@ -140,10 +140,10 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
       },
     ],
     [100 * DAY_MS, { healthy: true, warnings: [expect.stringMatching(/member 2 expires on .*: zkd cluster up zk$/)] }],
-  ])('names a certificate that is valid for %d ms, and up renews it', async (validMs, said) => {
+  ])('names a certificate that is valid for %d ms, and up renews it', async (validMs, expectedText) => {
     const world = await worldWith({ secure: true });
     await giveCertificate(world.engine, 'zkd-zk-2', validMs);
-    expect(await statusOf(world)).toMatchObject(said);
+    expect(await statusOf(world)).toMatchObject(expectedText);
     expect((await world.up({ timeoutMs })).plan).toEqual([
       expect.stringMatching(/^restart member 2 .*a new certificate/),
     ]);

@@ -44,23 +44,29 @@ describe('the plan of start', () => {
   });
 
   it.each<[string, Members, readonly number[], string, string]>([
-    ['a container that is gone', { 2: null }, [], 'not-found', 'The container of member 2 of ensemble "zk" is gone'],
     [
-      'all of them gone',
+      'a missing container',
+      { 2: null },
+      [],
+      'not-found',
+      'The container of member 2 of ensemble "zk" no longer exists',
+    ],
+    [
+      'the loss of all containers',
       { 1: null, 2: null, 3: null },
       [],
       'not-found',
-      'The containers of members 1, 2, 3 of ensemble "zk" are gone',
+      'The containers of members 1, 2, 3 of ensemble "zk" no longer exist',
     ],
     [
-      'one that is being removed',
+      'a container that is being removed',
       { 2: { state: 'removing' } },
       [],
       'not-found',
-      'The container of member 2 of ensemble "zk" is gone',
+      'The container of member 2 of ensemble "zk" no longer exists',
     ],
     [
-      'one that was never started',
+      'a container that was never started',
       { 1: EXITED, 2: { state: 'created' } },
       [],
       'refused',
@@ -77,12 +83,14 @@ describe('the plan of start', () => {
   });
 
   it('requires the network only if a member has to be started', () => {
-    expect(() => planned({ 1: EXITED }, [], { networks: [] })).toThrow('Network "zkd-zk" of ensemble "zk" is gone');
+    expect(() => planned({ 1: EXITED }, [], { networks: [] })).toThrow(
+      'Network "zkd-zk" of ensemble "zk" no longer exists',
+    );
     expect(linesOf({}, [], { networks: [] })).toEqual([]);
     const record = sampleRecord({ network: 'shared' });
     const external = (observation: Observation) =>
       planStart(observedEnsemble({ record, members: { 1: EXITED }, ...observation }), record, []);
-    expect(() => external({})).toThrow('Network "shared" of ensemble "zk" is gone');
+    expect(() => external({})).toThrow('Network "shared" of ensemble "zk" no longer exists');
     expect(formatPlan(external({ externalNetwork: 'shared' }).plan)).toHaveLength(1);
   });
 });
@@ -199,7 +207,9 @@ describe('start', () => {
     const text = files.get('/conf/zoo.cfg')?.content?.toString().replace('tickTime=2000', 'tickTime=3000') ?? '';
     files.put({ path: '/conf/zoo.cfg', content: text, mode: 0o644, uid: 1000, gid: 1000 });
     await world.start();
-    expect(world.progressLines.join('\n')).toContain('warning: the configuration of member 1 was edited (tickTime)');
+    expect(world.progressLines.join('\n')).toContain(
+      'warning: The configuration of member 1 was edited by hand (tickTime)',
+    );
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toBe(text);
   });
 
@@ -301,7 +311,9 @@ describe('the readiness wait of start', () => {
     const startedAt = performance.now();
     expect(await world.start({ members: [2], timeoutMs: 60_000 })).toMatchObject({ changed: true });
     expect(performance.now() - startedAt).toBeLessThan(5000);
-    expect(world.progressLines).toContain('warning: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
+    expect(world.progressLines).toContain(
+      'warning: 1 of 3 voting members are running and a quorum needs 2, so zkd does not wait for one',
+    );
   });
 
   it('fails with a conflict if another process removes the containers', async () => {

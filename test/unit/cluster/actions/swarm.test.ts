@@ -110,10 +110,10 @@ describe('an ensemble on a swarm', () => {
       /a \(free\), b \(free\), c \(down\)/,
     ],
     [
-      'two hosts of one name',
+      'two hosts with the same name',
       { size: 1 },
       ['a', hostOf('a', { id: 'other' })],
-      /Two hosts of the swarm are called "a"/,
+      /Two hosts of the swarm are named "a"/,
     ],
   ])('is rejected with %s, before anything is created', async (_, explicitSettings, hosts, pattern) => {
     const world = worldOf(...hosts);
@@ -163,7 +163,9 @@ describe('an ensemble on a swarm', () => {
     const failure = await failureOf(up(world, { size: 5 }));
     expect(failure).toMatchObject({ suggestions: ['docker node ls', 'docker swarm join-token worker'] });
     const creation = await failureOf(up(worldOf('a', 'b'), { swarm: true }));
-    expect(creation).toMatchObject({ suggestions: ['docker node ls', 'The same command with --size 1 --observers 0'] });
+    expect(creation).toMatchObject({
+      suggestions: ['docker node ls', 'Run the same command with --size 1 --observers 0'],
+    });
   });
 
   it('cannot be converted from an ensemble on a single engine', async () => {
@@ -296,7 +298,7 @@ describe.each([
   it('continues with fewer members if there are not enough hosts', async () => {
     const world = await afterTwoLostHosts();
     expect((await work(contextOf(world))).cluster).toMatchObject({ size: 1 });
-    expect(world.progressLines.join()).toContain('Add hosts, then: zkd cluster up zk --size 3');
+    expect(world.progressLines.join()).toContain('Add hosts, then run: zkd cluster up zk --size 3');
   });
 });
 
@@ -396,7 +398,7 @@ it('is not delayed by an unresponsive name server if this machine cannot resolve
   // No other test resolves these names, because the lookups never finish.
   const world = worldOf('x', 'y', 'z');
   await up(world, { swarm: true });
-  expect(world.progressLines.join('\n')).toContain('warning: x, y, z are names that this machine does not know');
+  expect(world.progressLines.join('\n')).toContain('warning: This machine cannot resolve x, y, z');
 });
 
 describe('zkd is killed', () => {
@@ -430,7 +432,9 @@ describe('zkd is killed', () => {
         wasKilled = await killAfter(changes, world, work);
         // A rescue is complete after its second-to-last change.
         if (wasKilled)
-          await work(contextOf(world)).catch((error: unknown) => expect(messageOf(error)).toContain('needs no rescue'));
+          await work(contextOf(world)).catch((error: unknown) =>
+            expect(messageOf(error)).toContain('does not need a rescue'),
+          );
         expect(await memberHostsOf(world), `after ${changes} changes`).toEqual(
           ids.map((id, index) => `zkd-zk-${id} ${'ade'.charAt(index)}`),
         );

@@ -239,7 +239,7 @@ describe('the removal of a user on a swarm', { timeout: 60_000 }, () => {
     await removeAlice(world, { yes: true, dryRun: true });
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ state: 'active', unknownMembers: [3] }]);
     expect(await removeAlice(world, { yes: true })).toMatchObject({ unknownMembers: [3] });
-    expect(world.progressLines.join()).toContain('member 3 may still let alice in');
+    expect(world.progressLines.join()).toContain('member 3 may still accept user alice');
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ name: 'alice', state: 'unknown' }]);
     world.engine.hosts = hostsWith();
     expect(await listUsers(world.engine, 'zk')).toEqual([]);

@@ -53,7 +53,7 @@ describe.each<[string, (world: Recorded) => Promise<void>, Partial<UpRequest>, s
     ['a fixed setting', { explicitSettings: { ephemeral: true } }, 'refused'],
     ['a first alias without --yes', { explicitSettings: { alias: ['zookeeper'] } }, 'usage|refused'],
     ['flags that contradict each other', { allowPlain: true }, 'usage'],
-    ['an image that is not there', { explicitSettings: { image: 'missing:1' }, pull: 'never' }, 'engine-unavailable'],
+    ['a missing image', { explicitSettings: { image: 'missing:1' }, pull: 'never' }, 'engine-unavailable'],
     [
       'the same in a dry run',
       { explicitSettings: { image: 'missing:1' }, pull: 'never', dryRun: true },
@@ -88,7 +88,7 @@ describe.each<[string, (world: Recorded) => Promise<void>, Partial<UpRequest>, s
 
     const questions: string[] = [];
     const result = await world.up(change, undefined, async (question) => questions.push(question) > 0);
-    expect(questions).toEqual(['This change of ensemble "zk" means that members 4, 5 leave it. Continue?']);
+    expect(questions).toEqual(['This change to ensemble "zk" means that members 4, 5 leave the ensemble. Continue?']);
     expect(result).toMatchObject({ dryRun: false, plan: preview.plan });
     expect(result.cluster?.members).toHaveLength(3);
   });
@@ -116,7 +116,7 @@ it('up stops if the state after its first stage needs more than was confirmed', 
   isArmed = true;
   const { id } = world.engine.container('zkd-zk-1');
   expect((await failureOf(world.up({ explicitSettings: HEAP }))).message).toContain(
-    'has begun, and the rest of it means an outage',
+    'has started, and finishing it means an outage',
   );
   expect(world.engine.container('zkd-zk-1').id).toBe(id);
 });
@@ -148,7 +148,7 @@ describe('a confirmation of up', () => {
       return questions.length === 1;
     };
     const failure = await failureOf(world.up({ explicitSettings: { size: 2 } }, undefined, confirm));
-    expect(questions[1]).toMatch(/^This change of ensemble "zk" means that members 3, 4 leave it/);
+    expect(questions[1]).toMatch(/^This change to ensemble "zk" means that members 3, 4 leave the ensemble/);
     expect(failure.message).toBe('Ensemble "zk" was not changed');
   });
 });
@@ -167,6 +167,6 @@ it('a rebuild stops no member if the quorum came to depend on it during the prom
 it('the question about fewer members names the outage of the conversion to TLS that follows', async () => {
   const world = await createEnsemble();
   const { message } = await failureOf(world.up({ explicitSettings: { size: 1, secure: true }, allowPlain: true }));
-  expect(message).toContain('members 2, 3 leave it. It also means an outage');
+  expect(message).toContain('members 2, 3 leave the ensemble. It also means an outage');
   expect(world.changes).toEqual([]);
 });

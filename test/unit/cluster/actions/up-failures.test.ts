@@ -152,7 +152,7 @@ describe('an ensemble that does not become ready', () => {
     setTimeout(() => world.engine.log('zkd-zk-2', 'My last words'), 100);
     const failure = await waiting;
     expect(failure.code).toBe('timeout');
-    expect(failure.message).toMatch(/^Ensemble "zk" is not ready within 200 ms\n/);
+    expect(failure.message).toMatch(/^Ensemble "zk" did not become ready within 200 ms\n/);
     expect(failure.message).toContain('member 2: its client port is closed\n    | My last words');
     expect(failure.details['causes']).toEqual([
       expect.objectContaining({ member: 1, cause: expect.stringMatching(/looking for/) as string }),

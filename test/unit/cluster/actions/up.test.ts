@@ -78,7 +78,7 @@ describe('up of a new ensemble', () => {
     const { cluster } = await world.up();
     expect(cluster?.connect).not.toContain(':2181');
     expect(world.progressLines.join('\n')).toMatch(
-      /warning: ports 2181-2183 are not all free; using ports from 2\d{4} on/,
+      /warning: Ports 2181-2183 are not all free; using ports starting at 2\d{4}/,
     );
   });
 
@@ -87,7 +87,7 @@ describe('up of a new ensemble', () => {
     await world.up({ explicitSettings: { size: 2 } });
     await world.up();
     expect(world.progressLines.filter((line) => line.startsWith('warning:'))).toEqual([
-      'warning: 2 voting members survive the loss of 0, as 1 does: an odd size is better',
+      'warning: 2 voting members tolerate 0 failures, the same as 1, so an odd size is better',
     ]);
   });
 
@@ -165,7 +165,7 @@ describe('up of an existing ensemble', () => {
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     await world.up();
     expect(world.progressLines).toContain(
-      'warning: the configuration of member 1 was edited (tickTime); it is left as it is',
+      'warning: The configuration of member 1 was edited by hand (tickTime), so it is left unchanged',
     );
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toContain('tickTime=3000');
   });
@@ -218,6 +218,6 @@ describe('up of an existing ensemble', () => {
       'configure member 1',
       'start member 1: new container',
     ]);
-    expect(world.progressLines).toContain('start: check whether another zkd is creating ensemble "zk"');
+    expect(world.progressLines).toContain('start: check whether another zkd process is creating ensemble "zk"');
   });
 });

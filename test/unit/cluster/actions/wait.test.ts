@@ -108,7 +108,7 @@ describe('waiting for stopped', () => {
     const failure = await failureOf(world.wait({ for: 'stopped' }));
     expect(failure).toMatchObject({
       code: 'timeout',
-      message: 'Ensemble "zk" is not stopped within 300 ms\n  member 2: paused\n  member 3: running',
+      message: 'Ensemble "zk" was not stopped within 300 ms\n  member 2: paused\n  member 3: running',
       suggestions: ['zkd cluster stop zk'],
       details: { cluster: 'zk', for: 'stopped', causes: ['member 2: paused', 'member 3: running'] },
     });

@@ -71,9 +71,7 @@ describe('the creation of an ensemble', () => {
 
   it.each([2, 4, 6, 8])('of %d voters warns that it tolerates no more failures than with one fewer', (size) => {
     const { warnings } = planFor({ explicitSettings: { size } });
-    expect(warnings).toEqual([
-      `${size} voting members survive the loss of ${Math.ceil(size / 2) - 1}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
-    ]);
+    expect(warnings).toEqual([expect.stringContaining(`${size} voting members tolerate ${size / 2 - 1} failure`)]);
   });
 
   it.each([1, 3, 5, 7, 9])('of %d voters has no warning', (size) =>

@@ -36,9 +36,9 @@ describe('changes to immutable settings', () => {
 
 describe('run', () => {
   it.each([
-    [{ record }, 'exists already'],
+    [{ record }, 'already exists'],
     [{ record, members: NO_CONTAINERS }, 'its data volumes were kept'],
-    [{ record, members: { 1: { state: 'exited' } } }, 'exists already'],
+    [{ record, members: { 1: { state: 'exited' } } }, 'already exists'],
   ] as const)('conflicts with an ensemble of the same name: %#', async (observation, fragment) => {
     const failure = await failureOf(() => planFor({ mode: 'run' }, observation));
     expect(failure.code).toBe('conflict');

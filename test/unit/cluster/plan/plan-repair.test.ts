@@ -22,7 +22,7 @@ describe('an ensemble in its desired state', () => {
   it('is warned about a change that makes ACL entries useless, and only then', () => {
     const key = 'DigestAuthenticationProvider.digestAlg';
     const warningsOf = (set: Record<string, string>) => planFor({ explicitSettings: { set } }, { record }).warnings;
-    expect(warningsOf({ [key]: 'SHA-256' })).toEqual([expect.stringContaining('will match no password')]);
+    expect(warningsOf({ [key]: 'SHA-256' })).toEqual([expect.stringContaining('no longer match any password')]);
     expect(warningsOf({ [key]: 'SHA1' })).toEqual([]);
     expect(warningsOf({ snapCount: '5000' })).toEqual([]);
   });
@@ -125,7 +125,7 @@ describe('the repair of the network', () => {
       members: { 2: { state: 'exited' } },
     } as const;
     expect(linesFor({}, observation)).toEqual([
-      `remove network zkd-zk (a second one of this name, ${'b'.repeat(12)})`,
+      `remove network zkd-zk (a duplicate, ${'b'.repeat(12)})`,
       'start member 2: exited with code 143',
     ]);
     expect(orderOf(planFor({}, observation))[1]).toBe(`start-2 <- network-${'b'.repeat(64)}`);
@@ -190,7 +190,7 @@ describe('an interrupted creation', () => {
     expect(linesFor({}, observationOf(replaced))).toContain(
       'create member 2 (participant, zkd-zk-2, 127.0.0.1:2182): not created yet',
     );
-    expect(() => linesFor({}, observationOf(late))).toThrow('is gone');
+    expect(() => linesFor({}, observationOf(late))).toThrow('is missing');
   });
 
   it('removes a leftover replacement container', () => {
@@ -206,9 +206,11 @@ describe('an interrupted creation', () => {
   it('is not assumed if a member has run, or if the volumes are older than the containers', () => {
     const lost = { record, lostVolumes: ['2/data', '3/data'] };
     expect(() => linesFor({}, { ...lost, members: { 1: neverStarted, 2: null, 3: null }, oldVolumes: true })).toThrow(
-      'is gone',
+      'is missing',
     );
-    expect(() => linesFor({}, { ...lost, members: { 1: { state: 'exited' }, 2: null, 3: null } })).toThrow('is gone');
+    expect(() => linesFor({}, { ...lost, members: { 1: { state: 'exited' }, 2: null, 3: null } })).toThrow(
+      'is missing',
+    );
   });
 });
 

@@ -29,7 +29,7 @@ describe('default ports', () => {
     const engine = new FakeEngine();
     await publish(engine, 2183);
     const { ports, movedFrom } = await choose(engine, undefined);
-    expect(movedFrom).toBe('ports 2181-2183 are not all');
+    expect(movedFrom).toBe('Ports 2181-2183 are not all free');
     expect(ports).toEqual(consecutivePorts(ports[1] ?? 0, 3));
     expect(ports[1]).toBeGreaterThan(20_000);
   });
@@ -38,12 +38,12 @@ describe('default ports', () => {
     const restored = () => choosePorts(new FakeEngine(), 'zk', DEFAULT_SETTINGS, undefined, { preferred: 2281 });
     expect(await restored()).toEqual({ ports: { 1: 2281, 2: 2282, 3: 2283 }, movedFrom: null });
     taken.add(2283);
-    expect((await restored()).movedFrom).toBe('ports 2281-2283 are not all');
+    expect((await restored()).movedFrom).toBe('Ports 2281-2283 are not all free');
   });
 
   it('move if a local process uses one', async () => {
     taken.add(2181);
-    expect((await choose(new FakeEngine(), undefined)).movedFrom).toBe('ports 2181-2183 are not all');
+    expect((await choose(new FakeEngine(), undefined)).movedFrom).toBe('Ports 2181-2183 are not all free');
   });
 
   it('ignore local ports if the engine is remote', async () => {

@@ -46,11 +46,11 @@ describe('stopping or removing members', () => {
     const loss = lossOf(ensemble('serving', 'serving', 'serving'), 3, 1);
     expect(loss).toMatchObject({
       code: 'refused',
-      suggestions: ['zkd cluster status zk', 'The same command with --force'],
+      suggestions: ['zkd cluster status zk', 'Run the same command with --force'],
       details: { cluster: 'zk', members: [3, 1], serving: [1, 2, 3], needed: 2, override: '--force' },
     });
     expect(loss?.message).toBe(
-      'Stopping members 3, 1 would take the quorum of ensemble "zk" away: 3 of 3 voting members serve, 1 would be left in sync, 2 are needed',
+      'Stopping members 3, 1 would break the quorum of ensemble "zk": 3 of 3 voting members are serving, 1 would be left in sync, and a quorum needs 2',
     );
   });
 
@@ -83,7 +83,7 @@ describe('stopping or removing members', () => {
     ['two of four', ['serving', 'serving', 'serving', 'serving'], [1, 2]],
     ['the second of three', ['serving', 'serving', 'port-closed'], [1]],
     ['a voter that observers do not make up for', ['serving', 'serving', 'port-closed', 'observing', 'observing'], [2]],
-    ['the second of three, while the first only says that it follows', ['serving', 'serving', 'cut-off'], [1]],
+    ['the second of three, while the first only claims to be a follower', ['serving', 'serving', 'cut-off'], [1]],
     ['a voter whose partner may serve without answering zkd', ['serving', 'port-closed', 'silent'], [1]],
     ['a voter that answers but may not say how it is', ['not-whitelisted', 'not-whitelisted', 'port-closed'], [1]],
   ])('is rejected: %s', (_, members, affected) =>
