@@ -54,7 +54,7 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
   const progress = stored && !readings.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
   const examined = await Promise.all(readings.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
   const quorum = quorumOf(desiredMembers(record).filter(({ role }) => role === 'participant').length);
-  const found = await Promise.all(
+  const emptiedMembers = await Promise.all(
     examined.map(async (voter): Promise<EmptiedMember[]> => {
       if (!(await isEmptied(voter, examined, quorum))) return [];
       if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined, hasGap: false }];
@@ -62,7 +62,7 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
       return [{ id: voter.id, zxid: snapshot === undefined ? undefined : zxid, hasGap }];
     }),
   );
-  return { members: found.flat().sort((a, b) => a.id - b.id), progress };
+  return { members: emptiedMembers.flat().sort((a, b) => a.id - b.id), progress };
 }
 
 async function examineVoter(voter: VoterFiles, epoch: number, progress: Progress | undefined): Promise<ExaminedVoter> {

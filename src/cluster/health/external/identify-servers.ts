@@ -39,10 +39,10 @@ export async function probeServers(
     const target = { id: 0, role: 'participant', address: server.address } as const;
     const health = await probeMember(target, { ...options, probe: connection.probe }, ['conf']);
     const mayBeMember = server.isBalanced || (health.status?.mode && health.status.mode !== 'standalone');
-    const before = earlier.find((previous) => previous.server.name === server.name)?.health;
+    const previousHealth = earlier.find((previous) => previous.server.name === server.name)?.health;
     const needsSession = !health.servers && mayBeMember;
-    const known = needsSession ? (before ?? (await readMembership(server.address))) : health;
-    const membership = { servers: known?.servers ?? null, serverId: known?.serverId ?? null };
+    const source = needsSession ? (previousHealth ?? (await readMembership(server.address))) : health;
+    const membership = { servers: source?.servers ?? null, serverId: source?.serverId ?? null };
     // Any server behind a balancer may respond, and only the list of members is the same for all of them.
     if (server.isBalanced)
       return {
