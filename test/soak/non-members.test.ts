@@ -58,7 +58,7 @@ it.each([IMAGE, IMAGE_3_8])('status and doctor report a former voter and a forme
   expect(await warningsOf(name)).toEqual([]);
 
   const observer = await startObserver();
-  const oneWarning = new RegExp(`^a server that is not a member .*\\(id 3, address [\\d.]+, container ${observer}\\)`);
+  const oneWarning = new RegExp(`^A server that is not a member .*\\(id 3, address [\\d.]+, container ${observer}\\)`);
   await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(oneWarning)]), POLLING);
   const voter = await startVoter();
   const twoWarnings = /^2 servers that are not members .*\(id 3, [^;]*; id 2, [^;]*\)/;

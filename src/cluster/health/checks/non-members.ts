@@ -132,6 +132,12 @@ export function describeNonMembers({ count, learners = [] }: NonMembers): string
   return learners.length > 0 ? `${finding} (${learners.map(describeLearner).join('; ')})` : finding;
 }
 
+/** Returns the same description as a sentence, for a warning. */
+export function formatNonMemberWarning(nonMembers: NonMembers): string {
+  const description = describeNonMembers(nonMembers);
+  return `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
+}
+
 function describeLearner({ id, address, container }: Learner): string {
   const knownFields = Object.entries({ id, address, container }).filter(([, value]) => value !== undefined);
   return knownFields.map(([label, value]) => `${label} ${value}`).join(', ');

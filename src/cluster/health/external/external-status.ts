@@ -24,7 +24,7 @@ import { isObserverLine, type LearnerCounts } from '../../observe/servers/learne
 import type { MemberView } from '../member-view.js';
 import {
   confirmUnlisted,
-  describeNonMembers,
+  formatNonMemberWarning,
   hasSeveralLeaders,
   STOP_NON_MEMBER_ADVICE,
   type NonMembers,
@@ -103,7 +103,7 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
   const balancers = servers.filter(({ isBalanced }) => isBalanced);
   const guessed = identified.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
   const warnings: string[] = [];
-  if (nonMembers) warnings.push(`${describeNonMembers(nonMembers)}. ${STOP_NON_MEMBER_ADVICE}`);
+  if (nonMembers) warnings.push(`${formatNonMemberWarning(nonMembers)} ${STOP_NON_MEMBER_ADVICE}`);
   if (uncheckedIds.length > 0 && balancers.length === 0)
     warnings.push(
       `The connection string does not include ${formatMemberIds(uncheckedIds)}, which zkd therefore did not check`,

@@ -109,7 +109,7 @@ export async function checkStatus(
   ]);
   const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...tlsWarnings];
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
-  const nonMemberWarnings = nonMembers && lockOut ? [advice`${describeNonMembers(nonMembers)}. ${lockOut}`] : [];
+  const nonMemberWarnings = nonMembers && lockOut ? [advice`${formatNonMemberWarning(nonMembers)} ${lockOut}`] : [];
   const warnings = [...nonMemberWarnings, ...security];
   const progressFixes = fault ? undefined : suggestProgressFixes(name, findings);
   return {
