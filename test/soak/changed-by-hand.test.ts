@@ -116,7 +116,7 @@ describe('a configuration that was edited', () => {
 
     const { exitCode, stderr } = await zkd(['cluster', 'up', name]);
     expect(exitCode, stderr).toBe(0);
-    expect(stderr).toContain('Warning: the configuration of member 2 was edited (tickTime); it is left as it is');
+    expect(stderr).toContain('configuration of member 2 was edited by hand (tickTime)');
     expect((await ensembles.engine.readFile(member.container, path))?.toString('utf8')).toBe(edited);
     expect(await look(name)).toMatchObject({ healthy: true });
     await write(original);

@@ -28,7 +28,7 @@ afterEach(async () => {
   await ensembles.removeAll();
 });
 
-const REFUSED = { exitCode: 12, code: 'refused', says: ['could copy wrong data'] };
+const REFUSED = { exitCode: 12, code: 'refused', says: ['could copy the wrong data'] };
 const container = ({ name }: Cluster, id: number): string => `zkd-${name}-${id}`;
 
 /** Returns an ensemble whose leader, member 3, is missing `/precious`. Of the other members, only `followers` run. */

@@ -36,7 +36,7 @@ it('up exits with 7 if members cannot reach each other, and both up and status r
   const failure = expectJsonFailure(await zkd(args), {
     exitCode: 7,
     code: 'timeout',
-    says: [`Ensemble "${name}" is not ready within 6 s`, '--keep-on-failure'],
+    says: [`Ensemble "${name}" did not become ready within 6 s`, '--keep-on-failure'],
   });
   const causes = failure.details['causes'] as CauseWithLog[];
   // A member names a peer as soon as its first connection has timed out.

@@ -83,12 +83,14 @@ describe('on a swarm', { timeout: 900_000 }, () => {
     await see('zkd cluster user ls', 'active; unknown on member 3');
 
     expect((await hosts.run('host1', 'zkd cluster user rm shop')).exitCode).toBe(2);
-    expect(await runOnHost('zkd cluster user rm shop --yes --timeout 4m')).toContain('member 3 may still let shop in');
+    expect(await runOnHost('zkd cluster user rm shop --yes --timeout 4m')).toContain(
+      'member 3 may still accept user shop',
+    );
     expect(await runOnHost('zkd cluster user ls')).toContain('removed; unknown on member 3');
 
     await hosts.plug('host3', true);
     await see('zkd cluster status zk', 'zk: healthy');
-    await see('set -a; . /run/users/shop/zkd.env; zkd znode ls /', 'host3:2181 rejects the client certificate');
+    await see('set -a; . /run/users/shop/zkd.env; zkd znode ls /', 'host3:2181 rejected the client certificate');
     expect(await runOnHost('zkd cluster user ls --output name')).not.toContain('shop');
   });
 });

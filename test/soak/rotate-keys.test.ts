@@ -69,7 +69,7 @@ async function expectUseless(old: Awaited<ReturnType<typeof copySecrets>>, name:
     return zkd(['znode', 'get', '/closed', '--connect', server, ...tls], { env });
   };
   for (const server of cluster.connect.split(',')) {
-    expect((await read(server, old.certificate)).stderr).toContain('rejects the client certificate');
+    expect((await read(server, old.certificate)).stderr).toContain('rejected the client certificate');
     const asSuper = (credential: string) => read(server, join(user, 'user.pem'), { ZKD_AUTH: `digest:${credential}` });
     expect(await asSuper(old.credential)).toMatchObject({ exitCode: 11 });
     const current = await copySecrets(cluster.members[0]?.container ?? '');

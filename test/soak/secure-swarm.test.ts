@@ -76,7 +76,7 @@ it('a lost host that comes back receives no data, and accepts no writes', async 
   expect((await createAs('/run/users/stayer/user.pem', 'host1')).exitCode).toBe(0);
   for (const certificate of ['/run/users/leaver/user.pem', '/run/old/member.pem']) {
     expect((await createAs(certificate, 'host3')).exitCode).toBe(6);
-    expect((await createAs(certificate, 'host1')).all).toContain('rejects the client certificate');
+    expect((await createAs(certificate, 'host1')).all).toContain('rejected the client certificate');
   }
   const holds = (text: string) => hosts.run('host3', `docker exec returned grep -rq ${text} /data /datalog`);
   expect([(await holds('hello')).exitCode, (await holds('after-the-loss')).exitCode]).toEqual([0, 1]);

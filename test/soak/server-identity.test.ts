@@ -81,7 +81,7 @@ it('shows no member behind a balancer, and finds the connection of a session the
   expect(await statusOf(address)).toMatchObject({
     healthy: true,
     cluster: { size: 2, members: [{ mode: null, zxid: null }] },
-    warnings: [expect.stringContaining('reaches another server with each connection')],
+    warnings: [expect.stringContaining('reaches a different server with each connection')],
   });
   const { id } = await first.open();
   const admin = `http://${await balance(await adminAddresses())}`;
@@ -95,7 +95,7 @@ it('uses only the AdminServer of the same server, and never advises removing a l
   const admins = await adminAddresses();
   const at = ['--connect', first.addresses[leader] ?? '', '--admin-url'];
   const { stdout, stderr } = await zkd(['doctor', ...at, `http://${admins[1 - leader]}`], NO_ENGINE);
-  expect(stderr).toContain('it belongs to another server than the client port');
+  expect(stderr).toContain('it belongs to a different server than the client port');
   expect(stdout).not.toContain('znode rm');
   const balanced = await balance([admins[1 - leader] ?? '', admins[leader] ?? '']);
   expect(await readDoctorFindings([...at, `http://${balanced}`], NO_ENGINE)).toMatchObject(

@@ -57,7 +57,7 @@ describe('cluster trace --log', () => {
       [],
       "server's id",
     ],
-    ['an ensemble as well', FAILOVER, ['zk'], 'not both'],
+    ['an ensemble as well', FAILOVER, ['zk'], 'cannot be used with'],
   ])('rejects %s', async (_, input, argv, text) => {
     expect(await trace(input, ...argv)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(text) as string });
   });

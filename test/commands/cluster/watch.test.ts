@@ -143,10 +143,10 @@ describe('cluster status --watch', () => {
     };
     const { stderr, stdout, exitCode } = await watchThrough('SIGINT', WATCH, [
       [tables(1), goAway],
-      [(soFar) => soFar.stderr.includes('answers again'), nothing],
+      [(soFar) => soFar.stderr.includes('is available again'), nothing],
     ]);
     expect(stderr).toBe(
-      'Warning: Engine does not answer; trying again until it answers\nThe container engine answers again\n',
+      'Warning: Engine does not answer; retrying until it responds\nThe container engine is available again\n',
     );
     expect(stdout.match(/^ID /gm)).toHaveLength(1);
     expect(exitCode).toBe(130);

@@ -106,7 +106,11 @@ itInSoak('members save their in-memory data after the files of one member, and t
   await expectCure(name, /all snapshots/, `zkd cluster up ${name}`);
   await execInMembers(ALL, REMOVE_LOGS);
   for (const verb of ['stop', 'down', 'restart']) await expectRejected(verb, 'only in memory');
-  await expectFailure(['cluster', 'backup', '--cluster', name], { exitCode: 12, code: 'refused', says: ['miss data'] });
+  await expectFailure(['cluster', 'backup', '--cluster', name], {
+    exitCode: 12,
+    code: 'refused',
+    says: ['would be incomplete'],
+  });
   expect((await zkd(['doctor', '--cluster', name])).stdout).toContain('only in memory');
   await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
   await cluster('down');

@@ -208,14 +208,14 @@ describe('status --watch', () => {
     await watch.until('the start', ({ healthy }) => healthy);
     await first.close();
     await unlink(socket);
-    await expect.poll(() => watch.stderr()).toContain('trying again until it answers');
+    await expect.poll(() => watch.stderr()).toContain('retrying until it responds');
     await docker('pause', container);
     const second = await open();
     await watch.until('what happened meanwhile', ({ causes }) =>
       causes.some(({ cause }) => cause === 'its container is paused'),
     );
-    expect(watch.stderr().match(/trying again/g)).toHaveLength(1);
-    expect(watch.stderr().match(/answers again/g)).toHaveLength(1);
+    expect(watch.stderr().match(/retrying/g)).toHaveLength(1);
+    expect(watch.stderr().match(/is available again/g)).toHaveLength(1);
     await docker('unpause', container);
     expect((await watch.end('SIGINT')).exitCode).toBe(130);
     await second.close();

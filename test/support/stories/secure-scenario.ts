@@ -67,7 +67,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
       const unconfirmed = await run(['cluster', 'up', name, '--secure']);
       expect([unconfirmed.exitCode, JSON.stringify(unconfirmed.document)]).toEqual([
         2,
-        expect.stringMatching(/sessions now: 0x\w+ from /),
+        expect.stringMatching(/current sessions: 0x\w+ from /),
       ]);
       expect((await up(name, '--secure', '--allow-plain', ...consent)).cluster.security).toBe('converting');
       const added = await user('add', 'shop', 'bob', '--out', join(folder, 'users'));
@@ -159,7 +159,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
     expect((await failureOf(connect(undefined))).message).toContain('requires TLS');
     expect((await failureOf(connect({ ca }))).message).toContain('requires a client certificate');
     for (const identity of others)
-      expect((await failureOf(connect(presenting(identity)))).message).toContain('rejects the client certificate');
+      expect((await failureOf(connect(presenting(identity)))).message).toContain('rejected the client certificate');
     for (const server of parseConnectString(cluster.connect).servers)
       expect((await failureOf(queryServer(server, 'dump\n', { timeoutMs: 20_000 }))).details.reason).toBe('closed');
   });

@@ -130,7 +130,7 @@ describe('a stopped ensemble with a record', () => {
     const world = await createStopped([2, 4, 3]);
     for (const failure of [await failureOf(world.up()), await failureOf(world.start())]) {
       expect(failure).toMatchObject({ code: 'refused', details: { committedZxid: '0x100000005' } });
-      expect(failure.message).toContain('member 2: its files miss transactions, and end at 0x100000004');
+      expect(failure.message).toContain('member 2: its files are missing transactions, and end at 0x100000004');
     }
   });
 

@@ -219,7 +219,7 @@ describe('an invalid file', () => {
     }
     expect(await failureOf(readSpecFile('-', endless()))).toMatchObject({
       code: 'usage',
-      message: 'Standard input cannot be read: more than 64 KB',
+      message: expect.stringContaining('size limit is 64 KB') as string,
     });
     expect(await problemsOf(`set: ${'{a: '.repeat(101)}`)).toEqual(['line 1: it is nested more than 100 levels deep']);
     expect(
