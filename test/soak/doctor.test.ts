@@ -53,7 +53,7 @@ it('reports a paused leader, an election, and stopped members', async () => {
   const leader = servers.containers[(cluster.leader ?? 0) - 1] ?? '';
   await docker('pause', leader);
   await expectFindings(servers, { writes: /^fail: .*reports mode follower/ });
-  await expectFindings(servers, { quorum: /^warn: .*does not answer/ });
+  await expectFindings(servers, { quorum: /^warn: .*does not respond/ });
   await docker('unpause', leader);
   await expectFindings(servers, { quorum: /^pass/, elections: /^warn/, log: /^warn: .*paused for/ });
   await docker('kill', servers.containers[0] ?? '');

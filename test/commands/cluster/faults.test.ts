@@ -11,9 +11,9 @@ import { createWorld } from '../../support/worlds/ensemble-world.js';
 useFakeHostPorts();
 
 it.each([
-  ['fault kill leader', 2, 'No ensemble is named'],
-  ['heal', 2, 'No ensemble is named'],
-  ['drill --yes', 2, 'No ensemble is named'],
+  ['fault kill leader', 2, 'No ensemble specified'],
+  ['heal', 2, 'No ensemble specified'],
+  ['drill --yes', 2, 'No ensemble specified'],
   ['drill zk', 2, '--yes'],
   ['drill zk --yes --scenario kill-all', 2, 'kill-leader'],
   ['drill zk --yes --junit /dev/null/x', 2, '--junit'],

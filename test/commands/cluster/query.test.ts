@@ -56,7 +56,7 @@ describe('cluster query', () => {
     ['mnrt zk', 2, 'Did you mean mntr?'],
     ['zk mntr', 2, 'Put "mntr" before the name'],
     ['stmk zk', 2, 'set_trace_mask'],
-    ['ruok zk --connect zoo:2181', 2, 'Two ensembles are named'],
+    ['ruok zk --connect zoo:2181', 2, '--connect cannot be used with an ensemble name'],
     ['ruok zk --member 7', 3, 'Member 7 does not exist'],
     ['srst zk', 2, '--yes'],
     ['crst zk --dry-run', 0, 'nothing was changed'],

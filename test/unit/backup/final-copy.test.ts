@@ -92,9 +92,9 @@ describe('a restore that replaces data', () => {
     expect(failures).toMatchObject(Array(3).fill({ details: { reason: 'unfinished-restore' } }));
   });
 
-  it('removes nothing if somebody starts a member with Docker meanwhile', async () => {
+  it('removes nothing if another process starts a member with Docker meanwhile', async () => {
     const world: BackupWorld = await createBusy(atFinalCopy(() => world.engine.startContainer('zkd-zk-2')));
-    expect((await failureOf(replace(world))).message).toContain('Somebody else has started member 2');
+    expect((await failureOf(replace(world))).message).toContain('Another process started member 2');
     expect(await runningIn(world)).toHaveLength(3);
   });
 

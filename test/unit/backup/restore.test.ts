@@ -195,7 +195,7 @@ describe('a restore', () => {
     failAtDataVolume(world);
     expect(await failureOf(world.restore({ file, replace: true }))).toMatchObject({
       code: 'partial',
-      message: expect.stringContaining('is not finished; the data before is in') as string,
+      message: expect.stringContaining('is not finished; the previous data is in') as string,
     });
     await world.restore({ file, replace: true });
     expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
@@ -219,7 +219,7 @@ describe('a restore', () => {
     );
     const { saved } = await world.restore({ file, replace: true });
     expect(saved).toMatch(/zk-before-restore-\d{8}T\d{6}Z\.tar\.gz$/);
-    expect(failure.message).toContain(`the data before is in ${saved}`);
+    expect(failure.message).toContain(`the previous data is in ${saved}`);
   });
 
   it('rejects an image with an older ZooKeeper than that of the backup', async () => {
