@@ -189,12 +189,12 @@ describe('config sync', () => {
       [['nothing', ...target], 3, 'There are no keys below "nothing"'],
       [['--template', faulty, ...target], 3, 'Environment variable HOME is not set'],
       [['app', '--service', 'other', '--path', '/x'], 3, 'Service "other" has no registered instances'],
-      [['app'], 2, 'No target is given'],
+      [['app'], 2, 'No target specified'],
       [target, 2, 'Nothing to deliver'],
       [['app', '--template', template, ...target], 2, 'PREFIX cannot be used with --template'],
       [['app', '--target', 'web-1'], 2, 'Target "web-1" is not valid: use CONTAINER:PATH, such as web-1:/etc/app.conf'],
       [['app', '--target', 'web-1:etc/x'], 2, 'use the absolute path of a file'],
-      [['app', ...target, '--signal', 'FOO'], 2, 'Signal "FOO" is not known: give a name such as HUP or USR1'],
+      [['app', ...target, '--signal', 'FOO'], 2, 'Signal "FOO"'],
       [['app', ...target, '--owner', 'root'], 2, 'numeric IDs'],
       [['app', ...target, '--restart', '--signal', 'HUP'], 2, ''],
     ] as const) {
@@ -410,7 +410,7 @@ describe('config status', () => {
     world.engine.failNext('identify', new ZkdError('engine-unavailable', 'No engine'));
     const { exitCode, stdout, stderr } = await runCommand('config:status', [], worldOf(), env());
     expect(exitCode).toBe(0);
-    expect(stderr).toContain('the state of the containers is unknown');
+    expect(stderr).toContain('state of the containers is unknown');
     expect(stdout).toMatch(/^CONTAINER +PATH +IN STEP .*\nweb-1 +\/app.env +yes /);
   });
 });

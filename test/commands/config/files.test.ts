@@ -239,11 +239,11 @@ describe('config apply', () => {
   });
 
   it.each([
-    [['apply', '/dev/zero'], 'The file cannot be read: more than 16 MB'],
-    [['render', '/dev/zero'], 'The template cannot be read: more than 1 MB'],
-    [['sync', '--template', '/dev/zero', '--target', 'a:/b'], 'The template cannot be read: more than 1 MB'],
-    [['set', 'shop/color', '--file', '/dev/zero'], 'The data cannot be read: more than 64 MB'],
-    [['ls', '--auth-file', '/dev/zero'], 'The credentials cannot be read: more than 64 KB'],
+    [['apply', '/dev/zero'], 'The file cannot be read: the size limit is 16 MB'],
+    [['render', '/dev/zero'], 'The template cannot be read: the size limit is 1 MB'],
+    [['sync', '--template', '/dev/zero', '--target', 'a:/b'], 'The template cannot be read: the size limit is 1 MB'],
+    [['set', 'shop/color', '--file', '/dev/zero'], 'The data cannot be read: the size limit is 64 MB'],
+    [['ls', '--auth-file', '/dev/zero'], 'The credentials cannot be read: the size limit is 64 KB'],
   ])('stops reading an endless file: %j', async ([command = '', ...argv], message) => {
     expect(await world.run(command, argv)).toMatchObject({ exitCode: 2, stdout: '', stderr: containing(message) });
   });

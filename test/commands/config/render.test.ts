@@ -140,7 +140,7 @@ describe('config render', () => {
   it.each([
     [['--watch'], '--watch requires --out'],
     [['--check=false'], '--check requires --out'],
-    [['--out=x', '--signal=HUP'], '--signal needs --pid-file FILE'],
+    [['--out=x', '--signal=HUP'], '--signal requires --pid-file'],
     [['--out=x', '--mode=999'], 'Mode "999" is not valid'],
     [['--out=x', '--owner=no-such-user'], '"no-such-user" was not found in /etc/passwd'],
     [['--registry=/zkd'], 'Services cannot be stored in "/zkd"'],

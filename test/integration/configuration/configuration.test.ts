@@ -100,7 +100,7 @@ describe('the configuration', () => {
       const before = await readOne(witness, root);
       const attempt = setAll(session, root, value).then(
         () => 'done',
-        (error: unknown) => (error instanceof ZkdError ? (error.details['outcome'] ?? 'not begun') : error),
+        (error: unknown) => (error instanceof ZkdError ? (error.details['outcome'] ?? 'not started') : error),
       );
       const cutting = setTimeout(() => proxy.become('cut'), round === 7 ? 60_000 : (round * usualMs) / 5);
       const outcome = await attempt;

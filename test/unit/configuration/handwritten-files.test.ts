@@ -63,8 +63,12 @@ describe('a missing space after a colon', () => {
   });
 
   it.each([
-    ['a non-breaking space', 'shop:\n  db:\n    url:\u00a0x\n', 'line 3: the colon is a full-width one, or has a non-'],
-    ['a full-width colon', 'shop:\n  db:\n    url：x\n', 'line 3: the colon is a full-width one'],
+    [
+      'a non-breaking space',
+      'shop:\n  db:\n    url:\u00a0x\n',
+      'line 3: the colon is full-width, or is followed by a non-',
+    ],
+    ['a full-width colon', 'shop:\n  db:\n    url：x\n', 'line 3: the colon is full-width'],
     ['a tab', 'shop:\n  db:\n\t\turl: x\n', 'line 3: it is indented with a tab'],
     [
       'non-breaking spaces for indentation',
@@ -102,16 +106,16 @@ describe('an invalid line', () => {
   const lines = ['shop:', ...Array.from({ length: 50 }, (_, index) => `  k${index}: v`)];
 
   it.each([
-    ['  k9: "v', 'line 11: the text that begins here has no quote at its end'],
+    ['  k9: "v', 'line 11: the quoted text that starts here has no closing quote'],
     ['   k9: v', 'line 10: the value contains ": ", or the next line has too much indentation'],
-    [' k9: v', 'line 11: it has another indentation than the lines above'],
-    ['  k9', 'line 11: a key needs a colon, and a space after it'],
+    [' k9: v', 'line 11: the indentation differs'],
+    ['  k9', 'line 11: a key must be followed by a colon'],
     ['  k9: {v', 'line 12: a bracket or brace is not closed before this line'],
     ['  k9: a: b', 'line 11: the value contains ": "'],
-    ['  - k9: v', 'line 11: a list cannot stand beside keys'],
+    ['  - k9: v', 'line 11: list items cannot be at the same level as keys'],
     ["  k9: 'it's'", 'line 11: there is more text after the closing quote'],
-    ['  k9: @v', 'line 11: a value that begins with this character has to be in quotes'],
-    ['<<<<<<< HEAD', 'line 11: this line marks a conflict of git'],
+    ['  k9: @v', 'line 11: a value that starts with this character must be quoted'],
+    ['<<<<<<< HEAD', 'line 11: this line is a git conflict marker'],
   ])('causes one message rather than one for each following line: %s', async (wrong, problem) => {
     const text = lines.with(10, wrong).join('\n');
     expect((await problemsOf(text)).split('\n')).toEqual(['f is not valid', expect.stringContaining(problem)]);
