@@ -8,7 +8,7 @@ import type { Partition } from '../../model/fault.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
 import { describeCluster, type Cluster } from './describe.js';
 import { activePartition } from '../../observe/faults.js';
-import { findNonMembers, describeNonMembers, suggestLockOut, type NonMembers } from '../checks/non-members.js';
+import { findNonMembers, formatNonMemberWarning, suggestLockOut, type NonMembers } from '../checks/non-members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
 import { suggestFixes } from '../fixes/suggest-fixes.js';
