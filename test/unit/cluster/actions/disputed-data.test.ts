@@ -186,7 +186,9 @@ describe('if two members disagree and there is no majority', () => {
     await world.engine.startContainer('zkd-zk-2');
     const { causes } = await statusOf(world);
     expect(holders(world)).toEqual([1]);
-    expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('member 2 has a fresh copy') as string }]);
+    expect(causes).toEqual([
+      { member: 1, cause: expect.stringContaining('member 2 recently copied its data') as string },
+    ]);
     expect((await failureOf(world.up({ rebuild: [1] }))).code).toBe('refused');
     expect(await suggestionsOf(world)).toContain(
       'To keep the data of member 1: zkd cluster up zk --rebuild 2 --rebuild 3 --accept-data-loss',

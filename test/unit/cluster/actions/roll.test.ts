@@ -397,7 +397,7 @@ describe('an image with another layout', () => {
     const world = createWorld();
     world.engine.addImage('nginx:1', { command: ['nginx'], volumes: ['/data', '/datalog', '/logs'] });
     await world.up({ explicitSettings: { image: 'nginx:1' } });
-    expect(world.progressLines.join()).toContain("nginx:1 does not look like ZooKeeper's");
+    expect(world.progressLines.join()).toContain('nginx:1 does not look like a ZooKeeper image');
   });
 });
 

@@ -167,7 +167,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     const world = await secureWorld({ size: 1 });
     const before = await filesOfMembers(world);
     expect((await world.up({ ...ROTATE, dryRun: true })).plan).toEqual([
-      "restart each member: a new CA and a new super user's password",
+      'restart each member: a new CA and a new super user password',
       'then restart each member: stop trusting the old CA',
     ]);
     expect(await failureOf(world.up({ ...ROTATE, yes: false }))).toMatchObject({ code: 'usage' });

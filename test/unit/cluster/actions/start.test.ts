@@ -196,7 +196,7 @@ describe('start', () => {
       code: 'partial',
       details: { members: [member(1, 'started'), { id: 2, action: 'unchanged' }, member(3, 'started')] },
     });
-    expect(failure.message).toContain('/data/myid says 3');
+    expect(failure.message).toContain('/data/myid contains 3');
     expect(world.engine.container('zkd-zk-2').state).toBe('exited');
     expect(await failureOf(world.start({ members: [2] }))).toMatchObject({ code: 'refused', details: { myid: '3' } });
   });
@@ -302,7 +302,7 @@ describe('the readiness wait of start', () => {
     const failure = await failureOf(world.start({ members: [1] }));
     expect(failure).toMatchObject({
       code: 'timeout',
-      details: { causes: [{ member: 1, cause: 'looking for the leader (member 3 leads)' }] },
+      details: { causes: [{ member: 1, cause: 'it is still looking for a leader, although member 3 is the leader' }] },
     });
   });
 

@@ -353,11 +353,11 @@ describe('a lost host', () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     lose(world, 'b');
     const times: Record<string, number> = {};
-    const ask = world.zooKeeper.probeWith((address, word, options) => {
+    const probe = world.zooKeeper.probeWith((address, command, options) => {
       times[address.host] = options.timeoutMs;
-      return world.zooKeeper.probe(address, word, options);
+      return world.zooKeeper.probe(address, command, options);
     });
-    await readStatus(world.engine, 'zk', ask);
+    await readStatus(world.engine, 'zk', probe);
     expect(times).toEqual({ '10.0.0.1': 2000, '10.0.0.2': 500, '10.0.0.3': 2000 });
   });
 

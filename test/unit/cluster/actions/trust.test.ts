@@ -211,7 +211,7 @@ describe('the removal of a user', { timeout: 60_000 }, () => {
       removals: [{ name: 'alice', state: 'removing' }],
     });
     const { warnings } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
-    expect(String(warnings)).toContain('user alice may still get in through members 1, 2');
+    expect(String(warnings)).toContain('user alice may still be accepted by members 1, 2');
   });
 });
 

@@ -58,7 +58,7 @@ async function createWithUser(settings: UpRequest['explicitSettings'] = {}): Pro
 describe.each([false, true])('a renewal (ephemeral ensemble: %s)', { timeout: 180_000 }, (ephemeral) => {
   it('never locks the user out, wherever it was killed, and the same command finishes it', async () => {
     const renew = (context: UpContext) => add(context, { renew: true });
-    const warning = `the renewal of user shop is not finished: zkd cluster user add shop --renew --out ${out} --cluster zk`;
+    const warning = `The renewal of user shop is not finished: zkd cluster user add shop --renew --out ${out} --cluster zk`;
     let rejections = 0;
     const check = async (world: World, where: string): Promise<void> => {
       await world.up({ timeoutMs, yes: true });
@@ -87,7 +87,7 @@ describe('an interrupted renewal', () => {
       isRecorded = call.method === 'createVolume' && !copiesRecord(call);
     });
     await failureOf(add({ ...contextOf(world), engine }, { renew: true }));
-    expect(world.progressLines.join()).toContain('the renewal of user shop is not finished');
+    expect(world.progressLines.join()).toContain('The renewal of user shop is not finished');
     await world.up({ timeoutMs, yes: true });
     return world;
   }

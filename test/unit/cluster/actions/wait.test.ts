@@ -44,12 +44,12 @@ describe('waiting for ready', () => {
 
   it.each<[string, (world: World) => Promise<unknown>, string, string]>([
     ['stopped', (world) => world.stop(), 'not running: exited with code 143', 'zkd cluster start zk'],
-    ['paused', ({ engine }) => engine.pauseContainer('zkd-zk-1'), 'paused', 'zkd cluster start zk'],
+    ['paused', ({ engine }) => engine.pauseContainer('zkd-zk-1'), 'its container is paused', 'zkd cluster start zk'],
     ['down', (world) => world.down(), 'its container is gone', 'zkd cluster up zk'],
     [
       'silent',
       async ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' }),
-      'it does not answer on its client port (timeout)',
+      'it does not respond on its client port (timeout)',
       'zkd cluster restart zk --member 1',
     ],
   ])('times out with causes and a suggestion if members are %s', async (_, harm, cause, suggestion) => {
