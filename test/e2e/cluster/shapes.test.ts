@@ -156,7 +156,7 @@ describe('settings', () => {
       'line 1:',
       'line 2:',
       '1 to 9',
-      'line 3: "sise" is not known',
+      'line 3: "sise" is not a known field',
       'line 5: "set.dataDir"',
       'line 6:',
       '1024 to 65535',
