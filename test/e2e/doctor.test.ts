@@ -118,7 +118,7 @@ it('evaluates all or some members of an ensemble by their addresses', async () =
   });
   expect(await statusOf(cluster.members[0]?.address ?? '')).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringContaining('not checked: members 2, 3') as string,
+    stdout: expect.stringContaining('does not include members 2, 3') as string,
   });
   const mixed = `${cluster.connect},${server.connect}`;
   expect(await statusOf(mixed)).toMatchObject({

@@ -62,7 +62,7 @@ it('reports a paused leader, an election, and stopped members', async () => {
     stdout: expect.stringContaining('member 1: its client port cannot be reached') as string,
   });
   await docker('kill', servers.containers[1] ?? '');
-  await expectFindings(servers, { quorum: /^fail: .*part of no quorum/ });
+  await expectFindings(servers, { quorum: /^fail: .*not part of a quorum/ });
   expect((await zkd(['cluster', 'wait', '--connect', servers.connect, '--timeout', '1s'])).exitCode).toBe(7);
 });
 

@@ -153,7 +153,7 @@ it('on 3.8, a partition ends by its timer, by up and by down, and the trace foll
     'lost its leader',
     'in round 2: ',
     'synchronization: ',
-    'epoch 2 begins',
+    'epoch 2 starts',
     'stops leading',
     'no longer isolated',
   ])

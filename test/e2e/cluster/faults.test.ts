@@ -42,7 +42,7 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
   for (const source of [[name], ['--from-dir', fileOf('logs')]])
     expect((await zkd(['cluster', 'trace', ...source, ...since])).stdout).toMatch(
       new RegExp(
-        `lost its leader, member ${old}.*votes for member \\d in round \\d+: .*epoch \\d+ begins.*serves as leader`,
+        `lost its leader, member ${old}.*votes for member \\d in round \\d+: .*epoch \\d+ starts.*serves as leader`,
         's',
       ),
     );
