@@ -8,7 +8,7 @@ const ensembles = useEnsembles();
 
 describe('an engine that is killed in the middle of up', () => {
   it.each([
-    ['the network was made', nth(1, /^POST \/networks\/create$/)],
+    ['the network was created', nth(1, /^POST \/networks\/create$/)],
     ['two members were configured', nth(2, /^PUT \/containers\/\w+\/archive$/)],
     ['one member was started', nth(1, /^POST \/containers\/\w+\/start$/)],
   ])('when %s: exits with 5, and the next up creates one complete ensemble', async (_, isThePoint) => {

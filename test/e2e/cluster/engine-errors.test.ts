@@ -180,7 +180,7 @@ describe('usage errors', () => {
         [['cluster', 'up', 'UPPER'], 'is not valid'],
         [['cluster', 'up', 'dev', '--size=10'], 'a whole number from 1 to 9'],
         [['cluster', 'up', '-dash'], 'Unknown flag: -dash'],
-        [['cluster', 'down', 'one', '--cluster', 'two'], 'Two ensembles are named'],
+        [['cluster', 'down', 'one', '--cluster', 'two'], 'Two different ensembles'],
       ];
       for (const [args, says] of usageErrors)
         await expectFailure(args, { exitCode: 2, code: 'usage', says: [says] }, { env });
