@@ -460,7 +460,7 @@ describe('a dry run', () => {
     const { exitCode, stdout } = await sync([...targets, '--target', `web-2:${PATH}`, '--watch', '--dry-run']);
     expect(exitCode).toBe(0);
     expect(stdout.split('\n')).toEqual([
-      `web-1: has it already ${PATH}`,
+      `web-1: already has ${PATH}`,
       `web-2: would deliver ${PATH}`,
       `Would update 1 of 2 containers (on ${CONNECT})`,
       '',
