@@ -140,7 +140,7 @@ function writtenBy(checker: ts.TypeChecker, classes: readonly ts.ClassDeclaratio
       const declared = names.elements.map(({ name }) => declarationOf(checker, checker.getSymbolAtLocation(name)));
       return declared
         .filter((one) => one !== undefined)
-        .filter((one) => /\/cli\//.test(one.getSourceFile().fileName) && !ts.isClassLike(one));
+        .filter((one) => /\/src\/cli\//.test(one.getSourceFile().fileName) && !ts.isClassLike(one));
     }),
   );
   return writtenIn(checker, [...files, ...functions]);
