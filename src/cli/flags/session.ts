@@ -125,7 +125,7 @@ export function rewordForOtherSide(error: ZkdError): ZkdError {
   if (code === 'usage') return error;
   const reword = (text: string): string =>
     text
-      .replace('--connect, or ZKD_CONNECT', '--to-connect, or ZKD_TO_CONNECT')
+      .replace('--connect or ZKD_CONNECT', '--to-connect or ZKD_TO_CONNECT')
       .replace('Connect without TLS', '--to-plain')
       .replaceAll('--tls-', '--to-tls-');
   const reworded = suggestions.map((suggestion) => rewordSuggestion(suggestion, reword));
