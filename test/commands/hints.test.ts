@@ -140,7 +140,7 @@ it.each([
   const result = await run(`cluster up --file ${file}`);
   expect(result).toMatchObject({ exitCode: 2, openings: [] });
   expect(result.stderr).toContain('it is a compose file');
-  expect(result.stderr).not.toContain('is not known');
+  expect(result.stderr).not.toContain('is not a known field');
   for (const suggestion of suggestionsOf(result)) await expectCommandToParse(suggestion);
 });
 

@@ -189,7 +189,7 @@ describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
     const file = join(folder, 'wrong.yaml');
     await writeFile(file, 'sise: 3\nheap: 1\nset:\n  clientPort: 1\n');
     const words = await refused(id, ['--file', file]);
-    expect(words).toMatch(/line 1: "sise" is not known/);
+    expect(words).toMatch(/line 1: "sise" is not a known field/);
     expect(words).toMatch(/line 2: "heap"/);
     expect(words).toMatch(/line [34]: "set.*use --client-port/);
   });

@@ -55,7 +55,7 @@ describe('cluster exec without --member', () => {
     await world.engine.removeContainer('zkd-zk-2', { force: true });
     const { exitCode, stderr } = await runCommand('cluster:exec', ['zk', '--', 'ls'], world);
     expect(exitCode).toBe(2);
-    expect(stderr).toContain('No member is given');
+    expect(stderr).toContain('No member was specified');
   });
 
   it('exits with 2 if the ensemble does not exist', async () => {

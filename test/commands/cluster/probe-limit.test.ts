@@ -47,7 +47,7 @@ describe('a member that needs 6 s to respond', () => {
 
   it('is not reported as a lost quorum by backup', async () => {
     const { exitCode, stderr } = await run('backup --dry-run');
-    expect([exitCode, stderr]).toEqual([6, expect.stringContaining('does not answer in time')]);
+    expect([exitCode, stderr]).toEqual([6, expect.stringContaining('did not respond in time')]);
   });
 
   it.each(['status --timeout 10s', 'wait --timeout 1m', 'up --timeout 1m'])('is healthy for %s', async (line) => {

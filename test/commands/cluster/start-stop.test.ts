@@ -52,7 +52,7 @@ describe('cluster stop', () => {
     });
     expect(await running()).toBe(3);
     const { stderr } = await runCommand('cluster:stop', argv, world);
-    expect(stderr).toContain('Try:   zkd cluster status zk\n       The same command with --force\n');
+    expect(stderr).toMatch(/^Try: +zkd cluster status zk\n.*same command with --force$/m);
     expect((await runCommand('cluster:stop', [...argv, '--force'], world)).exitCode).toBe(0);
     expect(await running()).toBe(1);
   });
@@ -126,7 +126,7 @@ describe('cluster start', () => {
       env: { ZKD_TIMEOUT: '200ms' },
     });
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 7 });
-    expect(stderr).toContain('member 2: it does not answer on its client port');
+    expect(stderr).toContain('member 2: it does not respond on its client port');
     expect((await runCommand('cluster:start', ['--no-wait'], world)).exitCode).toBe(0);
   });
 

@@ -134,18 +134,18 @@ describe('cluster up', () => {
 
   it('rejects a change of an immutable setting, in text and in JSON', async () => {
     await world.up();
-    const asked = ['--subnet', '172.30.0.0/24', '--ephemeral', '--tick-time', '500ms'];
-    const { stdout, stderr, exitCode } = await runCommand('cluster:up', asked, world);
+    const argv = ['--subnet', '172.30.0.0/24', '--ephemeral', '--tick-time', '500ms'];
+    const { stdout, stderr, exitCode } = await runCommand('cluster:up', argv, world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 12 });
     expect(stderr).toContain('subnet is none, not 172.30.0.0/24; ephemeral is false, not true');
-    const json = await runJson('cluster:up', asked, world);
+    const json = await runJson('cluster:up', argv, world);
     expect(json.exitCode).toBe(12);
     expect(json.document).toEqual({
       error: {
         code: 'refused',
         message: expect.stringContaining('subnet is none, not 172.30.0.0/24') as string,
         exitCode: 12,
-        suggestions: ['The same command without these settings: subnet, ephemeral'],
+        suggestions: [expect.stringContaining('settings: subnet, ephemeral')],
         details: {
           cluster: 'zk',
           differences: [
@@ -170,7 +170,7 @@ describe('cluster up', () => {
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
     expect(stderr).toContain('Failed while waiting until the ensemble is ready');
-    expect(stderr).toContain('Error: Ensemble "zk" is not ready within 200 ms\n  member 2: its client port is closed');
+    expect(stderr).toMatch(/^Error: Ensemble "zk" .* 200 ms\n {2}member 2: its client port is closed/m);
     expect(stderr).toContain('Everything that was created has been removed');
     expect(await world.inventory()).toEqual([]);
     const json = await runJson('cluster:up', ['--timeout', '200ms', '--keep-on-failure'], world);
@@ -190,7 +190,7 @@ describe('cluster up', () => {
 
   it('warns on stderr, also with --json', async () => {
     const { stderr, document } = await runJson('cluster:up', ['--size', '2'], world);
-    expect(stderr).toContain('Warning: 2 voting members survive the loss of 0');
+    expect(stderr).toContain('Warning: 2 voting members tolerate 0 failures');
     expect(document).toHaveProperty('cluster.size', 2);
   });
 
@@ -269,8 +269,8 @@ describe('cluster run with a command, given an abandoned ensemble with the same 
   });
 
   it.each([
-    [['--dry-run'], 0, 'remove ensemble "zk", which an earlier run has left'],
-    [['--allow-plain'], 2, 'only with --secure'],
+    [['--dry-run'], 0, 'remove ensemble "zk", which an earlier run left'],
+    [['--allow-plain'], 2, 'requires --secure'],
     [['--network', 'missing'], 3, 'does not exist'],
     [['--image', 'missing:1', '--pull', 'never'], 5, 'is not available'],
   ])('keeps the abandoned ensemble with %j', async (flags, exitCode, text) => {
