@@ -65,7 +65,7 @@ describe('up that is interrupted', () => {
     const failure = expectJsonFailure(endOf(await child), {
       exitCode: 143,
       code: 'terminated',
-      says: ['Ended by SIGTERM'],
+      says: ['Terminated by SIGTERM'],
     });
     expect(failure.details).toMatchObject({ left: [] });
     await expectNothingLeft(name);
