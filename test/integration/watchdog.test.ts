@@ -175,7 +175,7 @@ describe('the watchdog', () => {
         { kind: 'end', graceMs },
       );
       await command.end;
-      await expect.poll(() => reports).toContain('ps exited with 1');
+      await expect.poll(() => reports).toContain('ps exited with code 1');
     },
   );
 

@@ -163,7 +163,7 @@ describe('lock watch', () => {
     );
     const { stdout, stderr, exitCode, sessionStates } = await world.run('lock:watch', [PATH], steps);
     expect([exitCode, stdout.match(/held by|released by/g)]).toEqual([130, ['held by', 'released by']]);
-    expect(stderr).toBe('The session has ended; opening a new one\nConnected again\n');
+    expect(stderr).toBe('The session has ended; opening a new one\nReconnected\n');
     expect(sessionStates).toEqual(['expired', 'closed']);
   });
 

@@ -202,8 +202,8 @@ describe('lock inspect', () => {
     };
     world.engine.failNext('listContainers', new ZkdError('engine-unavailable', 'No engine answers'));
     expect(await owner()).toMatchObject({
-      stderr: 'Warning: cannot tell which containers they are: No engine answers\n',
-      owner: { container: null, certainty: 'unknown', cause: 'no container engine was asked' },
+      stderr: expect.stringMatching(/^Warning: .*containers: No engine answers\n$/) as string,
+      owner: { container: null, certainty: 'unknown', cause: 'no container engine was queried' },
     });
     world.znodes.disconnect(one);
     expect(await owner()).toMatchObject({

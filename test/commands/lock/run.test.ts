@@ -353,8 +353,8 @@ describe('lock run reports errors before the start:', () => {
     [['--wait', '1s', '--no-wait', '--', 'true'], 'cannot also be provided when using --wait'],
     [['--mode', 'read', '--permits', '2', '--', 'true'], 'cannot also be provided when using --mode'],
     [['--permits', '0', '--', 'true'], 'Number of permits'],
-    [['--on-suspend', 'NONE', '--', 'true'], 'Signal "NONE" is not known'],
-    [['--result', '/no/such/folder/result', '--', 'true'], 'The file of --result cannot be written'],
+    [['--on-suspend', 'NONE', '--', 'true'], 'Signal "NONE" is unknown'],
+    [['--result', '/no/such/folder/result', '--', 'true'], 'Cannot write the --result file'],
   ])('%j exits with 2', async (argv, message) => {
     const { exitCode, stdout, stderr } = await run(argv);
     expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });

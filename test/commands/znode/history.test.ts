@@ -147,9 +147,12 @@ describe('znode restore', () => {
       .subarray(4);
     const folder = await writeFolder(inFolder('renamed'), { exact, plain, fuzzy: Buffer.concat([unsealed, seal]) });
     const run = (name: string) => world.run('restore', ['/', '--dry-run', '--backup', `${folder}/${name}`]);
-    expect(await run('exact')).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('exact') as string });
-    expect((await run('plain')).stderr).toContain('Warning: the snapshot may not be exact');
-    expect((await run('fuzzy')).stderr).toContain('Warning: the snapshot is not exact');
+    expect(await run('exact')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.not.stringContaining('inconsistent') as string,
+    });
+    expect((await run('plain')).stderr).toContain('Warning: The snapshot may be inconsistent');
+    expect((await run('fuzzy')).stderr).toContain('Warning: The snapshot is inconsistent');
   });
 
   it.each([

@@ -31,7 +31,7 @@ it.each([
 ])('the number %s stays a zxid, with a warning that names the time %s', async (input, time) => {
   const zxid = `0x${BigInt(input).toString(16)}`;
   expect(await stderrOf('history', '--until', input)).toContain(
-    `--until ${input} looks like a time, but counts as the zxid ${zxid}. For the time, use ${time}\n`,
+    `--until ${input} looks like a time, but is read as the zxid ${zxid}. For the time, use ${time}\n`,
   );
 });
 

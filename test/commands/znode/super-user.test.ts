@@ -49,7 +49,7 @@ describe('--super-user', () => {
     'rejects the entry auth in %s',
     async (line) => {
       const { exitCode, stderr } = await (await createClosedTree()).run(`${line} --super-user`);
-      expect([exitCode, stderr]).toEqual([2, expect.stringContaining('would stand for the super user')]);
+      expect([exitCode, stderr]).toEqual([2, expect.stringContaining('would refer to the super user')]);
     },
   );
 
@@ -108,7 +108,7 @@ describe('a denied request', () => {
   it.each(['get /shop', 'rm /shop -r --yes', 'tree /', 'get /shop --connect 127.0.0.1:2181'])(
     'names --super-user after %s',
     async (line) => {
-      expect((await (await createClosedTree()).run(line)).stderr).toContain('The same command with --super-user');
+      expect((await (await createClosedTree()).run(line)).stderr).toContain('same command with --super-user');
     },
   );
 

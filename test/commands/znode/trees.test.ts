@@ -117,9 +117,11 @@ describe('znode tree', () => {
    ├─ b  1 bytes
    └─ (1 more)
 
-5 znodes, 1 and what is below them left out
+5 znodes, 1 omitted along with their descendants
 `);
-    expect((await world.run('tree', ['/app', '--depth', '1'])).stdout).toContain('3 and what is below them left out');
+    expect((await world.run('tree', ['/app', '--depth', '1'])).stdout).toContain(
+      '3 omitted along with their descendants',
+    );
   });
 
   it('marks nodes that may not be listed, and exits with 9', async () => {

@@ -243,7 +243,7 @@ describe('znode edit', () => {
       readonly message: string;
       readonly details: { readonly file: string };
     };
-    expect(message).toMatch(/^The text may not have been written: .*not known/);
+    expect(message).toMatch(/^The text may not have been written: .*may or may not have been applied/);
     expect(await readFile(details.file, 'utf8')).toBe('mine');
     for (const name of await leftOver()) await rm(join(folder, name), { recursive: true });
   });

@@ -229,6 +229,6 @@ describe.concurrent('without /proc', () => {
     await writeFile(`${ps}.broken`, '');
     await removeLockNode(terminal.screen());
     expect(await terminal.exitCode()).toBe(8);
-    expect(terminal.screen()).toContain('processes that it started may still be running (ps exited with 1)');
+    expect(terminal.screen()).toContain('processes that it started may still be running (ps exited with code 1)');
   });
 });

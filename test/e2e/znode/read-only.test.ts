@@ -42,7 +42,7 @@ it(
     expect(await read()).toEqual({
       exitCode: 0,
       stdout: 'zookeeper',
-      stderr: 'Warning: no server has a quorum: the data may be old',
+      stderr: 'Warning: No server has a quorum: the data may be stale',
     });
     const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: ['has no quorum'] };
     await expectFailure(['znode', 'ls', '/', '--timeout', '2s'], failure, { env });

@@ -26,7 +26,7 @@ describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that r
       ZKD_AUTH: 'sasl:alice:wonder',
     };
     await succeed(['znode', 'create', '/closed', 'hers', '--acl', 'sasl:alice:cdrwa'], { env });
-    const denied = { exitCode: 11, code: 'denied', says: ['access control'] };
+    const denied = { exitCode: 11, code: 'denied', says: ['permission denied'] };
     await expectFailure(['znode', 'get', '/closed'], denied, { env: { ...env, ZKD_AUTH: '' } });
     await succeed(['config', 'set', 'shop/db.url', 'jdbc:x'], { env });
     expect(await zkd(['config', 'exec', 'shop', '--pristine', '--', 'env'], { env })).toMatchObject({

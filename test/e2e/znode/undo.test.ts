@@ -248,7 +248,7 @@ for (const image of [IMAGE_3_8, IMAGE])
     for (const zxid of snapshotZxids.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
       const file = `${cluster.name}/snapshot.${zxid}`;
       const { said } = await type(`cp ${file} copy && zkd znode restore /n --dry-run --backup copy`);
-      if (!said.includes('the snapshot is not exact')) continue;
+      if (!said.includes('The snapshot is inconsistent')) continue;
       fuzzy = file;
       break;
     }

@@ -119,7 +119,7 @@ export async function contend({
       const pid = readDeclaration(data)?.pid;
       const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => 'State: gone');
       const state = /State:\s*(.*)/.exec(status)?.[1];
-      return `${name.slice(-10)} ${stat.ephemeralOwner} pid ${pid} ${state}${startedIds.has(name.slice(-10)) ? ', has begun' : ''}`;
+      return `${name.slice(-10)} ${stat.ephemeralOwner} pid ${pid} ${state}${startedIds.has(name.slice(-10)) ? ', has started' : ''}`;
     });
     return (await Promise.all(contenders)).sort().join('\n');
   };

@@ -223,7 +223,7 @@ describe('a parent whose ACL forbids creating children', () => {
     target.onRequest = () => {
       if (!target.tree.stat('/app')) return;
       attempts += 1;
-      expect(() => target.tree.create('/app/x', NULL_DATA, {}, stranger)).toThrow('denies');
+      expect(() => target.tree.create('/app/x', NULL_DATA, {}, stranger)).toThrow('permission denied');
     };
     await imported();
     expect(attempts).toBeGreaterThan(0);
