@@ -88,7 +88,7 @@ describe('containers register', () => {
     );
     expect([exitCode, stderr]).toEqual([
       3,
-      expect.stringContaining('Somebody removed "/docker/web/one" and created it again') as string,
+      expect.stringContaining('removed "/docker/web/one" and created it again') as string,
     ]);
     expect(world.znodes.tree.stat('/docker/web/one')?.ephemeralOwner).toBeNull();
   });

@@ -221,7 +221,7 @@ describe('containers run with an obstacle', () => {
     try {
       await expectFailure(
         command(service, '--publish', `${port}:80`, image),
-        { exitCode: 4, code: 'conflict', says: [`port 127.0.0.1:${port} is taken`] },
+        { exitCode: 4, code: 'conflict', says: [`port 127.0.0.1:${port} is already in use`] },
         only,
       );
     } finally {
