@@ -52,7 +52,7 @@ it.each([
   {
     what: 'three members, if it is killed again and again',
     flags: [],
-    kills: [/stop(ping)? member \d/i, /stop(ping)? members/i, /remov\w+ the present data/i],
+    kills: [/stop(ping)? member \d/i, /stop(ping)? members/i, /remov\w+ the current data/i],
   },
 ])('going back saves every acknowledged write of $what', { timeout: 900_000 }, async ({ flags, kills }) => {
   const name = ensembles.name();

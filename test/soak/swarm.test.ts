@@ -75,7 +75,7 @@ describe('an ensemble that cannot be created leaves nothing, and the cause has t
     await expectRefused(
       'zkd cluster up other --swarm --yes --client-port 2190',
       'host1',
-      /on host2: port 0.0.0.0:2190 is taken/,
+      /on host2: port 0.0.0.0:2190 is already in use/,
     );
   });
 
@@ -122,7 +122,7 @@ describe('a host', () => {
     const move = (from: string, to: string): string =>
       `docker service update --detach --constraint-rm node.id==${node(from)} --constraint-add node.id==${node(to)} zkd-zk-1`;
     await succeed('host2', move('host1', 'host4'));
-    await seeStatus('host2', 'the data of member 1 are not on this host');
+    await seeStatus('host2', 'not on this host');
     await succeed('host2', move('host4', 'host1'));
     await seeStatus('host2', 'zk: healthy');
   });

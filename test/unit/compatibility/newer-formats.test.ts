@@ -40,7 +40,7 @@ describe('a version', () => {
   it.each([3, '3', 1.5, 0, null, 'x', {}])('%j cannot, and the message says what to do', (version) => {
     expect(newerFormatError('It', { version, known: 2 })).toMatchObject({
       ...NEWER,
-      message: 'It was written by a newer zkd; update this one',
+      message: 'It was written by a newer zkd; upgrade zkd to use it',
     });
   });
 });
@@ -66,7 +66,7 @@ describe('the state of a configuration', () => {
       const failure = await failureOf(work);
       expect(failure).toMatchObject({
         ...NEWER,
-        message: `Znode "${STATE}" was written by a newer zkd; update this one`,
+        message: `Znode "${STATE}" was written by a newer zkd; upgrade zkd to use it`,
       });
     }
     expect([server.text(STATE), server.text('/config/app/a')]).toEqual([later, '1']);
@@ -154,7 +154,7 @@ describe('on a container', () => {
     await once();
     withOwn({ version: 2 });
     const later = server.text(path());
-    const message = `Field "zkd" of "${path()}" was written by a newer zkd; update this one`;
+    const message = `Field "zkd" of "${path()}" was written by a newer zkd; upgrade zkd to use it`;
     expect((await once()).problems).toEqual([{ container: 'web-1', problem: message }]);
     expect(await failureOf(byHand())).toMatchObject({ ...NEWER, message });
     expect(server.text(path())).toBe(later);
@@ -199,7 +199,7 @@ describe('the record of a target', () => {
     await writeRecord(session, { ...found, isSecret: false }, { isNew: false });
     expect(json(server.text(path))).toEqual({ ...RECORD, group: 'a', version: 1 });
     server.put(path, { data: JSON.stringify({ version: 2 }) });
-    const message = 'The record of target "web-1:/app.env" was written by a newer zkd; update this one';
+    const message = 'The record of target "web-1:/app.env" was written by a newer zkd; upgrade zkd to use it';
     expect(await failureOf(readRecord(session, path))).toMatchObject({ ...NEWER, message });
   });
 });
@@ -245,7 +245,7 @@ describe('a lock', () => {
     const evidence = assessHolder(holder, null, view, undefined);
     expect(evidence).toMatchObject({
       isGone: false,
-      why: 'The owner information in "/lock/n" was written by a newer zkd; update this one',
+      why: 'The owner information in "/lock/n" was written by a newer zkd; upgrade zkd to use it',
     });
     const { suggestions } = await failureOf(() => checkHoldersGone('/lock', [{ holder, evidence }]));
     expect(suggestions).toEqual(['zkd lock inspect /lock']);
