@@ -47,7 +47,7 @@ it.each([
       await expect.poll(() => stderr.split('SIGTERM cannot be forwarded').length).toBeGreaterThan(count);
     }
     await expect.poll(() => stderr).toContain('exit code 143');
-    expect(stderr).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');
+    expect(stderr).toContain('Error: SIGTERM was received 3 times: zkd is exiting, but the command keeps running');
     const pid = /no permission to signal process (\d+) \("sleep" as root\)/.exec(stderr)?.[1];
     expect(await docker('exec', job.name, 'cat', `/proc/${pid}/stat`)).toContain('(sleep) S');
     await kill('KILL', pid);
