@@ -1,4 +1,4 @@
-/** The import arrows of docs/architecture.md, cycles, and which file may import which library. */
+/** Enforces the import rules of docs/architecture.md, forbids cycles, and limits which files may import a library. */
 const anyModule =
   '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|images|recipes|sessions|top|znodes)/';
 const only = (library, file) => ({
@@ -9,7 +9,7 @@ const only = (library, file) => ({
   to: { path: `node_modules/${library}/` },
 });
 
-/** Folders of a module: each imports only from those after it. */
+/** The folders of each module. A folder may import only from those listed after it. */
 const FOLDERS = {
   balancer: ['haproxy', 'servers', 'model'],
   engine: ['swarm', 'docker'],

@@ -1,5 +1,5 @@
-// Lets the sources import a Perl or shell program as its text, in the build and in the tests. Lines of comment are left
-// out: the text becomes an argument of a command in a container.
+// Lets the sources import a Perl or shell program as a string, in the build and in the tests. Comment lines are
+// removed, because the text becomes an argument of a command in a container.
 export const programsAsText = {
   name: 'programs-as-text',
   transform: {

@@ -1,6 +1,6 @@
-// Builds `dist` out of `src` and the libraries: a file for whatever is loaded by its name, and some that these share. A
-// start would take most of its time for opening and compiling one file after the other; see `bin/lib/compiled.cjs` for
-// the second half of that.
+// Bundles `src` and the libraries into `dist`: one file for each module that is loaded by name, and some shared chunks.
+// Without bundling, most of the startup time goes into opening and compiling files. `bin/lib/compiled.cjs` caches the
+// compiled code.
 import { readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,22 +15,22 @@ const sourcesIn = (folder) =>
 
 const loadedByName = [
   ...['main', 'watchdog', 'template-worker', 'cli/help', ...sourcesIn('commands'), ...sourcesIn('hooks')],
-  // They look for these programs beside their own folder.
+  // These modules find the programs that they start relative to their own folder.
   ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
-  // By what makes and measures things here.
+  // The generators and the benchmarks import these.
   'cli/flags/topic-variables',
   ...['backup/formats/adler32', 'backup/formats/transaction-log'],
   ...['exit-codes', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
 ];
 
 /**
- * What dockerode and its modem load at the top of their files and zkd never calls: BuildKit sessions, an ssh client,
+ * Modules that dockerode and docker-modem load eagerly, but that zkd never calls: BuildKit sessions, an ssh client, and
  * archives of folders.
  */
 const UNUSED = /^(\.\/(session|buildkit|ssh)|tar-fs|@balena\/dockerignore)$/;
 const withoutUnused = {
   name: 'without-unused',
-  // The filters keep the bundler from asking for each of a thousand files.
+  // The filters keep the bundler from calling the handlers for each of a thousand files.
   resolveId: {
     filter: { id: UNUSED },
     handler: (id, importer = '') =>
@@ -44,7 +44,7 @@ const withoutUnused = {
   },
 };
 
-/** The project's own files are ES modules. */
+/** Marks `dist` as CommonJS, because the project's own package.json declares ES modules. */
 const asCommonJs = {
   name: 'as-commonjs',
   generateBundle() {
@@ -55,8 +55,8 @@ const asCommonJs = {
 export default defineConfig({
   input: Object.fromEntries(loadedByName.map((name) => [name, join(root, 'src', `${name}.ts`)])),
   platform: 'node',
-  // An optional client, which is compiled where it is installed; and what oclif asks for where it runs sources, which
-  // is not here.
+  // `zookeeper` is an optional client that is compiled on installation. oclif loads `typescript` only to run sources,
+  // which the build never does.
   external: ['zookeeper', 'typescript'],
   plugins: [programsAsText, withoutUnused, asCommonJs],
   output: {

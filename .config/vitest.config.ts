@@ -8,8 +8,8 @@ import { programsAsText } from './programs-as-text.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /**
- * Node reads these certificates at each start, which is a quarter of what a process of zkd costs. Only npm needs them
- * here: test/support/machines/installation.ts.
+ * Node reads the extra certificates at each start, which takes a quarter of the time of a zkd process. In the tests
+ * only npm needs them: see test/support/machines/installation.ts.
  */
 const certificates = { NODE_EXTRA_CA_CERTS: '', CERTIFICATES_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
 const testFilesWith = (text: string): string[] =>
@@ -19,20 +19,20 @@ const testFilesWith = (text: string): string[] =>
 
 /** The usual temporary folder of macOS is behind a symbolic link, and too long for the paths of sockets. */
 const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp' } : {};
-/** An import without credentials stores a key there, which does not belong into the user's home folder. */
+/** An import without credentials stores a key in the state folder. Tests must not write into the user's home. */
 const stateFolder = { XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state` };
 /** Tests with their own home folder or docker configuration would not find the engine of a context. */
 const { host } = selectEndpoint();
 const engineVariable = host === `unix://${DEFAULT_SOCKET}` ? {} : { DOCKER_HOST: host };
 
 const missing = findMissingGroups();
-// After the report of vitest.
+// Lists the skipped groups after the report of vitest.
 process.once('exit', () => writeSync(process.stdout.fd, describeMissing(missing)));
 
 const shared = {
   root,
   tags: ALL_GROUPS.map((name) => ({ name, ...(missing.includes(name) && { skip: true }) })),
-  // Such a file may need its programs even while it is loaded.
+  // Files of a skipped group are excluded, because they may need its programs as soon as they are loaded.
   exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   pool: 'forks' as const,
   disableConsoleIntercept: true,
@@ -42,18 +42,21 @@ const shared = {
 const setupFiles = (...names: string[]): string[] =>
   ['suggestions-as-text', ...names].map((name) => `test/support/run/${name}.ts`);
 
-/** More workers than two processors, because some tests wait. But each worker loads and compiles all sources. */
+/**
+ * Settings for tests on fakes. There are more workers than the two CPUs, because some tests wait, but not many more,
+ * because each worker loads and compiles all sources.
+ */
 const inMemory = {
   sequence: { groupOrder: 0 },
   maxWorkers: 4,
   testTimeout: 30_000,
-  // The first one of a file loads the sources.
+  // The first hook of a file loads the sources.
   hookTimeout: 30_000,
   isolate: false,
 };
 /**
- * The same: much of a story is waiting for servers. On a busy machine an engine or a server may need seconds for what
- * usually takes milliseconds.
+ * Settings for tests on a real engine. They spend much of their time waiting for servers, so there are more workers
+ * than CPUs. On a busy machine, an engine or a server may need seconds for what usually takes milliseconds.
  */
 const onEngine = {
   env: { ...shared.env, ...engineVariable },
@@ -65,9 +68,9 @@ const onEngine = {
 };
 
 /**
- * Without the times of an earlier run vitest begins with the largest files. These take long, but are small: one that
- * begins last would have a processor for itself. Only one of them has an engine of its own: the first prepares a disk
- * for all others.
+ * The slow files that have to start first. Without the timings of an earlier run, vitest starts with the largest files.
+ * These files are small, so they would start last and leave the other CPUs idle. Only one of them has a private engine,
+ * because the first such file prepares a disk for all the others.
  */
 const LONG =
   /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure)|e2e\/examples)\.test\.ts$/;
@@ -80,8 +83,9 @@ class LongOnesFirst extends BaseSequencer {
 }
 
 /**
- * The kinds of test; what each may talk to is in docs/testing.md. Those on a real engine run after the others. They are
- * one project: each project has workers of its own, and each worker a shared ensemble.
+ * One project for each kind of test; docs/testing.md says what each kind may access. Tests on a real engine run after
+ * the others. They form a single project, because each project has its own workers, and each worker starts a shared
+ * ensemble.
  */
 export default defineConfig({
   root,
@@ -119,7 +123,7 @@ export default defineConfig({
           hookTimeout: 120_000,
         },
       },
-      // Long rounds of what the stories in e2e sample; run by `npm run test:soak` only.
+      // The long forms of the scenarios in test/e2e. Only `npm run test:soak` runs them.
       ...(process.env['ZKD_SOAK']
         ? [
             {

@@ -1,6 +1,5 @@
-// npm test [-- PATH...]: all tests, with the checks of the code beside them; or those of some files or folders only.
-// npm run test:changed [-- REF]: those that the changes since a commit can affect; since the last one where none is
-// named.
+// npm test [-- PATH...]: runs all tests and, in parallel, the static checks; or only the tests of some paths.
+// npm run test:changed [-- REF]: runs the tests that the changes since a commit (HEAD by default) can affect.
 import { execFileSync, spawn } from 'node:child_process';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -16,7 +15,7 @@ const changedSince = (ref = 'HEAD') => [
   ...git('ls-files', '--others', '--exclude-standard'),
 ];
 
-/** Runs a program to its end; answers its exit code. */
+/** Starts a program. Returns the child process and a promise of its exit code. */
 const run = (command, args, stdio = 'inherit') => {
   const child = spawn(command, args, { cwd: root, stdio });
   const end = new Promise((resolve) =>
@@ -25,7 +24,10 @@ const run = (command, args, stdio = 'inherit') => {
   return { child, end };
 };
 
-/** All containers together get as much of the processors as one process: what waits for them leaves them more. */
+/**
+ * Runs vitest at a lower priority. All containers together get the CPU share of one process, so this leaves more CPU
+ * time for the servers that the tests wait for.
+ */
 function vitest(paths) {
   const { child, end } = run('node_modules/.bin/vitest', ['run', '--config', '.config/vitest.config.ts', ...paths]);
   setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
@@ -33,8 +35,9 @@ function vitest(paths) {
 }
 
 /**
- * Tests wait much of their time, which is the checks': they take none from what is measured in time. With chrt they run
- * only while a processor is idle, which is when the tests on the engine have begun. Told as a whole.
+ * Runs the static checks at the lowest priority, so that they use the time in which tests wait, and do not disturb
+ * tests that depend on timing. With chrt they run only while a CPU is idle, which is the case once the tests on the
+ * engine have started. Their output is printed in one piece at the end.
  */
 async function check() {
   const idle = hasProgram('chrt') ? ['chrt', '--idle', '0'] : [];

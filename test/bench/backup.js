@@ -1,5 +1,6 @@
-// Backups: of a working ensemble against the engine's own copy of a member's two folders, plain and compressed; and a
-// restore into a new ensemble against plain starts of servers with the same data. Three members, zkd's default.
+// Compares a backup of a running ensemble with `docker cp` of a member's two data folders, plain and compressed.
+// Compares a restore into a new ensemble with starting servers that already have the same data. The ensemble has three
+// members, which is zkd's default.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +13,7 @@ const SERVERS = PORTS.map((port) => `127.0.0.1:${port}`).join(',');
 const RESTORED = 'zkdbench-restored';
 const PER_TRANSACTION = 100;
 
-/** Makes so many znodes with 100 to 200 bytes of JSON in each. */
+/** Creates this number of znodes, each with 100 to 200 bytes of JSON. */
 async function fill(nodes) {
   const session = await openSession({ servers: parseConnectString(SERVERS).servers });
   const data = (index) =>
@@ -30,7 +31,7 @@ async function fill(nodes) {
   }
 }
 
-/** As in `znodes.js`; `ensemble` also has its `name` and `containers`. */
+/** Returns the benchmarks of backup and restore. benches.js describes the parameter. */
 export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
   const zkd = (...args) =>
     timeProcess(process.execPath, [zkdScript, 'cluster', ...args, '--quiet'], { ZKD_CLUSTER: '', CI: '' });

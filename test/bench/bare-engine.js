@@ -1,6 +1,6 @@
-// The floor for `cluster up`: three containers created and started at once by bare engine calls, until all three answer
-// with a mode. Same image, heap and JVM flags as zkd gives; no volumes of its own, no checks, no process start, the
-// network made beforehand.
+// The baseline for `cluster up`: creates and starts three containers concurrently with direct engine calls, and waits
+// until all three report a mode. The image, heap and JVM flags are those of zkd. It creates no named volumes, runs no
+// checks, starts no process, and creates the network in advance.
 import { request } from 'node:http';
 import { createConnection } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -9,11 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const SOCKET = '/var/run/docker.sock';
 const LABEL = 'zkd.bench';
 
-/** What zkd gives small servers. */
+/** The JVM flags that zkd uses for small servers. */
 export const SERVER_JVMFLAGS =
   '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m';
 
-/** One call of the engine's API; rejects where it refuses. */
+/** Calls the engine's API. Rejects if the engine returns an error. */
 export function call(method, path, body) {
   return new Promise((resolve, reject) => {
     const payload = body === undefined ? undefined : JSON.stringify(body);
@@ -90,8 +90,8 @@ export async function measureBareEngine(image, ports) {
 }
 
 /**
- * The floor for a roll: one bare restart call after the other, each waited for until all three answer with a mode
- * again.
+ * Measures the baseline for a rolling restart: restarts one container after the other, and waits after each one until
+ * all three report a mode again.
  */
 export async function measureBareRestarts(containers, ports) {
   const startedAt = performance.now();
@@ -102,7 +102,7 @@ export async function measureBareRestarts(containers, ports) {
   return performance.now() - startedAt;
 }
 
-/** The floor for a restore: members that have their data are stopped, and started at once until all answer. */
+/** Measures the baseline for a restore: starts stopped members that have their data, and waits until all respond. */
 export async function measureBareStarts(containers, ports) {
   await Promise.all(containers.map((container) => call('POST', `/containers/${container}/stop?t=10`)));
   const startedAt = performance.now();
@@ -113,7 +113,7 @@ export async function measureBareStarts(containers, ports) {
 
 const published = (ports) => ports.map((port) => ({ host: '127.0.0.1', port }));
 
-/** Waits until all servers, each `{ host, port }`, answer with a mode. */
+/** Waits until all servers, each `{ host, port }`, report a mode. */
 export async function allAnswer(servers, what) {
   const startedAt = performance.now();
   for (;;) {
@@ -124,7 +124,7 @@ export async function allAnswer(servers, what) {
   }
 }
 
-/** The engine's own events of containers from now on: `next(id, action)` resolves when one is told. */
+/** Subscribes to the engine's container events. `next(id, action)` resolves at the next matching event. */
 export async function listenToEngine() {
   const waiting = [];
   const incoming = await new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-// All benches by name, in the order in which they run. Each answers one comparison or a list of them.
+// All benchmarks by name, in the order in which they run. Each returns one comparison or a list of them.
 import { fileURLToPath } from 'node:url';
 import { backupBenches } from './backup.js';
 import { configBenches } from './config.js';
@@ -20,7 +20,11 @@ import { znodeBenches } from './znodes.js';
 const zkdScript = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 const zkd = (...args) => timeProcess(process.execPath, [zkdScript, ...args], { ZKD_CLUSTER: '', CI: '' });
 
-/** `options` are the flags of the run. */
+/**
+ * Returns all benchmarks for the flags of the run. Each topic receives a context: `ensemble` has `name`, `containers`,
+ * `up` and `remove`; `rounds` maps the default number of rounds to the number to run; `nodes` is the size of trees; and
+ * `zkdScript` is the path of bin/run.js.
+ */
 export function allBenches({ image, ...options }) {
   const ensemble = {
     name: PREFIX,

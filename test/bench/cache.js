@@ -1,4 +1,4 @@
-// Where bin/setup has put what it brings.
+// The folder into which bin/setup downloads its tools.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

@@ -1,7 +1,6 @@
-// What people run today: `docker compose` with the same three members (image, ids, servers, volumes, published ports)
-// and a health check every 500 ms, which is what its `up --wait` waits for. Either written as the image's documentation
-// writes them, or tuned: with the heap, limits and JVM flags that zkd gives. Project, volumes and all are gone
-// afterwards.
+// The usual alternative to zkd: `docker compose` with the same three members (image, ids, servers, volumes, published
+// ports), and a health check every 500 ms for `up --wait`. The file either follows the image's documentation, or is
+// tuned with the heap, limits and JVM flags of zkd. The project and its volumes are removed afterwards.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,8 +13,7 @@ const IDS = [1, 2, 3];
 const KINDS = ['conf', 'data', 'datalog'];
 
 /**
- * The command words of a compose that runs here: what bin/setup brought, or the machine's own. Throws where there is
- * none.
+ * Returns the command line of a working docker compose, from bin/setup or from the machine. Throws if there is none.
  */
 function findCompose() {
   const brought = join(SETUP_CACHE, 'compose/docker-compose');
@@ -25,7 +23,7 @@ function findCompose() {
   return found;
 }
 
-/** What zkd sets and a compose file as documented does not. */
+/** The settings that zkd adds to those of the documented compose file. */
 const TUNED = {
   environment: {
     ZOO_4LW_COMMANDS_WHITELIST: 'srvr',
@@ -67,8 +65,8 @@ function projectOf(name, image, ports, tuning) {
 }
 
 /**
- * Opens a project of one name; `up`, `down` and `remove` answer the milliseconds their process took, `close` leaves
- * nothing behind.
+ * Creates a compose project. `up`, `down` and `remove` return the duration of their process in milliseconds. `close`
+ * removes everything.
  */
 export function openCompose(image, ports, { isTuned }) {
   const [file, ...words] = findCompose();
@@ -79,7 +77,7 @@ export function openCompose(image, ports, { isTuned }) {
   const run = (...args) => timeProcess(file, [...words, '--project-name', name, '--file', project, ...args]);
   return {
     up: () => run('up', '--wait', '--quiet-pull'),
-    /** Containers and network; the volumes stay, as with zkd. */
+    /** Removes the containers and the network, and keeps the volumes, as zkd does. */
     down: () => run('down'),
     remove: () => run('down', '--volumes'),
     async close() {

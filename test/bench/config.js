@@ -1,6 +1,6 @@
-// Configuration: a file of 5,000 keys applied, against a script that sets one after the other; and what it costs to
-// watch 10,000 keys while nothing changes. On an ensemble of three, zkd's default. All keys are there already and get
-// another value in each round; zkd reads and compares them first.
+// Compares applying a file of 5,000 keys with a script that sets them one by one, and measures the cost of watching
+// 10,000 keys while nothing changes. The ensemble has three members, which is zkd's default. All keys already exist and
+// get a new value in each round. zkd reads and compares them first.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,12 +14,12 @@ const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
 const KEYS = 5000;
 const WATCHED = 10_000;
 const IDLE_MS = 20_000;
-/** Of `/proc/PID/stat`. */
+/** The unit of CPU time in `/proc/PID/stat`. */
 const TICK_MS = 10;
 const MOST_MB = 250;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
-/** As in `znodes.js`. */
+/** Returns the benchmarks of `config apply` and `config watch`. benches.js describes the parameter. */
 export function configBenches({ ensemble, rounds, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'config', ...args, '--quiet'], env);
 
@@ -34,7 +34,7 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
     }
   };
 
-  /** The same keys as YAML for zkd and as JSON for the script, with values nobody has had. */
+  /** Writes the same keys as YAML for zkd and as JSON for the script, and returns the paths of both files. */
   const writeKeys = (folder, app, count, value, first = 0) => {
     const names = Array.from({ length: count }, (_, index) => [
       `group-${Math.floor((first + index) / 100)}`,
@@ -51,15 +51,12 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
     return { yaml, json };
   };
 
-  /**
-   * What a watch over the keys of an application takes of the processor while nothing happens, in ms a minute, and of
-   * memory, in MB.
-   */
+  /** Returns the CPU time (in ms per minute) and the memory (in MB) of an idle watch on an application's keys. */
   const idleCost = async (app) => {
     const child = spawn(process.execPath, [zkdScript, 'config', 'watch', app], { env: { ...process.env, ...env } });
     try {
       await once(child.stderr, 'data');
-      // What was read at the start is cleared away first.
+      // Gives the process time to collect the garbage of its initial read.
       await sleep(5000);
       const before = processorMs(child.pid);
       await sleep(IDLE_MS);
@@ -121,7 +118,7 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
   };
 }
 
-/** What a process has taken of the processor so far. */
+/** Returns the CPU time that a process has used so far. */
 function processorMs(pid) {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
     .replace(/^.*\) /s, '')

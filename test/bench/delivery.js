@@ -1,6 +1,6 @@
-// Configuration into a running container: from the set of a key until the program there says that it has taken the new
-// file, while config sync --watch runs. Beside it, what one would type: docker cp and docker kill. On an ensemble of
-// three, zkd's default.
+// Measures the time from setting a key until the program in a container reports that it has loaded the new file, while
+// `config sync --watch` runs. The baseline is the manual way, `docker cp` and `docker kill`. The ensemble has three
+// members, which is zkd's default.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ const CHANGES = 25;
 const LIMIT = 2;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
-/** As in `znodes.js`. */
+/** Returns the benchmark of `config sync --watch`. benches.js describes the parameter. */
 export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
   return {
     async delivery() {
@@ -55,7 +55,7 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
         const byHand = [];
         const byZkd = [];
         for (let round = 0; round < rounds(CHANGES); round += 1) {
-          // The container is looked at for a second after each.
+          // zkd monitors the container for a second after each delivery.
           await sleep(1500);
           byZkd.push(await time(`zkd${round}`, () => set(`zkd${round}`)));
         }

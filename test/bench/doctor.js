@@ -1,4 +1,4 @@
-// The doctor, and the search for what fills the tree, on one server with a million znodes.
+// Measures `doctor`, including its search for the largest subtrees, on one server with a million znodes.
 import { OPEN_ACL, openSession } from '../../dist/zookeeper/index.js';
 import { against } from './measure.js';
 

@@ -1,4 +1,4 @@
-// Faults, drills and traces against their goals. No tool in use does the same.
+// Compares faults, drills and traces with fixed goals, because no common tool does the same.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

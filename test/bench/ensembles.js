@@ -1,4 +1,4 @@
-// Start-up, and the life of an ensemble against docker compose and against bare calls of the engine.
+// Measures zkd's startup, and compares the lifecycle of an ensemble with docker compose and direct engine calls.
 import { measureBareEngine, measureBareRestarts } from './bare-engine.js';
 import { openCompose } from './compose.js';
 import { compare, compareSeveral, timeProcess } from './measure.js';
@@ -54,7 +54,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
       }),
     async roll() {
       await up();
-      // Another heap each time, so that there is always something to change.
+      // The heap alternates between two values, so that each round has something to change.
       let heap = 256;
       try {
         return await compare({

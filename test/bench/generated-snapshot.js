@@ -20,7 +20,7 @@ function withLength(content) {
 /** The names are not sorted, as in a server's snapshot. The factor is odd, so no two numbers get the same name. */
 const nameOf = (number) => `node-${(Math.imul(number, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')}`;
 
-/** Yields so many paths below a parent, which has at most `fanOut` children, like each of them. */
+/** Yields `count` paths below a parent, in a tree in which each znode has at most `fanOut` children. */
 function* pathsBelow(parent, count, fanOut) {
   const children = Math.min(count, fanOut);
   const deeper = count - children;
@@ -32,7 +32,7 @@ function* pathsBelow(parent, count, fanOut) {
   }
 }
 
-/** `shape` is "tree", with up to 100 children for each znode, or "siblings". */
+/** Writes a snapshot with `count` znodes. `shape` is "tree", with up to 100 children per znode, or "siblings". */
 export function writeSnapshot(file, shape, count) {
   const parts = [HEADER];
   let checksum = 1;

@@ -13,7 +13,7 @@ const AT_ONCE = 10_000;
 const MOST_MB = 150;
 const PATH = '/app/service-0042';
 
-/** Changes of a thousand znodes, with 100 bytes each and the tree's digest. */
+/** Appends transactions that change a thousand znodes, each with 100 bytes of data and the tree's digest. */
 function appendChanges(file, from, to) {
   for (let first = from; first < to; first += AT_ONCE) {
     const transactions = Array.from({ length: AT_ONCE }, (_, index) => ({

@@ -1,5 +1,5 @@
-// What scripts do with ZooKeeper today: the kazoo scripts beside this file, in a Python that has kazoo (`bin/setup
-// --with-tests` brings one).
+// Runs the scripts in kazoo/, which represent how people script ZooKeeper without zkd. They need a Python with kazoo,
+// which `bin/setup --with-tests` installs.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,10 @@ const scripts = fileURLToPath(new URL('kazoo/', import.meta.url));
 const CACHE = join(SETUP_CACHE, 'kazoo');
 const env = { PYTHONPATH: [CACHE, process.env['PYTHONPATH']].filter(Boolean).join(':') };
 
-/** The quickest to start comes first: one on the PATH may be a wrapper. Throws where none has kazoo. */
+/**
+ * Returns the scripts as functions. Prefers /usr/bin/python3, because the Python in PATH may be a slow wrapper. Throws
+ * if no Python has kazoo.
+ */
 export function findKazoo() {
   const python = ['/usr/bin/python3', 'python3'].find(
     (file) => spawnSync(file, ['-c', 'import kazoo'], { env: { ...process.env, ...env } }).status === 0,
@@ -19,7 +22,7 @@ export function findKazoo() {
   if (!python) throw new Error('there is no Python with kazoo to measure against: bin/setup --with-tests brings one');
   const run = (script, ...args) => timeProcess(python, ['-B', `${scripts}${script}`, ...args], env);
   return {
-    /** To run a script of that name, for what measures by itself. */
+    /** Returns the command line of a script, for scripts that take their own measurements. */
     command: (script) => ['env', `PYTHONPATH=${env.PYTHONPATH}`, python, '-B', `${scripts}${script}`],
     get: (hosts, path) => run('get.py', hosts, path),
     lockRun: (...args) => run('lock_run.py', ...args),

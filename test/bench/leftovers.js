@@ -1,10 +1,10 @@
-// Removes what a bench that failed or was interrupted has left on the engine.
+// Removes what a failed or interrupted benchmark has left on the engine.
 import { execFileSync } from 'node:child_process';
 
 /** All containers, networks, volumes and images of the benches have this in their names. */
 export const PREFIX = 'zkdbench';
 
-/** In a process group of its own, so that a second Ctrl-C does not end it. */
+/** Runs docker in its own process group, so that a second Ctrl-C does not interrupt the cleanup. */
 const docker = (...args) =>
   execFileSync('docker', args, { encoding: 'utf8', detached: true }).split('\n').filter(Boolean);
 

@@ -1,4 +1,4 @@
-// Times of zkd's lock in one process, as kazoo/lock_times.py prints them: lock-times.js HOSTS PATH COUNT.
+// lock-times.js HOSTS PATH COUNT: times zkd's lock within one process, in the output format of kazoo/lock_times.py.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { acquire } from '../../dist/recipes/hold/acquire.js';
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
@@ -28,7 +28,7 @@ let holder = await lock(sessions[0], 'handed');
 for (let turn = 0; turn < Number(count); turn += 1) {
   const waiter = lock(sessions[(turn + 1) % 2], 'handed').then((acquired) => ({ acquired, at: performance.now() }));
   while ((await sessions[0].children(`${path}/handed`)).children.length < 2) await sleep(2);
-  // By now it has looked who is before it, and watches.
+  // Gives the waiter time to find its predecessor and to watch it.
   await sleep(20);
   const releasedAt = performance.now();
   await holder.release();

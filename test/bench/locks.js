@@ -1,5 +1,6 @@
-// Locks: a free one and hand-over inside one process, against kazoo and Curator; a command under a lock against a kazoo
-// script; a look at a long queue beside plain reads of its nodes. On an ensemble of three, zkd's default.
+// Compares acquiring a free lock, and handing one over, with kazoo and Curator within one process. Also compares `lock
+// run` with a kazoo script, and inspecting a long queue with plain reads of its znodes. The ensemble has three members,
+// which is zkd's default.
 import { execFile, execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,14 +14,14 @@ import { compare, compareSeveral, median, timeProcess } from './measure.js';
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 
 const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
-/** Turns of each kind in one process, once a round. */
+/** The number of acquisitions of each kind that a process makes in one round. */
 const TURNS = 100;
 const WAITERS = 10_000;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 const JARS = join(SETUP_CACHE, 'curator', '*');
 const here = fileURLToPath(new URL('.', import.meta.url));
 
-/** As in `znodes.js`. */
+/** Returns the benchmarks of locks. benches.js describes the parameter. */
 export function lockBenches({ ensemble, rounds, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'lock', ...args], env);
 
@@ -118,7 +119,7 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
   };
 }
 
-/** Runs a program that prints `<what> <milliseconds>` lines; answers the median of each. */
+/** Runs a program that prints lines of the form `<kind> <milliseconds>`, and returns the median of each kind. */
 async function readTimes([file, ...args], more) {
   const { stdout } = await promisify(execFile)(file, [...args, ...more]);
   const lines = stdout

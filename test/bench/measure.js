@@ -1,15 +1,13 @@
-// Measuring in turn: A B A B ..., so that both see the same machine; medians, and the ratio of medians.
+// Measures the baseline and zkd alternately (A B A B ...), so that both run under the same load. The results are the
+// two medians and their ratio.
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where it is set, Node reads all these certificates at each start, which takes longer than the rest of its start. */
+/** Omits the extra certificates, because reading them takes Node longer than the rest of its startup. */
 const OURS = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
-/**
- * Milliseconds from spawning a process to its end. Rejects where it does not end with 0, since a failure is no
- * measurement.
- */
+/** Returns the run time of a process in milliseconds. Rejects unless the process exits with code 0. */
 export function timeProcess(command, args, env = {}) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
@@ -25,7 +23,7 @@ export function timeProcess(command, args, env = {}) {
   });
 }
 
-/** Milliseconds from spawning a process until it has said this on stderr. It is ended then. */
+/** Returns the milliseconds until a process prints the pattern on stderr, and then terminates the process. */
 export function timeUntil(command, args, pattern, env = {}) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
@@ -53,8 +51,8 @@ export function median(values) {
 }
 
 /**
- * Runs both in turn `rounds` times after one uncounted round each, and tells the figures. `limit` is the ratio not to
- * exceed, if there is one.
+ * Runs the baseline and the subject alternately for `rounds` rounds after one warm-up round, and returns the result.
+ * The optional `limit` is the highest acceptable ratio.
  */
 export async function compare({ measureBaseline, measureSubject, ...comparison }) {
   const measure = async () => [await measureBaseline(), await measureSubject()];
@@ -63,8 +61,8 @@ export async function compare({ measureBaseline, measureSubject, ...comparison }
 }
 
 /**
- * Several comparisons out of the same rounds: `measure` answers a baseline and a subject for each, flat, in the order
- * of the comparisons. With `isWarm` no round goes uncounted. `unit` of a comparison is ms where nothing is said.
+ * Makes several comparisons from the same rounds. `measure` returns a flat list with a baseline and a subject value for
+ * each comparison. `isWarm` skips the warm-up round. The `unit` of a comparison defaults to ms.
  */
 export async function compareSeveral({ comparisons, rounds, measure, isWarm = false }) {
   const samples = comparisons.map(() => ({ baseline: [], subject: [] }));
@@ -80,7 +78,7 @@ export async function compareSeveral({ comparisons, rounds, measure, isWarm = fa
     const { baseline, subject } = samples[index];
     const figures = { baselineMedian: median(baseline), subjectMedian: median(subject) };
     const ratio = figures.subjectMedian / figures.baselineMedian;
-    // `startMs`: what oclif's own start may add to a short command.
+    // `startMs` is the time that the startup of oclif may add to a short command.
     const limit = comparison.limit && comparison.limit + (comparison.startMs ?? 0) / figures.baselineMedian;
     return {
       unit: 'ms',
@@ -95,7 +93,7 @@ export async function compareSeveral({ comparisons, rounds, measure, isWarm = fa
   });
 }
 
-/** The most memory that a process of Node takes. */
+/** Returns the peak memory of a Node process. */
 export async function peakMegabytes(folder, args, env = {}) {
   const file = join(folder, 'peak');
   const preload = new URL('report-peak.js', import.meta.url).href;
@@ -103,7 +101,7 @@ export async function peakMegabytes(folder, args, env = {}) {
   return Number(readFileSync(file, 'utf8'));
 }
 
-/** A figure against a fixed goal. */
+/** Compares a measurement with a fixed goal. */
 export const against = (name, goal, rounds, measure, unit = 'ms') =>
   compareSeveral({
     comparisons: [{ name, baseline: 'its goal', limit: 1, unit }],

@@ -1,4 +1,4 @@
-// Runs one bench for run.js, and sends it the figures.
+// Runs one benchmark in a child process of run.js, and sends the results to the parent.
 import { buildWithoutArchives } from '../support/without-archives.js';
 import { allBenches } from './benches.js';
 import { PREFIX } from './leftovers.js';

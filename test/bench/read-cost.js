@@ -1,4 +1,4 @@
-// Reads a znode 20,000 times, 64 at once, and prints the processor time of a read in microseconds.
+// Reads a znode 20,000 times with 64 requests in flight, and prints the CPU time per read in microseconds.
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 
 const READS = 20_000;

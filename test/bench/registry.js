@@ -1,6 +1,6 @@
-// Registered containers: how long after the engine's own event a record is there, or gone; a whole look at many
-// containers; a long list. On an ensemble of three, zkd's default, with containers of a minimal image. What the engine
-// takes for its event is measured beside it, in the same run, for the same start.
+// Measures how soon after the engine's event a container's record is created or deleted, one pass of the agent over
+// many containers, and listing many records. The ensemble has three members, which is zkd's default, and the containers
+// have a minimal image. The delay of the engine's own event is measured for the same container start.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -17,14 +17,14 @@ import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
 const IMAGE = 'zkdbench/http';
 const NETWORK = 'zkd-zkdbench';
-/** What the record may take longer than the engine's event. */
+/** How much later than the engine's event the record may change. */
 const ALLOWED_MS = 20;
 const CONTAINERS = 50;
 const MANY_CONTAINERS = 200;
 const RECORDS = 10_000;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
-/** As in `znodes.js`. */
+/** Returns the benchmarks of the registry. benches.js describes the parameter. */
 export function registryBenches({ ensemble, rounds, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'containers', ...args], env);
 
@@ -148,10 +148,10 @@ function makeImage() {
   }
 }
 
-/** Milliseconds from the call on: until the engine has told of it, and until `isSo`. */
+/** Calls the engine, and returns the milliseconds until it reports the event and until the record has changed. */
 async function timeBoth(events, { id, action, act }, isSo) {
   const told = events.next(id, action);
-  // Nothing of the container before is under way any more.
+  // Lets the requests for the previous container finish.
   await sleep(50);
   const startedAt = performance.now();
   const [, event, record] = await Promise.all([
@@ -170,7 +170,7 @@ async function untilNode(session, path, isWanted) {
   }
 }
 
-/** Against the engine's own event, and against that and what is allowed on top of it. */
+/** Returns the rows that compare the record with the engine's event: the median, with a limit, and the slowest. */
 function figures(name, samples) {
   const of = (which) => samples.map((sample) => sample[which]).sort((a, b) => a - b);
   const row = (kind, pick, limitMs) => {
@@ -195,7 +195,7 @@ function figures(name, samples) {
   return [row('median', median, ALLOWED_MS), row('slowest', (sorted) => sorted.at(-1))];
 }
 
-/** A hundred services with as many instances, as Curator writes them. */
+/** Creates 100 services with 100 instances each, in the format of Curator. */
 async function seed(session) {
   const make = (path, data = '') => session.create(path, Buffer.from(data));
   await make('/docker');

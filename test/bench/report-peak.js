@@ -1,5 +1,5 @@
-// Loaded into a process that is measured (`node --import`): writes the most memory it ever had resident, in MB, where
-// ZKD_BENCH_PEAK says.
+// Preloaded into a measured process with `node --import`. On exit it writes the peak resident memory, in MB, to the
+// file named by ZKD_BENCH_PEAK.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 process.on('exit', () => {

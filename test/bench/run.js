@@ -1,7 +1,7 @@
-// npm run bench [-- --only NAME,... --rounds N --nodes N]: what zkd costs against what people would run otherwise, in
-// one run. Prints each result when it has it, as a row of docs/speed.md, and keeps all samples in
-// test-results/bench.json. A missed limit is shown and fails nothing: times on a shared machine are no test. If
-// something could not be measured at all, the run ends with 1.
+// npm run bench [-- --only NAME,... --rounds N --nodes N]: compares zkd with the alternatives in a single run. Prints
+// each result as soon as it is available, as a row of docs/speed.md, and saves all samples in test-results/bench.json.
+// A missed limit is shown but does not fail the run, because timings on a shared machine are unreliable. Exits with
+// code 1 if something could not be measured at all.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ const ENGINE_FINISHES_MS = 2000;
 const interruption = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort(signal));
 
-/** Runs a bench in a process group and a temporary folder of its own, which end with it. Undefined if it fails. */
+/** Runs a benchmark in its own process group and temporary folder. Returns its results, or undefined if it fails. */
 async function measure(name) {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
   const child = fork(new URL('one.js', import.meta.url), [name, JSON.stringify(options)], {

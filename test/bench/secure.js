@@ -1,4 +1,4 @@
-// Secure ensembles against plain ones.
+// Compares secure ensembles with plain ones.
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execFileSync } from 'node:child_process';
@@ -12,7 +12,7 @@ const { queryServer, openSession, parseConnectString } = createRequire(import.me
 );
 const { servers } = parseConnectString('127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183');
 
-/** The longest time between two acknowledged writes while the work runs. */
+/** Returns the longest time between two acknowledged writes while the work runs. */
 async function longestPause(work, tls) {
   const session = await openSession({ servers, tls, sessionTimeoutMs: 30_000, timeoutMs: 30_000 });
   const state = { isOver: false };
@@ -20,7 +20,7 @@ async function longestPause(work, tls) {
   let longest = 0;
   let last = performance.now();
   while (!state.isOver) {
-    // A write whose answer was lost is not counted.
+    // A write whose response was lost is not counted.
     if (await session.set('/', Buffer.from(String(last))).catch(() => undefined))
       [longest, last] = [Math.max(longest, performance.now() - last), performance.now()];
     await sleep(20);

@@ -1,4 +1,4 @@
-// An ensemble on a swarm of three hosts, which are engines in namespaces of their own. That takes root.
+// Measures an ensemble on a swarm of three hosts, each an engine in its own namespaces. This requires root.
 import { fileURLToPath } from 'node:url';
 import { loadSwarmHosts } from '../support/machines/load-swarm-hosts.js';
 import { SERVER_JVMFLAGS } from './bare-engine.js';
@@ -16,7 +16,7 @@ const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 const shellLine = (...words) => words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
 const node = (script, ...args) => shellLine(process.execPath, pathOf(script), ...args);
 
-/** With the heap and the Java options of zkd. */
+/** Returns the service of a member for a stack file, with the heap and the JVM flags of zkd. */
 const member = (image, name, index) => `
   zk${index + 1}:
     image: ${image}
@@ -38,7 +38,10 @@ function stackFile(image) {
 
 const upCommand = (image) => `zkd cluster up zk --swarm --yes --client-port 2181 --image ${image}`;
 
-/** `work` gets the hosts, and a function that runs a command on one of them and fails if that takes two minutes. */
+/**
+ * Starts a swarm, and calls `work` with a function that runs a command on a host (with a timeout of two minutes), and
+ * with the hosts.
+ */
 async function onSwarm(image, work) {
   const hosts = await loadSwarmHosts(NAMES);
   async function run(command, host = 'host1') {
@@ -76,7 +79,7 @@ async function createAndChange(image, run) {
   return [deployed, created, CHANGE_GOAL_MS, changed];
 }
 
-/** The longest pauses of zkd's client, kazoo and Curator, while the host of the leader loses its power. */
+/** Returns the longest pauses of zkd's client, kazoo and Curator when the leader's host loses power. */
 async function loseLeader(image, run, hosts) {
   await run(upCommand(image));
   const lost = NAMES[JSON.parse(await run('zkd cluster status zk --json')).cluster.leader - 1];

@@ -1,4 +1,4 @@
-// The page against its goals, in a browser that runs already.
+// Compares the web UI with fixed goals, in a browser that is already running.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';

@@ -10,7 +10,7 @@ const MAX_MB = 300;
 export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
   const size = 10 * nodes;
 
-  /** Runs a restore from a snapshot with so many znodes. */
+  /** Restores from a snapshot with `count` znodes, and returns the peak memory and the duration. */
   async function restore(shape, count, ...flags) {
     const folder = mkdtempSync(join(tmpdir(), 'undo.'));
     const file = join(folder, 'snapshot.0');
@@ -23,7 +23,7 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
     return { megabytes, ms };
   }
 
-  /** Each restore finds the tree that the one before it has left. */
+  /** Runs three restores, each on the tree that the previous one has left. */
   async function restoreInTurn(shape, count) {
     return {
       missing: await restore(shape, count, '--yes'),

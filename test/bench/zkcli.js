@@ -1,6 +1,6 @@
-// zkCli.sh as people run it, but told to wait until it is connected (it runs its command too early on a fast machine):
-// with the Java of this machine where there is one, on the files of the image; otherwise in a member's container, which
-// costs it the `docker exec` besides.
+// Runs zkCli.sh with -waitforconnection, because on a fast machine it otherwise runs its command too early. If this
+// machine has Java, zkCli.sh runs here with the files of the image. Otherwise it runs in a member's container, which
+// adds the cost of `docker exec`.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { timeProcess } from './measure.js';
 
 /**
- * `container` is a member that runs, and `port` where it listens. `get` answers milliseconds; `close` leaves nothing
- * behind.
+ * Prepares zkCli.sh for a running member that listens on `port`. `get` returns its duration in milliseconds, and
+ * `close` removes the copied files.
  */
 export function openZkCli(container, port) {
   if (spawnSync('java', ['-version']).status !== 0) {

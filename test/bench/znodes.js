@@ -1,7 +1,7 @@
-// Znodes: one-shot reads against zkCli.sh and kazoo; whole trees against kazoo, one request after the other and with
-// 500 under way; memory. On an ensemble of three, zkd's default, with credentials, since a part of the tree belongs to
-// somebody. All do the same work: data, ACL and stat of each node are exported, data and ACL are written. zkd does
-// more: it counts before it removes, and looks before it copies.
+// Compares single reads with zkCli.sh and kazoo, and operations on whole trees with kazoo, both sequentially and with
+// 500 requests in flight. Also measures memory. The ensemble has three members, which is zkd's default. All clients log
+// in, because part of the tree is protected by ACLs. They all export the data, ACL and stat of each znode, and write
+// its data and ACL. zkd does more: it counts before it deletes, and checks before it copies.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,16 +20,13 @@ const TREE = '/tree';
 const COPY = '/copy';
 const env = { ZKD_CONNECT: HOSTS, ZKD_AUTH: `digest:${CREDENTIAL}`, ZKD_CLUSTER: '', CI: '' };
 
-/**
- * `ensemble` has `up`, `remove` and `containers`; `rounds` answers how many, given the usual number; trees have
- * `nodes`; `zkdScript` is what node runs.
- */
+/** Returns the benchmarks of the znode commands. benches.js describes the parameter. */
 export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'znode', ...args, '--quiet'], env);
   // kazoo needs minutes for more.
   const fewer = nodes / 5;
 
-  /** Runs the work with an ensemble and a folder, both gone afterwards. */
+  /** Runs the work with an ensemble and a folder, and removes both afterwards. */
   const within = async (work) => {
     const kazoo = findKazoo();
     const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
@@ -43,8 +40,8 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
   };
 
   /**
-   * One operation done by all three in each round. `operate` runs one of them, given `run(operation, ...)` and a file
-   * of its own; what it answers counts. `prepare` and `cleanUp` come around each.
+   * Measures one operation with each of the three clients. `operate` gets the client's `run(operation, ...)` and the
+   * paths of its files, and returns the duration. `prepare` and `cleanUp` run before and after it.
    */
   const treeBench = (
     name,
@@ -62,7 +59,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
         asynchronous: kazooRun(kazoo.asynchronous),
         zkd: (operation, ...args) => zkd(operation, ...args, ...(operation === 'rm' ? ['--recursive', '--yes'] : [])),
       };
-      // What comes around is done by the quickest.
+      // zkd does the preparation and the cleanup, because it is the fastest.
       const clear = () => runs.zkd('rm', COPY);
       for (const who of needsExports ? ['asynchronous', 'zkd'] : []) await runs[who]('export', TREE, join(folder, who));
       const measure = async (who) => {
@@ -85,7 +82,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
           { name: `${name}, ${fewer} nodes`, baseline: 'kazoo, 500 requests under way', limit: 1 },
         ],
         rounds: rounds(1),
-        // The servers are warm from making the tree, and a round is long.
+        // Creating the tree has warmed up the servers, and a round takes long.
         isWarm: true,
         async measure() {
           const sequential = await measure('sequential');

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 let folder = '';
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-dev-'));
-  // No `dist` and no manifest: nothing that was built before can answer.
+  // The copy has no `dist` and no manifest, so the tests cannot run an earlier build by mistake.
   for (const part of ['bin', 'src', 'package.json', 'package-lock.json', 'tsconfig.json', '.config'])
     await cp(join(root, part), join(folder, part), { recursive: true });
   await symlink(join(root, 'node_modules'), join(folder, 'node_modules'));
@@ -20,7 +20,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 const dev = (...argv: string[]) => execa(process.execPath, [join(folder, 'bin/dev.js'), ...argv], { reject: false });
 const ls = (): string => join(folder, 'src/commands/cluster/ls.ts');
 
-it('bin/dev.js runs the sources as they are now, a new command among them, also twice at once', async () => {
+it('bin/dev.js runs the current sources, including a new command, in two concurrent processes', async () => {
   const text = await readFile(ls(), 'utf8');
   await writeFile(ls(), text.replace(/summary = '[^']*'/, "summary = 'Say what was written a moment ago.'"));
   await writeFile(
@@ -37,7 +37,7 @@ it('bin/dev.js runs the sources as they are now, a new command among them, also 
   expect(await readdir(join(folder, '.cache/dev'))).toHaveLength(1);
 });
 
-it('a build replaces each file of dist as a whole, and only what has changed: others may run zkd from it', async () => {
+it('a build replaces only the changed files of dist, atomically, because zkd may be running from it', async () => {
   const build = () => execa(process.execPath, [join(folder, 'bin/lib/build.js')]);
   const inodes = () =>
     Promise.all(
@@ -55,7 +55,7 @@ it('a build replaces each file of dist as a whole, and only what has changed: ot
   expect(await readdir(join(folder, '.cache'))).toEqual(['dev']);
 });
 
-it('bin/dev.js shows where a source cannot be compiled, and ends with 1', async () => {
+it('bin/dev.js names a source that does not compile, and exits with 1', async () => {
   await writeFile(ls(), 'export default class {');
   const { exitCode, stdout, stderr } = await dev('cluster', 'ls', '--help');
   expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });

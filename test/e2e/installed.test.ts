@@ -1,6 +1,6 @@
 /**
- * zkd packed, and installed with the oldest and the newest release of Node. In each way that the manual names, with all
- * releases: test/soak/installed.test.ts.
+ * Packs zkd, and installs it with the oldest and the newest release of Node. test/soak/installed.test.ts covers every
+ * installation method of the manual with all releases.
  */
 // @module-tag node-releases
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -33,7 +33,9 @@ const homeWith = async (release: number): Promise<Home> => {
   return home;
 };
 const installed = new Map<number, Promise<Home>>();
-/** A home with the archive installed in it: one for each release, since npm takes longer than most tests. */
+/**
+ * Returns a home folder with the archive installed. It is shared per release, because npm is slower than most tests.
+ */
 function installedOn(release: number): Promise<Home> {
   const install = async (): Promise<Home> => {
     const home = await homeWith(release);
@@ -52,7 +54,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([rm(folder, { recursive: true, force: true }), ...homes.map((home) => home.remove())]));
 
 describe('the archive', () => {
-  it('holds what runs and what is read, and nothing else', async () => {
+  it('contains only the program and its documentation', async () => {
     const built = (await readdir(join(root, 'dist'), { recursive: true })).filter((file) =>
       /\.(m?js|css|html|svg)$/.test(file),
     );
@@ -74,7 +76,7 @@ describe('the archive', () => {
   });
 
   it('stays small', () => {
-    // What does not belong in it, such as compiled files, would double it.
+    // Files that do not belong in the archive, such as cached compiled code, would double its size.
     expect(packed.sizeBytes).toBeLessThan(2_500_000);
     expect(packed.unpackedBytes).toBeLessThan(10_000_000);
   });
@@ -90,8 +92,8 @@ it.each([NODE_RELEASES[0], NODE_RELEASES.at(-1) ?? 0])(
   },
 );
 
-describe('what an installed zkd has compiled', () => {
-  it('is kept for the next start, by many at once, and for each release of Node', async () => {
+describe('the compile cache of an installed zkd', () => {
+  it('is reused by later starts, survives concurrent starts, and is separate for each release of Node', async () => {
     const home = await installedOn(20);
     await rm(home.compiled, { recursive: true, force: true });
     const version = ['zkd', '--version'];
@@ -109,7 +111,7 @@ describe('what an installed zkd has compiled', () => {
     expect((await readdir(home.compiled)).filter((name) => name.startsWith('v26')).length).toBeGreaterThan(0);
   });
 
-  it('is not taken for another installation with files of the same length', async () => {
+  it('is not reused for another installation whose files have the same length', async () => {
     const home = await installedOn(20);
     const main = join(home.package, 'dist/main.js');
     const text = await readFile(main, 'utf8');
@@ -124,7 +126,7 @@ describe('what an installed zkd has compiled', () => {
     await writeFile(main, text);
   });
 
-  it('is done without where nothing can be kept', async () => {
+  it('is skipped if it cannot be written', async () => {
     const home = await installedOn(20);
     await rm(join(home.folder, '.cache'), { recursive: true, force: true });
     await writeFile(join(home.folder, '.cache'), 'no folder');
@@ -132,11 +134,11 @@ describe('what an installed zkd has compiled', () => {
   });
 });
 
-it('npx runs it from the archive', async () => {
+it('npx runs zkd from the archive', async () => {
   await expectVersion(await homeWith(24), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
 });
 
-it('sources that were not built say how to build them, and are built where npm installs them for all', async () => {
+it('unbuilt sources explain how to build them, and a global npm install builds them', async () => {
   const sources = await copySources(join(folder, 'clone'));
   const program = join(sources, 'bin/run.js');
   const { exitCode, stdout, stderr } = await execa('node', [program, 'cluster', 'ls'], { reject: false });
@@ -144,7 +146,7 @@ it('sources that were not built say how to build them, and are built where npm i
   expect(stderr).toBe(`Error: zkd is not built yet\nTry:   npm ci && npm run build, in ${sources}`);
 
   const home = await homeWith(22);
-  // The packages that the build needs are here already. By npm itself: test/soak/installed.test.ts.
+  // The packages for the build are already here. test/soak/installed.test.ts lets npm install them.
   await home.provide(
     'npm',
     `[ "$1" = ci ] && [ -z "$npm_config_global" ] && exec ln -s '${root}node_modules' .

@@ -1,4 +1,4 @@
-/** The tour in the README works as a new user types it. */
+/** The tour in the README works when a new user runs it as written. */
 // @module-tag gcc
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,16 +15,16 @@ import { freePort } from '../support/free-port.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const ensembles = useEnsembles();
-/** Programs that the reader has. */
+/** The programs that the tour assumes the reader has. */
 const PROGRAMS = {
   'backup.sh': 'echo the backup runs',
   scheduler: 'echo the scheduler runs\nexec sleep 600',
   zkd: `exec ${ZKD} "$@"`,
 };
 
-it('the five minutes of the README', () => typeTour('--size', isSoak ? '3' : '1'));
+it('the five-minute tour of the README works', () => typeTour('--size', isSoak ? '3' : '1'));
 
-itInSoak('the same on a secure ensemble', () => typeTour('--secure', '--size', '1'));
+itInSoak('the tour works on a secure ensemble', () => typeTour('--secure', '--size', '1'));
 
 async function typeTour(...settings: string[]): Promise<void> {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...settings);
@@ -37,7 +37,7 @@ async function typeTour(...settings: string[]): Promise<void> {
   const [, tour = ''] =
     /## Five minutes\n\n```sh\n(.*?)```/s.exec(await readFile(join(root, 'README.md'), 'utf8')) ?? [];
   expect(tour).toContain('zkd lb up');
-  // Others use the same engine: the service has a name and a port of its own, and an image that is there.
+  // Other tests share the engine, so the service gets a unique name and port, and an image that exists locally.
   const service = `${cluster.name}-web`;
   ensembles.later(() => removeContainers(`${service}-`));
   ensembles.later(() => docker('rm', '--force', '--volumes', `zkd-lb-${service}`));

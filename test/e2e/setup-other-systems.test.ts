@@ -12,12 +12,12 @@ import { pretend, Sandbox } from '../support/machines/setup-sandbox.js';
 
 const QUICKSTART = ['--yes', '--quickstart'];
 const WITHOUT_PROC = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /proc && exec sh "$@"', 'sh'];
-/** What the launcher above, bin/setup and the shims use. There is no bash. */
+/** The programs that the launcher above, bin/setup and the shims use. bash is not among them. */
 const PROGRAMS = ['unshare', 'mount', 'sh', 'dirname', 'node', 'rm', 'mkdir', 'ln', 'sleep'];
 const AS_MAC = pretend('process', 'platform', 'darwin');
 const RATE_LIMIT = 'toomanyrequests: You have reached your unauthenticated pull rate limit.';
 
-/** Makes the set-up's timers run 100 times as fast. */
+/** Makes the timers of bin/setup run 100 times as fast. */
 const FAST_TIMERS = `--import=data:text/javascript,${encodeURIComponent(`
   for (const name of ['setTimeout', 'setInterval']) {
     const original = globalThis[name];
@@ -87,7 +87,7 @@ describe('bin/setup on macOS', () => {
       `[ "$1" = install ] && { echo 'npm error code ETIMEDOUT'; echo 'npm error A complete log'; exit 1; }
 mkdir -p node_modules dist`,
     );
-    // On Linux, Node needs /proc for its own path, from which the set-up finds the headers for the client.
+    // On Linux, Node needs /proc for its own path, from which bin/setup finds the headers for the client.
     const result = await start(['--with-tests'], { ZKD_CACHE_DIR: join(sandbox.folder, 'empty') }, ['sh']);
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     expect(result.stdout).toMatch(/^kazoo +left out: setup can download kazoo only on Debian and Ubuntu$/m);
@@ -103,7 +103,7 @@ mkdir -p node_modules dist`,
     expect((await start()).stdout).toContain(`Docker Engine 28.5.1 answers on unix://${socket}`);
   });
 
-  it('calls podman by its name', async () => {
+  it('reports Podman by name', async () => {
     const { sandbox, start } = await createMac();
     await openPullingEngine(sandbox.socket, { name: 'Podman Engine' });
     expect((await start()).stdout).toMatch(/^engine +Podman Engine 28\.5\.1 answers on /m);
@@ -178,13 +178,13 @@ mkdir -p node_modules dist`,
     expect(await waiting).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
-  it('waits for another set-up, and continues when that is killed', async () => {
+  it('waits for another bin/setup, and continues when that one is killed', async () => {
     const { sandbox, start } = await createMac();
     const { pull, finish } = heldPull();
     const engine = await openPullingEngine(sandbox.socket, { pull });
     const first = start();
     await expect.poll(() => engine.pulls).toHaveLength(1);
-    // Its programs would outlive the kill, and write to the folder that the second one uses.
+    // Programs of the first run would survive the kill, and write to the folder that the second run uses.
     await expect.poll(() => readFile(join(sandbox.repo, 'dist/.zkd-setup'), 'utf8')).toBe('\n');
 
     const second = start();

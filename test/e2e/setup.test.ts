@@ -13,7 +13,7 @@ import { ENGINES, pretend, Sandbox } from '../support/machines/setup-sandbox.js'
 import { openTinyRegistry } from '../support/machines/tiny-registry.js';
 import { isSoak } from '../support/run/long-forms.js';
 
-/** An id that no account has. */
+/** Runs bin/setup with a user id that no account has. */
 const AS_USER = ['setpriv', '--reuid=64123', '--regid=64123', '--clear-groups', 'bash'];
 const INSTALLERS = ['apt-get', 'dpkg', 'npm'];
 
@@ -24,7 +24,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
   });
   afterAll(() => sandbox.destroy());
 
-  it('refuses an argument it does not know with exit 2', async () => {
+  it('rejects an unknown argument with exit code 2', async () => {
     const result = await sandbox.setup(['--yess']);
     expect(result.exitCode).toBe(2);
     expect(result.stderr).toContain('setup: unknown argument: --yess');
@@ -41,7 +41,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
     };
 
-    /** A cache that has all that the machine has, but for these. */
+    /** Creates a cache with everything in the machine's cache except these parts. */
     const cacheWithout = async (...missing: string[]): Promise<string> => {
       const cache = await mkdtemp(join(sandbox.folder, 'cache-'));
       await mkdir(join(cache, 'node'));
@@ -49,7 +49,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
       return cache;
     };
-    /** A folder with something that says it is this release. */
+    /** Creates a folder with a fake `node` that reports this release. */
     const nodeOf = async (release: number): Promise<string> => {
       const folder = join(sandbox.folder, `node-${release}`);
       await mkdir(join(folder, 'bin'), { recursive: true });
@@ -57,7 +57,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       return folder;
     };
 
-    it('names each package that is missing once', async () => {
+    it('lists each missing package once', async () => {
       const path = await sandbox.pathWithout(['python3', 'make', 'javac', 'apt-get']);
       await rm(join(sandbox.folder, 'shims/apt-get'), { force: true });
       const { exitCode, stderr } = await sandbox.setup(['--with-tests'], { ...found, PATH: path, ZKD_ALL_TESTS: '1' });
@@ -65,7 +65,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(stderr).toContain('missing: make default-jdk-headless python3 (');
     });
 
-    it('redoes an installation that failed, and builds', async () => {
+    it('retries an installation that failed, and builds', async () => {
       const working = await readFile(join(sandbox.folder, 'shims/npm'), 'utf8');
       await sandbox.shim('npm', 'mkdir -p node_modules; exit 1');
       const failed = await sandbox.setup([], found);
@@ -81,7 +81,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await sandbox.calls()).toEqual([install, 'npm run build']);
     });
 
-    it('calls no package manager when all is there', async () => {
+    it('calls no package manager if everything is installed', async () => {
       await failing();
       const result = await sandbox.setup(['--yes', '--with-tests'], found);
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
@@ -104,7 +104,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await sandbox.calls()).toEqual([]);
     });
 
-    it('brings the kazoo client where it was cut off, and a release of Node that came from elsewhere, nothing else, and once', async () => {
+    it('reinstalls only an incomplete kazoo and a release of Node from another source, and only once', async () => {
       const cache = await cacheWithout('kazoo', 'node/26');
       await mkdir(join(cache, 'kazoo'), { recursive: true });
       const node = await nodeOf(26);
@@ -141,10 +141,10 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect((await readdir(join(cache, 'kazoo'))).sort()).toEqual(['.zkd-setup', 'kazoo', 'six.py']);
     });
 
-    it('takes Node from its own makers where conda-forge cannot be asked, and no archive with another checksum', async () => {
+    it('downloads the official Node if conda-forge is unavailable, and rejects an archive with a wrong checksum', async () => {
       const cache = await cacheWithout('node/26');
       await failing();
-      // As https://nodejs.org/dist has it.
+      // The layout of https://nodejs.org/dist.
       const dist = join(sandbox.folder, 'dist/latest-v26.x');
       await mkdir(dist, { recursive: true });
       const archive = `node-v26.1.0-${process.platform}-${process.arch}.tar.gz`;
@@ -225,7 +225,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
     });
   });
 
-  it('refuses a Node that is too old, before it does anything', async () => {
+  it('rejects a Node that is too old before it does anything', async () => {
     for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
     const { exitCode, stdout, stderr } = await sandbox.setup(['--yes'], pretend('process.versions', 'node', '18.20.0'));
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
@@ -233,7 +233,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
     expect(await sandbox.calls()).toEqual([]);
   });
 
-  describe('on a machine without an engine that answers', () => {
+  describe('on a machine without a responding engine', () => {
     const refused = async (
       args: readonly string[],
       env: Record<string, string | undefined>,
@@ -264,7 +264,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(stderr).toContain('the docker context "elsewhere" points to no known address');
     });
 
-    it('does not install one unless told so', async () => {
+    it('does not install an engine without --yes', async () => {
       const stderr = await refused([], { PATH: await sandbox.pathWithout(ENGINES) });
       expect(stderr).toContain('setup was not told to install one');
       expect(stderr).toContain('bin/setup --yes');
@@ -279,7 +279,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       );
     });
 
-    it('says so on a system whose packages it does not know', async () => {
+    it('reports that it cannot install an engine on a system without apt', async () => {
       const path = await sandbox.pathWithout([...ENGINES, 'apt-get']);
       await rm(join(sandbox.folder, 'shims/apt-get'), { force: true });
       const result = await sandbox.setup(['--yes'], { PATH: path });
@@ -287,7 +287,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(result.stderr).toContain('setup can install one on Debian and Ubuntu only');
     });
 
-    it('names a socket it may not use', async () => {
+    it('reports a socket that it has no permission to use', async () => {
       const server = createServer().listen(sandbox.socket);
       await once(server, 'listening');
       await chmod(sandbox.socket, 0o000);
@@ -301,7 +301,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
 });
 
 it(
-  'bin/setup brings an ordinary user without apt what it can, with and without an engine',
+  'bin/setup installs what it can for an ordinary user without apt, with and without an engine',
   { tags: ['root'] },
   async () => {
     const sandbox = await Sandbox.create();
@@ -322,11 +322,11 @@ it(
   },
 );
 
-// With its images as they are, and with torn ones: test/soak/setup.test.ts. The set-up of this machine builds them if
-// their recipes have changed.
+// test/soak/setup.test.ts covers the real images and damaged ones. bin/setup also rebuilds the images of this machine
+// when their build scripts change.
 describe('bin/setup --yes with an engine of its own', { tags: ['root'] }, () => {
   let sandbox: Sandbox;
-  /** Makes an empty image of each name at once. */
+  /** Returns a build script that instantly creates an empty image for each name. */
   const builder = (answers: string, names: string) => `#!/bin/bash
 case \${1:-} in --hash) echo 1; exit;; ${answers}; exit;; esac
 engine() { node "${sandbox.repo}/bin/lib/engine.mjs" "$@"; }
@@ -344,7 +344,7 @@ for name in ${names}; do engine tag "$(tar -c -T /dev/null | engine import 'LABE
       PATH: await sandbox.pathWithout(ENGINES.filter((name) => name !== 'dockerd')),
     });
 
-  it('starts the engine over stale files of a killed one, and has the images built that are missing', async () => {
+  it('starts the engine despite the stale files of a killed one, and builds the missing images', async () => {
     await sandbox.leaveStaleFiles();
     expect(await setup()).toMatchObject({ exitCode: 0, stderr: '' });
     const images = await sandbox.docker('images', '--format', '{{.Repository}}:{{.Tag}}');
@@ -352,10 +352,10 @@ for name in ${names}; do engine tag "$(tar -c -T /dev/null | engine import 'LABE
     expect((await setup()).stdout.match(/^images +\S+ is there$/gm)).toHaveLength(3);
   });
 
-  it('sets broken data aside that it began itself, and starts with none', async () => {
+  it('moves the broken data of its own engine aside, and starts with an empty engine', async () => {
     await sandbox.killEngine();
     await writeFile(join(sandbox.engine, 'data/image/overlay2/repositories.json'), '');
-    // Building the images again is the first test's; here only the engine counts.
+    // The previous test covers building the images. This one is only about the engine.
     await rm(join(sandbox.repo, 'bin/images'), { recursive: true });
     const result = await setup();
     expect(result.stdout).toMatch(/^engine +its data was broken; started with none, the old is in .*\/data\.broken-/m);
@@ -378,7 +378,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
   let image = '';
 
   const docker = async (...args: string[]) => {
-    // A command that hangs fails by name, not as the whole test's time limit.
+    // With its own timeout, a command that hangs is named in the failure.
     const result = await execa('docker', args, { all: true, timeout: 60_000 });
     return result.all;
   };
@@ -387,7 +387,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     containers.push(id);
     return id;
   };
-  /** Waits inside the container: a docker command for each look would cost more than the server. */
+  /** Waits until the server reports a mode. Polls inside the container, because a docker command per poll is costly. */
   const hasMode = async (id: string) => {
     const look = 'exec 3<>/dev/tcp/localhost/2181 && printf srvr >&3 && timeout 5 cat <&3';
     const wait = `until [[ $( (${look}) 2>/dev/null) == *Mode:* ]]; do sleep 0.1; done`;
@@ -406,7 +406,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     if (containers.length > 0) await docker('rm', '--force', '--volumes', ...containers.splice(0));
   });
 
-  it('writes ZOO_* variables to zoo.cfg, logs INFO to stdout, serves zkCli.sh and ends at SIGTERM', async () => {
+  it('writes ZOO_* variables to zoo.cfg, logs INFO to stdout, serves zkCli.sh and exits on SIGTERM', async () => {
     const env = [
       'ZOO_MY_ID=7',
       'ZOO_TICK_TIME=1234',
@@ -432,7 +432,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     );
     expect(await docker('exec', id, 'cat', '/data/myid')).toBe('7');
     expect(await docker('exec', id, 'sh', '-c', "tr '\\0' ' ' </proc/1/cmdline")).toMatch(/^\S*java .*-Xmx200m /);
-    // In the images built here, Java has the classes from an archive.
+    // In the images that bin/setup builds, Java loads its classes from an archive.
     const maps = await docker('exec', id, 'cat', '/proc/1/maps');
     expect(maps.includes('/classes/server.jsa')).toBe(image.startsWith('zkd/'));
     expect((await execa('docker', ['logs', id])).stdout).toMatch(/^\d{4}-\d\d-\d\d [\d:,]+ \[myid:7?\] - INFO /m);
@@ -444,9 +444,9 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     expect(await docker('inspect', '--format', '{{.State.ExitCode}}', id)).toBe('143');
   });
 
-  // The same script in both releases.
+  // Both releases have the same entrypoint script.
   if (release !== '3.9') return;
-  it('keeps a zoo.cfg that is there, and drops root', async () => {
+  it('keeps an existing zoo.cfg, and drops root privileges', async () => {
     const id = await create('--network', 'none', '--env', 'ZOO_TICK_TIME=1234', image);
     const own = 'dataDir=/data\nclientPort=2181\ntickTime=4321\nadmin.enableServer=false\n';
     const folder = await mkdtemp(join(tmpdir(), 'zkd-setup-test.'));
@@ -474,7 +474,7 @@ describe('the image of HAProxy', () => {
     image = official.exitCode === 0 ? 'haproxy:2.6' : 'zkd/haproxy:2.6';
   });
 
-  it('has HAProxy, a shell, and a perl that can talk to a socket', async () => {
+  it('has HAProxy, a shell, and a perl with support for sockets', async () => {
     expect(await run('-v')).toMatch(/^HAProxy version 2\.6\./);
     expect(
       await run(

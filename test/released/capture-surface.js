@@ -1,6 +1,6 @@
-// node test/released/capture-surface.js vN COMMIT: makes surface.json and json-fields.json, the frozen copy of what
-// scripts rely on, out of the sources of a release. It says what must go on working, so it is never made again out of
-// what there is now.
+// node test/released/capture-surface.js vN COMMIT: generates surface.json and json-fields.json from the sources of a
+// release. They are the frozen record of what scripts rely on and what must keep working, so they are never regenerated
+// from the current sources.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +10,13 @@ import { build } from 'rolldown';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const here = join(root, 'test/released');
-// Inside the project, so that the libraries are found.
+// The folder is inside the project, so that imports of the libraries resolve.
 const folder = join(root, '.cache/released');
 
-/** What commands and containers are given stands in no one place of the sources; each has to be in them. */
+/**
+ * The variables that zkd passes to commands and containers. The sources have no single list of them, so they are listed
+ * here, and each one must occur in the sources.
+ */
 const GIVEN = [
   ...['ZKD_LOCK_PATH', 'ZKD_LOCK_NODE', 'ZKD_SESSION', 'ZKD_FENCING_TOKEN', 'ZKD_EVENT', 'ZKD_PATH', 'ZKD_RENDERED'],
   ...['ZOOKEEPER_CONNECT', 'CI_JOB_URL', 'BUILDKITE_BUILD_URL', 'CIRCLE_BUILD_URL', 'BUILD_URL'],
@@ -27,7 +30,7 @@ function unpack(commit) {
   execFileSync('tar', ['--extract', `--file=${archive}`, `--directory=${folder}`]);
 }
 
-/** Its commands by id, its exit codes, and the functions that describe them. */
+/** Builds and loads the release's commands by id, its exit codes, and the functions that describe them. */
 async function load() {
   const files = readdirSync(join(folder, 'src/commands'), { recursive: true }).filter((file) => file.endsWith('.ts'));
   const ids = files.map((file) => file.slice(0, -'.ts'.length)).sort();
@@ -55,7 +58,7 @@ async function load() {
   };
 }
 
-/** Flags that are the same in many commands are kept once. */
+/** Returns the surface in its stored form, in which a flag that many commands share is listed once. */
 function compact({ commands, ...rest }) {
   const flags = {};
   const referenceTo = ([name, word]) => {

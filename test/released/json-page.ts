@@ -1,4 +1,4 @@
-/** The page about JSON documents in the manual, written from the types in the sources. */
+/** Generates the manual's page about JSON documents from the types in the sources. */
 import type { Fields, Shapes } from './json-shapes.js';
 
 const TOPICS = ['cluster', 'znode', 'containers', 'lb', 'config', 'lock', 'leader', 'session'];
@@ -54,7 +54,7 @@ const shapeOf = (shape: Fields | string): string =>
 const table = (head: readonly [string, string], rows: readonly (readonly [string, string])[]): string =>
   [head, ['---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 
-/** What `zkd COMMAND --json` prints, for people who write scripts. */
+/** Returns the page that describes what `zkd COMMAND --json` prints, for authors of scripts. */
 export function jsonPage({ results, lines, details, objects, values }: Shapes): string {
   const { 'COMMAND that fails': failure = {}, ...documents } = results;
   const names = [...new Set([...Object.keys(documents), ...Object.keys(lines)])].sort();

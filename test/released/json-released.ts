@@ -1,4 +1,4 @@
-/** The frozen copy of the JSON documents, and the look at those that tests print. */
+/** The frozen shapes of the JSON documents, and the check of the documents that commands print in tests. */
 import { readFileSync } from 'node:fs';
 import { findStrays, type Shapes } from './json-shapes.js';
 import { RELEASES } from './releases.js';
@@ -9,7 +9,7 @@ export const RELEASED_JSON = RELEASES.map((release) => {
   return { release, file, shapes: JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')) as Shapes };
 });
 
-/** Holds what `zkd ID --json` has printed to what was released. */
+/** Fails if the output of `zkd ID --json` does not match the released shapes. */
 export function expectReleasedFields(id: string, printed: string): void {
   const command = id.replaceAll(':', ' ');
   for (const { file, shapes } of RELEASED_JSON) {

@@ -1,24 +1,21 @@
 /**
- * What JSON documents look like, as text that is compact enough to be kept and read, and which changes of it break
- * scripts. Pure.
+ * A compact, readable notation for the shapes of JSON documents, and the rules for which changes break scripts. Pure.
  *
  * A type is `string`, `number`, `boolean`, `null`, `anything`, `'a value'`, the `Name` of an object or of a list of
- * values, `Type[]`, `{Type}` for an object with any keys, or several of these with `|` between them. The name of a
- * field that may be left out ends with `?`.
+ * values, `Type[]`, `{Type}` for an object with any keys, or several of these separated by `|`. The name of an optional
+ * field ends with `?`.
  */
 export type Fields = Readonly<Record<string, string>>;
 
 export interface Shapes {
-  /**
-   * What `--json` and `--result` print, by command: an object, or the type of a document that can look in several ways.
-   */
+  /** The output of `--json` and `--result` by command: an object's fields, or a type if there are several shapes. */
   readonly results: Readonly<Record<string, Fields | string>>;
-  /** What a command prints on each line that writes documents as they come. */
+  /** The document on each line, for commands that stream their output. */
   readonly lines: Readonly<Record<string, Fields | string>>;
-  /** What `error.details` can have, by `error.code`. */
+  /** The possible fields of `error.details`, by `error.code`. */
   readonly details: Readonly<Record<string, Fields>>;
   readonly objects: Readonly<Record<string, Fields>>;
-  /** Long lists of what a string can be. */
+  /** Named enumerations of strings, for lists that are too long to write inline. */
   readonly values: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -64,7 +61,7 @@ const isOptional = (name: string): boolean => name.endsWith('?');
 const bare = (name: string): string => name.replace(/\?$/, '');
 const inside = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-/** What a JSON reader sees of it. */
+/** Returns the JSON kinds that a value of the type can have. */
 const kindsOf = (type: Type): ReadonlySet<string> =>
   new Set(type.map(({ kind }) => (kind === 'value' ? 'string' : kind)));
 const partsOf = <Kind extends Part['kind']>(type: Type, kind: Kind) =>
@@ -79,15 +76,15 @@ const NAMES: Readonly<Record<string, string>> = {
 const nameOf = (kinds: Iterable<string>): string =>
   Array.from(kinds, (kind) => NAMES[kind] ?? `a ${kind}`).join(' or ');
 
-/** Compares what is now with what was released. */
+/** Compares current shapes with released ones. */
 class Comparison {
-  /** What is being compared: a type can be met again inside itself. */
+  /** The pairs that are being compared right now. This ends the recursion for a type that contains itself. */
   readonly #met = new Map<Fields, Set<Fields>>();
 
   constructor(
     readonly released: Names,
     readonly current: Names,
-    /** Fields that stand for those of many objects: what more they can be is nothing that anybody relied on. */
+    /** Whether the fields are merged from many objects. Nobody can rely on such fields, so they may gain types. */
     readonly isCollected = false,
   ) {}
 
@@ -142,8 +139,8 @@ class Comparison {
   }
 
   /**
-   * Who knows several kinds of objects expects more of them; who knows one expects its fields in whatever comes in its
-   * place.
+   * Compares object types. A script that handles several kinds of object expects more kinds to be added. A script that
+   * knows only one kind expects its fields in every object that replaces it.
    */
   #objects(
     released: readonly { fields: Fields }[],
@@ -160,8 +157,8 @@ const fewest = (all: readonly (readonly string[])[]): readonly string[] | undefi
   all.reduce((best, one) => (one.length < best.length ? one : best), all[0] ?? []);
 
 /**
- * A call that was a usage error in a release may print a document of its own. Each is known by a field that the
- * document of that release does not have.
+ * Calls that were usage errors in a release, and may therefore print a new kind of document. Each is recognized by a
+ * field that the released document does not have.
  */
 const NEW_CALLS: Readonly<Record<string, string>> = {
   'containers run': 'plan',
@@ -186,7 +183,7 @@ function hasNewCall(released: Shapes, command: string): boolean {
   return withoutNewCalls(command, shape, released) !== shape;
 }
 
-/** What a script may stumble over that was written for the released documents; additions are nothing of that. */
+/** Returns the changes that can break a script written for the released documents. Additions are allowed. */
 export function findJsonBreaks(released: Shapes, current: Shapes): readonly string[] {
   const comparison = new Comparison(released, current);
   const documents = (['results', 'lines'] as const).flatMap((kind) =>
@@ -207,7 +204,7 @@ export function findJsonBreaks(released: Shapes, current: Shapes): readonly stri
   return [...documents, ...details];
 }
 
-/** What is wrong with a document for who knows the type: fields and values that are new are not. */
+/** Returns the ways in which a document deviates from a type. New fields and values are allowed. */
 function strays(document: unknown, type: Type, names: Names, path: string): readonly string[] {
   const kind = document === null ? 'null' : Array.isArray(document) ? 'list' : typeof document;
   const kinds = kindsOf(type);
@@ -234,9 +231,7 @@ function strays(document: unknown, type: Type, names: Names, path: string): read
   return fewest([...asMap, ...asObject]) ?? [];
 }
 
-/**
- * Looks whether what `zkd COMMAND --json` has printed is what was released; a command that was not is not looked at.
- */
+/** Returns how the output of `zkd COMMAND --json` deviates from a release. Skips commands that it does not have. */
 export function findStrays(released: Shapes, command: string, printed: string): readonly string[] {
   const shapes = [released.results[command], released.lines[command]].filter((shape) => shape !== undefined);
   if (shapes.length === 0) return [];
@@ -248,14 +243,15 @@ export function findStrays(released: Shapes, command: string, printed: string): 
   });
 }
 
-/** Some results have an `error`, too: a text, or null. */
+/** Returns whether a document is a failure. Some results also have an `error`, but theirs is a string or null. */
 function isFailure(document: unknown): boolean {
   const { error = null } = document as { readonly error?: unknown };
   return error !== null && typeof error === 'object';
 }
 
 /**
- * One that may have many lines, or one on each. What else there is comes from a command that was run, or was cut off.
+ * Parses the output as one document, or else as one document per line. Other lines are ignored, because they come from
+ * a child process or were truncated.
  */
 function documentsIn(printed: string): readonly object[] {
   const read = (text: string): readonly object[] => {

@@ -1,10 +1,10 @@
-/** Writes types of TypeScript as `json-shapes.ts` reads them. */
+/** Converts TypeScript types to the notation of `json-shapes.ts`. */
 import ts from 'typescript';
 import type { Fields } from './json-shapes.js';
 
 const asName = (words: string): string => words.replace(/(?:^|\W+)(\w)/g, (_, letter: string) => letter.toUpperCase());
 
-/** More of them get a name. */
+/** Longer lists of values are given a name. */
 const MOST_VALUES = 6;
 
 interface Property {
@@ -13,7 +13,7 @@ interface Property {
   readonly parts: readonly string[];
 }
 
-/** Collects the objects that are met, and long lists of values, under names. */
+/** Converts types, and collects their objects and long lists of values under names. */
 export class TypeWriter {
   readonly objects: Record<string, Fields> = {};
   readonly values: Record<string, readonly string[]> = {};
@@ -24,7 +24,7 @@ export class TypeWriter {
     readonly sources: string,
   ) {}
 
-  /** Undefined where nothing is printed. */
+  /** Returns the shape of a document with these types, or undefined if nothing is printed. */
   document(types: readonly ts.Type[], hint: string): Fields | string | undefined {
     const printed = types
       .flatMap((type) => (type.isUnion() ? type.types : [type]))
@@ -55,7 +55,9 @@ export class TypeWriter {
     );
   }
 
-  /** `Record<string, never>`: what is answered where all has been written already. */
+  /**
+   * Returns whether the type is `Record<string, never>`, the result of a command that has already written its output.
+   */
   #isNothing(type: ts.Type): boolean {
     const index = this.checker.getIndexTypeOfType(type, ts.IndexKind.String);
     return (
@@ -64,7 +66,7 @@ export class TypeWriter {
     );
   }
 
-  /** Null comes last. */
+  /** Joins the parts of a union, with null last. */
   union(parts: readonly string[], hint: string): string {
     const values = [...new Set(parts.filter((part) => part.startsWith("'")))].map((part) => part.slice(1, -1)).sort();
     const others = new Set(parts.filter((part) => !part.startsWith("'") && part !== 'null'));
@@ -88,7 +90,7 @@ export class TypeWriter {
     return (type.isUnion() ? type.types : [type]).flatMap((part) => this.#part(part, hint));
   }
 
-  /** None for what JSON leaves out. */
+  /** Converts one member of a union. Returns no parts for values that JSON omits. */
   #part(type: ts.Type, hint: string): readonly string[] {
     const { flags } = type;
     if (flags & (ts.TypeFlags.Undefined | ts.TypeFlags.Never | ts.TypeFlags.Void)) return [];
@@ -113,7 +115,7 @@ export class TypeWriter {
     return [index ? `{${this.union(this.#parts(index, hint), hint)}}` : this.#object(type, hint)];
   }
 
-  /** By the name it has in the sources, else by where it stands. */
+  /** Registers an object type and returns its name: the name in the sources, or else one derived from its position. */
   #object(type: ts.Type, hint: string): string {
     const known = this.#names.get(type);
     if (known !== undefined) return known;
@@ -138,11 +140,11 @@ export class TypeWriter {
   }
 }
 
-/** Whether it is one of these, or can be. */
+/** Returns whether the type, or a member of its union, has the flag. */
 export const includes = (type: ts.Type, flag: ts.TypeFlags): boolean =>
   (type.isUnion() ? type.types : [type]).some(({ flags }) => (flags & flag) !== 0);
 
-/** What is written out in an object literal has the type `string` by itself. */
+/** Returns the string literal assigned to a property in an object literal, which the compiler widens to `string`. */
 function literalOf({ valueDeclaration: declaration }: ts.Symbol): string | undefined {
   if (!declaration || !ts.isPropertyAssignment(declaration)) return undefined;
   return ts.isStringLiteral(declaration.initializer) ? `'${declaration.initializer.text}'` : undefined;

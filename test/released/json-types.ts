@@ -1,7 +1,6 @@
 /**
- * The JSON documents of all commands as the TypeScript compiler knows them: what `run()` answers, and what is written a
- * line at a time. So a field counts from the moment it is in a type, and no test has to bring about a document that has
- * it.
+ * Reads the JSON documents of all commands from the TypeScript compiler: what `run()` returns, and what is written line
+ * by line. So a field is covered as soon as it is in a type, and no test has to produce a document that contains it.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +31,7 @@ const filesIn = (folder: string): readonly string[] =>
     .sort()
     .map((file) => join(folder, file));
 
-/** Reads the documents out of a folder of sources. */
+/** Reads the shapes of the documents from a folder of sources. */
 export function readJsonShapes(sources: string): Shapes {
   const folder = join(sources, 'commands/');
   const hooks = filesIn(join(sources, 'hooks'));
@@ -64,9 +63,9 @@ export function readJsonShapes(sources: string): Shapes {
 }
 
 interface Command {
-  /** What `run()` answers. */
+  /** The type that `run()` returns. */
   readonly result: ts.Type;
-  /** Its class, and those of zkd that it extends. */
+  /** The command's class and its base classes in zkd. */
   readonly classes: readonly ts.ClassDeclaration[];
 }
 
@@ -88,7 +87,7 @@ function commandIn(checker: ts.TypeChecker, source: ts.SourceFile | undefined): 
   return { result, classes };
 }
 
-/** Where something is declared, also when it is imported. */
+/** Returns the declaration of a symbol, following imports. */
 function declarationOf(checker: ts.TypeChecker, symbol: ts.Symbol | undefined): ts.Declaration | undefined {
   const origin = symbol && symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
   return origin?.declarations?.[0];
@@ -99,10 +98,10 @@ function visit(node: ts.Node, look: (node: ts.Node) => void): void {
   ts.forEachChild(node, (child) => visit(child, look));
 }
 
-/** How documents are written that `run()` does not answer. A new way has to be named here: else they are not found. */
+/** The calls that write documents other than the result of `run()`. A new kind of call must be added here. */
 const WRITES = /^(JSON\.stringify|formatJson)$|\.(logJson|writePart)$/;
 
-/** The types of the objects that are turned into JSON there. */
+/** Returns the types of the objects that these nodes serialize as JSON. */
 function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly ts.Type[] {
   const types: ts.Type[] = [];
   const look = (node: ts.Node): void => {
@@ -114,7 +113,7 @@ function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly
   return types.filter((type) => includes(type, ts.TypeFlags.Object));
 }
 
-/** A function may call what it makes an `object`: then it counts what that is. */
+/** Returns the type of a document. If a function declares only `object`, returns the type of its body instead. */
 function typeOfDocument(checker: ts.TypeChecker, document: ts.Expression): ts.Type {
   const type = checker.getTypeAtLocation(document);
   if (!(type.flags & ts.TypeFlags.NonPrimitive) || !ts.isCallExpression(document)) return type;
@@ -128,9 +127,7 @@ function typeOfDocument(checker: ts.TypeChecker, document: ts.Expression): ts.Ty
   return body ? checker.getTypeAtLocation(body) : type;
 }
 
-/**
- * The same for a command that writes as it goes: in its classes, and in the functions of `cli` that its files import.
- */
+/** Returns the types that a streaming command serializes, in its classes and in the `cli` functions it imports. */
 function writtenBy(checker: ts.TypeChecker, classes: readonly ts.ClassDeclaration[]): readonly ts.Type[] {
   const files = classes.map((declaration) => declaration.getSourceFile());
   const functions = files.flatMap(({ statements }) =>
@@ -146,9 +143,7 @@ function writtenBy(checker: ts.TypeChecker, classes: readonly ts.ClassDeclaratio
   return writtenIn(checker, [...files, ...functions]);
 }
 
-/**
- * `details` of all errors that are made anywhere, together for each code: which command comes to which is not known.
- */
+/** Returns the `details` of all errors, merged by code, because it is not known which command throws which error. */
 function readDetails(
   checker: ts.TypeChecker,
   sources: readonly ts.SourceFile[],
@@ -163,7 +158,7 @@ function readDetails(
     if (!property) return;
     const type = checker.getTypeAtLocation(code);
     const codes = (type.isUnion() ? type.types : [type]).flatMap((one) => (one.isStringLiteral() ? [one.value] : []));
-    // An error that is reported again with the code it had.
+    // This error wraps another one and keeps its code.
     if (codes.length > 5) return;
     for (const { name, parts } of writer.propertiesOf(checker.getTypeOfSymbol(property), `${codes[0] ?? ''} details`)) {
       for (const one of codes) {

@@ -1,7 +1,7 @@
 /**
- * Recreates what an earlier release stored, from the samples beside this file (see README.md): on the engine and in the
- * ensemble of a test. The names, ports and ids in the samples are words that occur nowhere else, so a test can replace
- * them with its own.
+ * Recreates what an earlier release stored, on the engine and in the ensemble of a test, from the samples in this
+ * folder (see README.md). The names, ports and ids in the samples are unique strings, so a test can replace them with
+ * its own.
  */
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import type { Engine, FileEntry, Labels, RestartPolicy } from '../../src/engine/
 import { joinPath, openSession, parentPath, type AclEntry, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { IMAGE } from '../support/images.js';
 
-/** A word in the samples -> its replacement in a test. */
+/** Maps strings in the samples to their replacements in a test. */
 type Words = Readonly<Record<string, string>>;
 
 /** The super-user credential of the sample ensembles, and that of the owner of their protected znodes. */
@@ -29,7 +29,7 @@ export interface SampleFile {
   readonly uid: number;
   readonly gid: number;
   readonly text?: string;
-  /** In base64, where it is no text. */
+  /** The gzipped content in base64, for files that are not text. */
   readonly gzip?: string;
 }
 
@@ -42,9 +42,9 @@ export interface SampleContainer {
   readonly env: readonly string[];
   readonly labels: Labels;
   readonly network: string;
-  /** As `127.0.0.1:2181:2181/tcp`. */
+  /** For example `127.0.0.1:2181:2181/tcp`. */
   readonly ports: readonly string[];
-  /** Where it is mounted -> its name. */
+  /** Maps mount points to volume names. */
   readonly volumes: Readonly<Record<string, string>>;
   readonly tmpfs: Readonly<Record<string, string>>;
   readonly restart: RestartPolicy;
@@ -65,7 +65,7 @@ interface SampleEnsemble {
   readonly volumes: readonly Labelled[];
 }
 
-/** A sample as text, as `v1/znodes.jsonl`. */
+/** Returns the text of a sample, such as `v1/znodes.jsonl`, with the replacements applied. */
 export function readSample(file: string, words: Words = {}): string {
   const bytes = readFileSync(new URL(file, import.meta.url));
   const text = (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
@@ -82,13 +82,13 @@ export async function recreateFolder(folder: string, sample: string): Promise<vo
   }
 }
 
-/** Returns the words that replace the image of a sample by the image under test. */
+/** Returns the replacements that turn the image of a sample into the image under test. */
 export async function imageWords(engine: Engine): Promise<Words> {
   const image = await engine.findImage(IMAGE);
   return { [SAMPLE_IMAGE]: IMAGE, [`sha256:${'0'.repeat(64)}`]: image?.id ?? '' };
 }
 
-/** Returns the words that make the owner in a sample a process of this machine that has ended. */
+/** Returns the replacements that make the owner in a sample a process of this machine that has exited. */
 export async function ownerWords(engine: Engine): Promise<Words> {
   const { host, boot, namespace } = await describeCurrentProcess(engine);
   return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
@@ -164,7 +164,7 @@ interface SampleNode {
 }
 
 export interface RecreatedTree {
-  /** Session id in the sample -> the session that owns its znodes now. */
+  /** Maps each session id in the sample to the session that now owns its znodes. */
   readonly sessions: ReadonlyMap<string, ZooKeeperSession>;
   close(): Promise<void>;
 }
@@ -172,7 +172,7 @@ export interface RecreatedTree {
 /**
  * Creates the znodes in their original order of changes, because the meaning of a staged change depends on what was
  * written after it. They get their original versions, and ephemeral ones are grouped into sessions as they were.
- * `credential`: of a user who may do everything in the ensemble.
+ * `credential` must belong to a user with all permissions in the ensemble.
  */
 export async function recreateZnodes(
   {
@@ -226,8 +226,8 @@ export async function recreateZnodes(
 const numberOf = (name: string): number => Number(/\d{10}$/.exec(name)?.[0] ?? -1);
 
 /**
- * Moves the server's sequence counter past the highest number in use, as it was: some of the znodes it had counted are
- * gone.
+ * Advances the parent's sequence counter past the highest number in use. The original counter was that high, because it
+ * also counted znodes that were deleted since.
  */
 async function countOn(session: ZooKeeperSession, place: string): Promise<void> {
   const last = Math.max(...(await session.children(place)).children.map(numberOf));

@@ -1,7 +1,7 @@
-/** How a test says that something released is broken. */
+/** Reports incompatibilities with a release as a test failure. */
 import { expect } from 'vitest';
 
-/** Fails where something is broken; `file` is the frozen copy that says what was released. */
+/** Fails if there are any breaking changes. `file` is the frozen record of the release. */
 export function expectNoBreaks(breaks: readonly string[], file: string): void {
   if (breaks.length === 0) return;
   expect.fail(

@@ -1,4 +1,4 @@
-/** Which changes of what there is to type break scripts. Pure. */
+/** Finds the changes of the command-line interface that break scripts. Pure. */
 import type { CommandWords, Surface, Word } from './surface.js';
 
 const found = <T extends { readonly aliases?: readonly string[] }>(
@@ -10,7 +10,7 @@ const quoted = (names: readonly string[]): string => names.map((name) => `"${nam
 const missing = (released: readonly string[] = [], current: readonly string[] = []): readonly string[] =>
   released.filter((name) => !current.includes(name));
 
-/** What both flags and arguments promise. */
+/** Returns the breaking changes of the properties that flags and arguments have in common. */
 function wordBreaks(released: Word, current: Word): readonly string[] {
   const values = current.values || !released.values ? missing(released.values, current.values) : [];
   return [
@@ -33,7 +33,7 @@ function flagBreaks(name: string, released: Flags, flags: Flags): readonly strin
   const { short, variable, aliases = [] } = before;
   const isCalled = (word: string): boolean => found(flags, word) === current || current.short === word;
   const lost = [...(short === undefined ? [] : [short]), ...aliases].filter((word) => !isCalled(word));
-  // It is said with one of the two, whichever.
+  // Either of the two flags may declare that they exclude each other.
   const excluded = missing(current.excludes, before.excludes).filter(
     (other) => released[other] && !released[other].excludes?.includes(name),
   );
@@ -77,7 +77,7 @@ function commandBreaks(released: CommandWords, current: CommandWords): readonly 
   ];
 }
 
-/** What a script may stumble over that was written for the released surface; additions are nothing of that. */
+/** Returns the changes that can break a script written for the released interface. Additions are allowed. */
 export function findSurfaceBreaks(released: Surface, current: Surface): readonly string[] {
   const commands = Object.entries(released.commands).flatMap(([words, command]) => {
     const now =

@@ -1,27 +1,27 @@
 /**
- * All there is to type: commands, arguments, flags, variables, exit codes; as it is now, and as the frozen copy of a
- * release has it. Nothing here writes that copy: `capture-surface.js` makes it once.
+ * Describes the command-line interface (commands, arguments, flags, variables and exit codes), both from the current
+ * sources and from the frozen record of a release. Only `capture-surface.js` writes that record, once.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What is held of a flag or an argument; what is absent is not so. */
+/** The properties of a flag or an argument that must stay compatible. An absent property means false or none. */
 export interface Word {
-  /** Of an argument only: it is known by its place. */
+  /** The name of an argument. Only its position matters to scripts. */
   readonly name?: string;
-  /** Of a flag only: it stands before a value. */
+  /** Whether a flag takes a value. */
   readonly takesValue?: true;
   readonly short?: string;
   readonly variable?: string;
   readonly values?: readonly string[];
-  /** As it is parsed: durations in milliseconds. */
+  /** The parsed default value. Durations are in milliseconds. */
   readonly default?: string | number | boolean;
   readonly repeated?: true;
   readonly required?: true;
-  /** There is `--no-...`, too. */
+  /** Whether the flag has a `--no-...` form. */
   readonly canBeNo?: true;
   readonly aliases?: readonly string[];
-  /** Flags that cannot be given beside it, and those it wants. */
+  /** The flags that cannot be used with this one. `needs` lists those that it requires. */
   readonly excludes?: readonly string[];
   readonly needs?: readonly string[];
 }
@@ -29,9 +29,9 @@ export interface Word {
 export interface CommandWords {
   readonly arguments: readonly Word[];
   readonly flags: Readonly<Record<string, Word>>;
-  /** Names of exit codes that it can end with besides those every command can. */
+  /** The names of the command's exit codes, apart from those that all commands have. */
   readonly exits: readonly string[];
-  /** Runs what stands after `--`. */
+  /** Whether it runs the command after `--`. */
   readonly runsCommand: boolean;
   readonly aliases: readonly string[];
 }
@@ -39,11 +39,11 @@ export interface CommandWords {
 export interface Surface {
   readonly commands: Readonly<Record<string, CommandWords>>;
   readonly exitCodes: Readonly<Record<string, number>>;
-  /** Variables that are no flag's. */
+  /** The variables that do not belong to a flag. */
   readonly variables: readonly string[];
 }
 
-/** A definition of oclif, as far as scripts can notice it. */
+/** The part of an oclif flag or argument definition that affects scripts. */
 interface Definition {
   readonly type?: string;
   readonly char?: string;
@@ -76,7 +76,7 @@ const isScalar = (value: unknown): value is string | number | boolean =>
 const filled = (list: readonly unknown[] = []): readonly string[] | undefined =>
   list.length > 0 ? list.map(String) : undefined;
 
-/** What it is where nobody says anything; some is decided where the flag is used, and stands in its summary. */
+/** Returns the default value. Some defaults are applied where the flag is used, and appear only in its summary. */
 async function defaultOf(definition: Definition): Promise<Word['default']> {
   const { default: given, summary = '', parse } = definition;
   const value: unknown =
@@ -90,7 +90,7 @@ async function defaultOf(definition: Definition): Promise<Word['default']> {
   return isScalar(parsed) ? parsed : undefined;
 }
 
-/** A flag, or an argument: that takes a value in any case. */
+/** Describes a flag or an argument. `takesValue` is omitted for arguments, which always have a value. */
 async function wordOf(definition: Definition, isFlag: boolean): Promise<Word> {
   const {
     type,
@@ -163,8 +163,8 @@ export async function describeSurface(
 }
 
 /**
- * Names of variables in a folder of sources, but for those that are a flag's only: `read` from the environment, or
- * `used` in any way.
+ * Returns the names of the variables in a folder of sources, except those that only belong to a flag. `read` has those
+ * that are read from the environment, and `used` those that occur in any way.
  */
 export function variablesIn(sources: string): {
   readonly read: ReadonlySet<string>;
@@ -177,10 +177,10 @@ export function variablesIn(sources: string): {
   return { read: names(/\benv\['([A-Z_]+)'\]/g), used: names(/'([A-Z_]+)'|\b([A-Z_]+): /g) };
 }
 
-/** As it is kept: flags that many commands have stand there once, those of the same name that differ as `name#2`. */
+/** The stored form of a surface. Shared flags are listed once; a different flag of the same name becomes `name#2`. */
 interface Kept extends Omit<Surface, 'commands'> {
   readonly flags: Readonly<Record<string, Word>>;
-  /** The names of the flags, many on a line. */
+  /** The commands. Their `flags` are lines of flag names, separated by spaces. */
   readonly commands: Readonly<
     Record<string, Partial<Omit<CommandWords, 'flags'>> & { readonly flags: readonly string[] }>
   >;

@@ -1,4 +1,4 @@
-/** Recreates an ensemble on a swarm from its sample, with Docker's own requests. */
+/** Recreates an ensemble on a swarm from its sample, using the Docker API directly. */
 import Docker from 'dockerode';
 import { openEngine } from '../../src/engine/index.js';
 import { imageWords, readSample, withFolders, type SampleFile } from './samples.js';
@@ -22,7 +22,7 @@ interface SwarmSample {
 const encoded = (stored: Stored): Stored => ({ ...stored, Data: Buffer.from(stored.Data).toString('base64') });
 const idOf = async (creation: Promise<unknown>): Promise<string> => ((await creation) as { readonly id: string }).id;
 
-/** `dockerHost`: the socket of the only host of a swarm. */
+/** Recreates the ensemble on a swarm with a single host, whose socket is `dockerHost`. */
 export async function recreateOnSwarm(dockerHost: string, file: string): Promise<void> {
   const engine = await openEngine({ dockerHost });
   const docker = new Docker({ socketPath: dockerHost.slice('unix://'.length) });

@@ -1,4 +1,4 @@
-/** Ensembles with an alias, through their whole life. */
+/** The lifecycle of ensembles with an alias. */
 // @module-tag curator
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -107,7 +107,7 @@ it('an alias survives other ports, a restore and a rescue, and is in the certifi
   expect(await docker('exec', `zkd-${name}-1`, 'zkCli.sh', ...client)).toMatch(/^hello$/m);
 });
 
-it('members get the logback.xml of their next image, and trace says that its level hides elections', async () => {
+it('members get the logback.xml of a new image, and trace warns that its log level hides elections', async () => {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, '--size', '2');
   const logback = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/logback.xml');
   const image = await buildOwnImage(ensembles, { 'logback.xml': logback.replace('level="INFO"', 'level="WARN"') });

@@ -1,6 +1,4 @@
-/**
- * Every example in the help that makes, changes or ends an ensemble works as it stands, in the order of a day's work.
- */
+/** Every help example that creates, changes or removes an ensemble works as written, in a realistic order. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
@@ -14,7 +12,7 @@ function own(name: string): string {
   names.set(name, known);
   return known;
 }
-// Quick to elect a leader, and nothing is asked of a registry.
+// A short tick speeds up elections, and no image is pulled.
 const typing = useTyping(() => ({ ZKD_CLUSTER: own('zk'), ZKD_TICK_TIME: '500ms', ZKD_PULL: 'never' }), {
   make: 'zkd znode ls /',
 });
@@ -22,7 +20,7 @@ beforeAll(() => writeFile(join(typing.folder, 'zkd.yaml'), 'heap: 512m\n'));
 
 const ORDER = ['up', 'stop', 'start', 'wait', 'run', 'restart', 'backup', 'restore', 'rm', 'rescue', 'down'];
 
-/** All members but one lose their data. */
+/** Removes the data of all members but one. */
 async function loseMajority(): Promise<void> {
   const { members } = await succeed<{ members: Member[] }>(['cluster', 'ps', own('zk')]);
   for (const { container } of members.slice(1)) {
@@ -31,8 +29,8 @@ async function loseMajority(): Promise<void> {
   }
 }
 
-it.each(ORDER)('cluster:%s: work as they stand', async (verb) => {
-  // An example of "up" has made an ensemble of the same name.
+it.each(ORDER)('the examples of cluster:%s work as written', async (verb) => {
+  // An example of "up" has created an ensemble with the same name.
   if (verb === 'restore') await succeed(['cluster', 'down', own('dev'), '--volumes']);
   if (verb === 'rescue') await loseMajority();
   if (verb === 'rm') expect((await typing.type('zkd cluster stop')).exitCode).toBe(0);
@@ -40,7 +38,7 @@ it.each(ORDER)('cluster:%s: work as they stand', async (verb) => {
     const line = withNames(example, own);
     const { exitCode, said } = await typing.type(line);
     expect(exitCode, `${line}\n${said}`).toBe(0);
-    // After the stopped ensemble was removed the next example wants it back.
+    // The next example needs the ensemble that this one has removed.
     if (verb === 'rm') await typing.type('zkd cluster up --no-wait');
   }
 });

@@ -1,4 +1,4 @@
-/** The HTTP server that other tests put into containers does what they count on. */
+/** Checks the behaviour that other tests expect of the HTTP server that they run in containers. */
 // @module-tag gcc
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { docker } from '../support/story.js';
 
 interface Server {
   readonly container: string;
-  /** Of the first port. */
+  /** The published port of the first container port. */
   readonly port: number;
   readonly state: (of: string) => Promise<string>;
 }
@@ -33,7 +33,7 @@ async function start(flags: readonly string[] = [], kind: 'plain' | 'checked' = 
     await httpServerImage(kind),
   );
   const ports = 1 + flags.filter((flag) => flag === '--publish').length;
-  // The engine accepts for a server that does not listen yet.
+  // The engine's proxy accepts connections before the server listens, so only the log shows that it is ready.
   const serves = async (): Promise<true | undefined> =>
     (await docker('logs', container)).split('serving port').length > ports ? true : undefined;
   expect(await retryUntil(serves, { timeoutMs: 20_000, intervalMs: 20 })).toBe(true);
@@ -61,7 +61,7 @@ const agent = (): Agent => {
 };
 
 describe('the HTTP server', () => {
-  it('answers with its name, echoes, and keeps the connection', async () => {
+  it('responds with its name, echoes a body, and keeps the connection open', async () => {
     const { port, container } = await start(['--hostname', 'somebody']);
     const one = agent();
     expect(await ask(port, '/', one)).toEqual({ status: 200, connection: 'keep-alive', body: 'somebody\n' });
@@ -72,7 +72,7 @@ describe('the HTTP server', () => {
     expect(await docker('logs', container)).toBe('serving port 80');
   });
 
-  it('has the name and the ports it is given, and serves hundreds at once, slow ones too', async () => {
+  it('uses the configured name and ports, and serves hundreds of slow requests concurrently', async () => {
     const first = await start(
       ['--env', 'NAME=me', '--env', 'PORTS=8080,8081', '--publish', '127.0.0.1::8081'],
       'plain',
@@ -85,11 +85,11 @@ describe('the HTTP server', () => {
     const began = Date.now();
     const answers = await Promise.all(Array.from({ length: 300 }, () => ask(first.port, '/slow?ms=500', many)));
     expect(new Set(answers.map(({ body }) => body))).toEqual(new Set(['me\n']));
-    // One after the other would take 150 s.
+    // Serving them sequentially would take 150 s.
     expect(Date.now() - began).toBeLessThan(60_000);
   });
 
-  it('told to stop serves on until that is enough, parts from each client with an answer, and ends with 0', async () => {
+  it('keeps serving during the grace period after SIGTERM, closes each connection after a response, and exits with 0', async () => {
     const server = await start(['--env', 'GRACE_MS=60000']);
     const { port, container } = server;
     const old = agent();
@@ -104,14 +104,14 @@ describe('the HTTP server', () => {
     expect(await ask(port, '/', old)).toMatchObject({ status: 200, connection: 'close' });
     expect(await ask(port, '/', agent())).toMatchObject({ status: 200, connection: 'close' });
     await docker('kill', '--signal', 'USR1', container);
-    // Beyond that time, and nobody who only holds a connection keeps it.
+    // A request in flight is finished even after the grace period, but an idle connection does not delay the exit.
     expect(await slow).toMatchObject({ status: 200, connection: 'close' });
     await docker('wait', container);
     expect(await server.state('ExitCode')).toBe('0');
     silent.destroy();
   });
 
-  it('is well until it is told otherwise', async () => {
+  it('passes its health check until "server unwell" is run', async () => {
     const server = await start([], 'checked');
     const becomes = (wanted: string) =>
       retryUntil(async () => ((await server.state('Health.Status')) === wanted ? wanted : undefined), {

@@ -1,4 +1,4 @@
-/** Installed in each way with every release of Node. */
+/** Installs zkd by each method with every release of Node. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 it.each(NODE_RELEASES)(
-  'works on Node %s from the archive, by npx, and from a git repository in a project and for all',
+  'works on Node %s from the archive, with npx, and from a git repository, both locally and globally',
   async (release) => {
     const home = await Home.create(release);
     try {
@@ -36,7 +36,7 @@ it.each(NODE_RELEASES)(
       expect((await home.run(['npm', 'install', '--prefix', 'project', url])).exitCode).toBe(0);
       await expectWorking(home, ['project/node_modules/.bin/zkd']);
       for (const flags of [[], ['--install-links']]) {
-        // The npm of Node 20 and 22 cannot replace it by one from a repository.
+        // The npm of Node 20 and 22 cannot replace an installed package with one from a repository.
         expect((await home.run(['npm', 'uninstall', '--global', 'zkd'])).exitCode).toBe(0);
         const { exitCode, stderr } = await home.install(url, ...flags);
         expect(exitCode, stderr).toBe(0);

@@ -5,7 +5,7 @@ import { useEnsembles } from '../support/story.js';
 const ensembles = useEnsembles();
 
 describe('up after an up that was killed', () => {
-  it('makes one whole ensemble, after whichever engine call it was killed', async () => {
+  it('creates one complete ensemble, whichever engine call the first was killed after', async () => {
     const failures: string[] = [];
     let points = 0;
     for (let point = 1; ; point += 1) {
@@ -20,7 +20,7 @@ describe('up after an up that was killed', () => {
       if (!call) break;
     }
     expect(failures).toEqual([]);
-    // Fewer points than the shortest way has calls would mean that nothing was tried.
+    // Even the shortest run makes more calls than this, so a lower count means that the kills did not work.
     expect(points).toBeGreaterThan(25);
   });
 });

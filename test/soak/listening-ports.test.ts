@@ -38,11 +38,14 @@ describe('members listen only for clients, followers and elections', () => {
   });
 });
 
-it.each(['64m', '1100m'])('a member with a heap of %s has the JMX port that its options ask for', async (heap) => {
-  const properties = [`port=${JMX_PORT}`, `rmi.port=${JMX_PORT}`, 'authenticate=false', 'ssl=false'];
-  const options = properties.map((property) => `-Dcom.sun.management.jmxremote.${property}`).join(' ');
-  const { name } = await start(IMAGE, ['--size', '1', '--heap', heap, `--java-options=${options}`]);
-  expect(await listeningPorts(`zkd-${name}-1`)).toContain(JMX_PORT);
-  // Java adds a port for local tools, which this option would open to other hosts.
-  expect(await docker('exec', `zkd-${name}-1`, 'cat', '/proc/1/cmdline')).not.toContain('local.only=false');
-});
+it.each(['64m', '1100m'])(
+  'a member with a heap of %s listens on the JMX port that its Java options set',
+  async (heap) => {
+    const properties = [`port=${JMX_PORT}`, `rmi.port=${JMX_PORT}`, 'authenticate=false', 'ssl=false'];
+    const options = properties.map((property) => `-Dcom.sun.management.jmxremote.${property}`).join(' ');
+    const { name } = await start(IMAGE, ['--size', '1', '--heap', heap, `--java-options=${options}`]);
+    expect(await listeningPorts(`zkd-${name}-1`)).toContain(JMX_PORT);
+    // Java adds a port for local tools, which this option would open to other hosts.
+    expect(await docker('exec', `zkd-${name}-1`, 'cat', '/proc/1/cmdline')).not.toContain('local.only=false');
+  },
+);

@@ -10,7 +10,7 @@ afterEach(() => ensembles.removeAll());
 
 const HOW = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', '--timeout', '5m'];
 
-/** Creates znodes until the result is called, which returns the acknowledged ones that the restore has not made. */
+/** Creates znodes until the returned function is called. That function returns the names of the acknowledged ones. */
 function startWriter({ connect }: Cluster): () => Promise<string[]> {
   const acknowledged: string[] = [];
   const state = { isStopped: false, next: 0 };
@@ -54,7 +54,7 @@ it.each([
     flags: [],
     kills: [/stop(ping)? member \d/i, /stop(ping)? members/i, /remov\w+ the current data/i],
   },
-])('going back saves every acknowledged write of $what', { timeout: 900_000 }, async ({ flags, kills }) => {
+])('restore --replace saves every acknowledged write of $what', { timeout: 900_000 }, async ({ flags, kills }) => {
   const name = ensembles.name();
   onTestFinished(async () => {
     for (const file of await readdir('.')) if (file.startsWith(`${name}-`)) await rm(file);

@@ -5,7 +5,7 @@ import { docker, IMAGE, look, succeed, up, useEnsembles } from '../support/story
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
 
-describe('a roll that was killed', () => {
+describe('a rolling change that was killed', () => {
   it.each([
     ['the second container is made', nth(2, /^POST \/containers\/create$/)],
     ['the first member is stopped', nth(1, /^POST \/containers\/\w+\/stop$/)],
@@ -16,12 +16,12 @@ describe('a roll that was killed', () => {
   });
 });
 
-it('reaches members for which an older zkd wrote a digest that they refuse, and is kept through down and up', async () => {
+it('changes the ports of members that reject the digest of an older zkd, and keeps them through down and up', async () => {
   const name = ensembles.name();
   const small = ['--heap', '64m', '--tick-time', '500ms', '--set', 'DigestAuthenticationProvider.digestAlg=SHA-256'];
   const { cluster } = await up(name, '--client-port', 'auto', '--image', IMAGE, ...small);
   const containers = cluster.members.map(({ container }) => container);
-  // Both copies, as if zkd had written it.
+  // Changes both copies of the file, as if zkd had written it.
   for (const container of containers)
     await docker('exec', container, 'sh', '-c', `sed -i 's/superDigest=.*/superDigest=super:AAAA/' /conf/zoo.cfg*`);
   await docker('restart', ...containers);

@@ -1,7 +1,4 @@
-/**
- * bin/setup on an empty engine of its own: all images built as they are, where test/e2e/setup.test.ts builds small
- * ones.
- */
+/** Runs bin/setup on an empty private engine, and builds the real images. test/e2e/setup.test.ts builds empty ones. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ENGINES, Sandbox } from '../support/machines/setup-sandbox.js';
 
@@ -13,7 +10,7 @@ afterAll(() => sandbox.destroy());
 const setup = async () =>
   sandbox.setup(['--yes'], { PATH: await sandbox.pathWithout(ENGINES.filter((name) => name !== 'dockerd')) });
 
-it('starts the engine over stale files of a killed one, and builds all images', async () => {
+it('starts the engine despite the stale files of a killed one, and builds all images', async () => {
   await sandbox.leaveStaleFiles();
   expect(await setup()).toMatchObject({ exitCode: 0, stderr: '' });
   for (const [label, image, version] of [
@@ -25,7 +22,7 @@ it('starts the engine over stale files of a killed one, and builds all images', 
   }
 });
 
-it('mends a killed engine, torn data of an image and missing images in one run', async () => {
+it('repairs a killed engine, a damaged image and missing images in one run', async () => {
   await sandbox.docker('rmi', 'zkd/zookeeper:3.8', 'zkd/haproxy:2.6');
   const layers = await sandbox.docker('inspect', '--format', '{{.GraphDriver.Data.LowerDir}}', 'zkd/zookeeper:3.9');
   const kept = await sandbox.docker('inspect', '--format', '{{.Id}}', 'zkd/zookeeper-base:bookworm');

@@ -3,7 +3,7 @@ import { docker, expectNothingLeft, IMAGE, look, succeed, up, useEnsembles } fro
 
 const ensembles = useEnsembles();
 
-it('up runs five voters and two observers, who do not vote', async () => {
+it('up runs an ensemble of five voters and two observers', async () => {
   const name = ensembles.name();
   const flags = ['--size', '5', '--observers', '2', '--heap', '64m', '--client-port', 'auto', '--image', IMAGE];
   const { cluster } = await up(name, ...flags);

@@ -1,4 +1,4 @@
-/** What differs between the hosts of a swarm: logins, images, addresses, power and locks. */
+/** Covers what differs between the hosts of a swarm: logins, images, addresses, power loss and locking. */
 import { beforeAll, expect, it } from 'vitest';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
 import { IMAGE } from '../support/story.js';
@@ -8,7 +8,7 @@ const { succeed, see } = commandsOn(hosts);
 const detached = (command: string): string => `setsid ${command} >>background.log 2>&1 </dev/null &`;
 
 const PRIVATE = '127.0.0.1:5000/zookeeper:3.9';
-/** The hosts have the layers, so it serves only a manifest. */
+/** A registry that serves only a manifest, because the hosts already have the layers. */
 const REGISTRY = `
 const mediaType = "application/vnd.docker.distribution.manifest.v2+json";
 const config = { mediaType: "application/vnd.docker.container.image.v1+json", size: 1, digest: process.argv[1] };
@@ -29,7 +29,7 @@ beforeAll(async () => {
   );
 });
 
-it('a host takes an image that was loaded by hand, or pulls with the login of the user', async () => {
+it('a host uses an image that was loaded by hand, or pulls it with the login of the user', async () => {
   await serveRegistry('host1');
   await see('echo example | docker login -u team --password-stdin 127.0.0.1:5000', 'Succeeded');
   expect(await succeed(`${UP} && ${IMAGE_OF_SECOND}`)).toMatch(/^sha256:/m);
@@ -40,7 +40,7 @@ it('a host takes an image that was loaded by hand, or pulls with the login of th
   await succeed('zkd cluster up zk --size 1 --yes');
 });
 
-it('a container on a bridge is registered at its host, and a request to it ends when that is dead', async () => {
+it("a container on a bridge is registered with its host's address, and a request to it fails when the host dies", async () => {
   await succeed(`docker run -d -l zkd.service=api -l zkd.port=80 -p 9000:80 --entrypoint nc ${IMAGE} -dlk 80`, 'host2');
   await succeed('zkd containers agent --explicit --once --connect host1:2181', 'host2');
   expect(await succeed('zkd containers resolve api')).toBe('10.0.0.2:9000');
@@ -54,7 +54,7 @@ it('a container on a bridge is registered at its host, and a request to it ends 
   expect(await request).toMatch(/^50[24]$/);
 });
 
-it('a locked swarm leaves local ensembles alone, and the agent starts the balancer afterwards', async () => {
+it('a locked swarm does not affect local ensembles, and the agent starts the balancer after the unlock', async () => {
   const [key] = /SWMKEY\S+/.exec(await succeed('docker swarm update --autolock && sync')) ?? [];
   await hosts.cutPower('host1');
   await hosts.start('host1');

@@ -1,4 +1,4 @@
-/** The manual of ensembles on a swarm, typed as it stands on four hosts. Its later parts are in swarm-*.test.ts. */
+/** Runs the first part of docs/swarm.md as written, on four hosts. The other swarm-*.test.ts cover the rest. */
 // @module-tag root
 import { expect, it } from 'vitest';
 import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
@@ -6,7 +6,7 @@ import { MANUAL_HOSTS, readSwarmManual, typeManual } from '../support/stories/sw
 
 const hosts = useSwarmHosts(MANUAL_HOSTS);
 
-it('leads from three hosts to an ensemble, and past the loss of one of them', async () => {
+it('the manual creates an ensemble on three hosts, and replaces a lost host', async () => {
   await typeManual(hosts, (await readSwarmManual()).ensemble);
   const environment = await hosts.run('host2', 'zkd cluster env zk --format dotenv');
   expect(environment.all).toContain('ZKD_CONNECT=host1:2181,host2:2181,host4:2181\n');

@@ -1,4 +1,4 @@
-/** Two of three hosts are lost for good, and the manual leads on: from the member that is left, or from a backup. */
+/** Two of three hosts are lost permanently. The manual recovers from the surviving member, or from a backup. */
 import { describe, expect, it } from 'vitest';
 import { digestId } from '../../src/zookeeper/index.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
@@ -12,17 +12,17 @@ const numbersIn = (text: string): number[] => Array.from(text.matchAll(/n-(\d{10
 describe.each([
   { from: 'the survivor', block: 3 },
   { from: 'the backup', block: 4 },
-])('from $from', ({ block }) => {
+])('recovery from $from', ({ block }) => {
   const hosts = useSwarmHosts([...MANUAL_HOSTS, 'host5']);
   const { succeed, see } = commandsOn(hosts);
 
-  it('keeps ACLs and counters, and fencing tokens grow, also if zkd is killed', async () => {
+  it('keeps ACLs and counters, and fencing tokens increase, even if zkd is killed', async () => {
     const { ensemble, worstDay } = await readSwarmManual();
     await typeManual(hosts, ensemble.slice(0, 3));
     await succeed(
       `${CLOSED} create /closed secret --acl digest:${digestId('app:example')}:cdrwa && ${NEXT} && zkd znode rm /queue/n-0000000000`,
     );
-    // What the member on host1 has acknowledged, it has.
+    // The writer uses only host1, so the surviving member has every acknowledged write.
     const writer = succeed(
       `eval "$(zkd cluster env)"; while ZKD_CONNECT=host1:2181 ${NEXT} >>written; do sleep 0.3; done`,
     );
@@ -53,7 +53,7 @@ describe.each([
   });
 
   if (block === 3)
-    it('rebuilds a member, undoes a delete, and gives a host of the same name its member back', async () => {
+    it('rebuilds a member, undoes a delete, and moves a member to a new host with the same name', async () => {
       await succeed('zkd cluster up zk --rebuild 4 --timeout 3m && zkd znode rm /closed');
       const [, undo] = /next: (.*)/.exec(await succeed('zkd znode history /closed --recursive')) ?? [];
       expect(await succeed(`${undo} --yes && ${CLOSED} get /closed`)).toMatch(/secret$/);
@@ -73,7 +73,7 @@ describe.each([
       );
     });
   else
-    it('makes a new ensemble of the backup, and leaves nothing when both are removed', async () => {
+    it('creates a second ensemble from the backup, and leaves nothing behind when both are removed', async () => {
       await succeed('zkd cluster restore zk.tar.gz copy --swarm --no-secure --yes');
       expect(await succeed(`${CLOSED} get /closed --connect host5:2182`)).toBe('secret');
       await succeed('zkd cluster restore copy --from-cluster copy --replace');

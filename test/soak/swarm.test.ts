@@ -7,7 +7,7 @@ import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
 const NAMES = ['host1', 'host2', 'host3', 'host4'];
 const hosts = useSwarmHosts(NAMES);
 
-/** The last one is a worker. */
+/** Creates a swarm of three managers and one worker, host4. */
 beforeAll(async () => {
   const { all } = await hosts.run(
     'host1',
@@ -26,7 +26,7 @@ const succeed = async (host: string, command: string): Promise<string> => {
   return all;
 };
 
-/** Waits until a host sees this in the status of the ensemble. */
+/** Waits until the status of the ensemble, as shown on a host, contains the text. */
 async function seeStatus(host: string, words: string): Promise<void> {
   let last = '';
   const look = async (): Promise<true | undefined> => {
@@ -36,7 +36,10 @@ async function seeStatus(host: string, words: string): Promise<void> {
   expect(await retryUntil(look, { timeoutMs: 120_000, intervalMs: 500 }), `${words}\n${last}`).toBe(true);
 }
 
-/** A member may serve before its host is a manager again, and before the swarm replaces its old container. */
+/**
+ * Waits until a host has fully recovered. Its member may serve before the host is a manager again, and before the swarm
+ * replaces the old container.
+ */
 async function seeBack(host: string): Promise<void> {
   const tasks = "docker node ps --filter desired-state=running --format '{{.CurrentState}}'";
   const read = async (): Promise<string> => (await hosts.run(host, tasks)).all;
@@ -51,7 +54,7 @@ const leaderOf = async (host: string): Promise<string> => {
   return cluster.members.find(({ id }) => id === cluster.leader)?.internalAddress.split(':')[0] ?? '';
 };
 
-it('two managers that are asked at once make one ensemble', async () => {
+it('concurrent ups on two managers create one ensemble', async () => {
   const up = (host: string) => hosts.run(host, 'zkd cluster up zk --swarm --yes');
   const ends = await Promise.all([up('host1'), up('host2')]);
   for (const { exitCode, all } of ends) expect([0, 4], all).toContain(exitCode);
@@ -61,7 +64,7 @@ it('two managers that are asked at once make one ensemble', async () => {
   await succeed('host1', 'zkd znode create /kept before --cluster zk');
 });
 
-describe('an ensemble that cannot be created leaves nothing, and the cause has the name of the host', () => {
+describe('an ensemble that cannot be created leaves nothing behind, and the error names the host', () => {
   const expectRefused = async (command: string, host: string, words: RegExp): Promise<void> => {
     const { exitCode, all } = await hosts.run(host, command);
     expect(exitCode, all).not.toBe(0);
@@ -98,15 +101,15 @@ describe('a host', () => {
     await seeStatus('host1', 'zk: healthy');
   });
 
-  it('that is cut off comes back with its member', async () => {
+  it('that is partitioned comes back with its member', async () => {
     await hosts.plug('host3', false);
     await seeStatus('host1', 'its host host3 is down');
     await hosts.plug('host3', true);
     await seeBack('host3');
   });
 
-  // How long it takes: test/bench/swarm.js.
-  it('that loses its power with the leader does not stop the others, and comes back with its data', async () => {
+  // test/bench/swarm.js measures how long the outage lasts.
+  it('that runs the leader and loses power does not stop the others, and comes back with its data', async () => {
     const lost = await leaderOf('host1');
     const [first = '', second = ''] = ['host1', 'host2', 'host3'].filter((host) => host !== lost);
     await hosts.cutPower(lost);

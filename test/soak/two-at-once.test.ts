@@ -4,15 +4,15 @@ import { useEnsembles } from '../support/story.js';
 
 const ensembles = useEnsembles();
 
-describe('two up of one name at once', () => {
+describe('two concurrent ups with the same name', () => {
   it.each(Array.from({ length: 20 }, (_, index) => index + 1))(
-    'make one ensemble, and each says 0 or 4 (round %d)',
+    'create one ensemble, and each exits with 0 or 4 (round %d)',
     async () => {
       await expectTwoUpsMakeOne(ensembles.name());
     },
   );
 
-  it('make one ensemble where the first is slow, after whichever engine call the second takes over', async () => {
+  it('create one ensemble if the first one stalls after any of its engine calls', async () => {
     const failures: string[] = [];
     let points = 0;
     for (let point = 1; ; point += 1) {

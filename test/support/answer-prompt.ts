@@ -1,4 +1,4 @@
-/** Runs the built command on a real terminal, and answers its question. It needs `script` of util-linux. */
+/** Runs the built command on a real terminal, and answers its prompt. Requires `script` from util-linux. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,7 @@ import { asShellWord } from '../../src/runtime/text/encode-text.js';
 
 const ZKD = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 
-/** Calls `answer` while the question is open, and types what it returns. */
+/** Calls `answer` while the prompt is open, and types what it returns. */
 export async function answerPrompt(
   argv: readonly string[],
   answer: () => Promise<string>,

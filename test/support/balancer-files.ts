@@ -1,4 +1,4 @@
-/** The files that the examples of `lb up` name. */
+/** Writes the files that the examples of `lb up` refer to. */
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeCertificates } from './certificates.js';

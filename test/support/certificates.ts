@@ -1,4 +1,4 @@
-/** TLS material for an engine of a test: a self-signed certificate that is its own authority, for both sides. */
+/** TLS files for tests: a self-signed certificate that serves as CA, server certificate and client certificate. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,8 +6,8 @@ import { isIP } from 'node:net';
 import type { TlsOptions } from 'node:tls';
 
 /**
- * Writes `ca.pem`, `cert.pem` and `key.pem` for these hosts into a new folder; answers what a server needs that wants a
- * client's certificate.
+ * Writes `ca.pem`, `cert.pem` and `key.pem` for these hosts into a new folder. Returns the options for a server that
+ * requires client certificates.
  */
 export function makeCertificates(folder: string, hosts: readonly string[]): TlsOptions {
   mkdirSync(folder, { recursive: true });
@@ -26,7 +26,7 @@ export function makeCertificates(folder: string, hosts: readonly string[]): TlsO
   };
 }
 
-/** A self-signed certificate for a host whose time was over long ago; paths of it and its key. */
+/** Creates a self-signed certificate for a host that expired in 2020. Returns the paths of it and its key. */
 export function makeExpiredCertificate(folder: string, host: string): { readonly cert: string; readonly key: string } {
   const inside = (name: string): string => join(folder, name);
   const cert = inside('cert.pem');

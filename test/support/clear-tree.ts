@@ -1,4 +1,4 @@
-/** Takes away all that tests have left in an ensemble, whoever it is closed to. */
+/** Deletes all znodes that tests have left in an ensemble, whatever their ACLs are. */
 import { hasReason } from '../../src/errors.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { removeTree } from '../../src/znodes/index.js';
@@ -9,7 +9,7 @@ export async function clearTree(connect: string, superUser: string): Promise<voi
   const { children } = await session.children('/');
   for (const child of children.filter((name) => name !== 'zookeeper')) {
     await removeTree(session, `/${child}`).catch((error: unknown) => {
-      // The server removes the empty containers of locks itself, once a minute.
+      // The server deletes the empty container znodes of locks itself, once a minute.
       if (!hasReason(error, 'no-node')) throw error;
     });
   }

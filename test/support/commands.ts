@@ -1,4 +1,4 @@
-/** All command classes, from the sources: a compiled copy may be stale. */
+/** Loads the command classes from the sources, because the build may be stale. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -42,7 +42,7 @@ const COMMANDS = fileURLToPath(new URL('../../src/commands/', import.meta.url));
 /** Loads one command by its id, e.g. `cluster:up`. */
 export async function loadCommand(id: string): Promise<CommandClass> {
   const module = (await import(`${join(COMMANDS, ...id.split(':'))}.ts`)) as { readonly default: CommandClass };
-  // oclif names a command when it finds it by its path; here nobody does.
+  // oclif sets the id when it finds a command by its path, which does not happen here.
   module.default.id = id;
   return module.default;
 }
@@ -54,7 +54,7 @@ export async function loadCommands(): Promise<ReadonlyMap<string, CommandClass>>
   return new Map(await Promise.all(ids.map(async (id) => [id, await loadCommand(id)] as const)));
 }
 
-/** The flags of a command, shared ones included, `json` left out: oclif adds it. */
+/** Returns the flags of a command, including the shared ones, but without `json`, which oclif adds. */
 export const flagsOf = (command: CommandClass): Readonly<Record<string, FlagDefinition>> => ({
   ...command.baseFlags,
   ...command.flags,

@@ -1,13 +1,13 @@
-/** Names of contenders as the programs that queue write them. */
+/** The names that various programs give to their znodes in lock and election queues. */
 
 const GUID = '0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f';
 const HEX = '0a1b2c3d4e5f60718293a4b5c6d7e8f';
 
-/** As a server appends it: Java's `%010d` of a signed 32-bit number. */
+/** Formats a sequence number as a server does: Java's `%010d` of a signed 32-bit number. */
 export const numbered = (number: number): string =>
   number < 0 ? `-${String(-number).padStart(9, '0')}` : String(number).padStart(10, '0');
 
-/** `who`: one hex digit that tells two programs apart. */
+/** Returns the name of a contender. `who` is one hex digit that distinguishes two clients. */
 type Name = (number: number, who?: string) => string;
 
 export const curator = {

@@ -1,4 +1,4 @@
-/** Damages the files of real members, and cures an ensemble with the commands that zkd prints. */
+/** Damages the files of real members, and repairs an ensemble with the commands that zkd suggests. */
 import { expect } from 'vitest';
 import { docker, IMAGE, look, type StatusDocument } from './story.js';
 import { zkd } from './zkd.js';
@@ -32,7 +32,7 @@ export async function changeFiles(script: string, ...containers: string[]): Prom
   for (const container of containers) await docker('run', ...shell, '--volumes-from', container, IMAGE, '-c', script);
 }
 
-/** Waits until the status has this cause and suggests this, runs the suggestions, and expects a healthy ensemble. */
+/** Waits until the status shows this cause and this fix, runs the fix, and expects a healthy ensemble. */
 export async function expectCure(name: string, cause: RegExp, cure: string, ...consent: string[]): Promise<void> {
   let seen: StatusDocument | undefined;
   const read = async (): Promise<string[]> => {

@@ -8,14 +8,14 @@ import type { DataSource } from '../../src/backup/index.js';
 import { sourceOf } from '../../src/backup/sources/data-source.js';
 import { OP, PacketWriter } from '../../src/zookeeper/jute/index.js';
 
-/** Change number N is N seconds after this. */
+/** The base of the timestamps: transaction N happens N seconds after it. */
 export const START_MS = 1_699_999_993_000;
 
 export type Step = Omit<NewTransaction, 'zxid' | 'timeMs'>;
 
 const withAcl = (body: PacketWriter, permissions = 31) => body.int(1).int(permissions).string('world').string('anyone');
 
-/** What a session can do. */
+/** Returns builders for the transactions of a session. */
 export const stepsOf = (session: bigint) => ({
   open: (): Step => ({ session, type: OP.open, writeBody: (body) => body.int(30_000) }),
   /** As ZooKeeper 3.5 writes it. */
@@ -45,7 +45,7 @@ export const stepsOf = (session: bigint) => ({
 
 export const RESERVE_BYTES = 200;
 
-/** With a number: so many changes of `/app`, each to its zxid in decimal. */
+/** Returns a log of these steps. A number stands for that many changes of `/app`, each to its zxid in decimal. */
 export function logOf(first: bigint, steps: readonly Step[] | number): Buffer {
   const all =
     typeof steps === 'number'
@@ -58,7 +58,7 @@ export function logOf(first: bigint, steps: readonly Step[] | number): Buffer {
   return Buffer.concat([formatLog(stamped), Buffer.alloc(RESERVE_BYTES)]);
 }
 
-/** As ZooKeeper 3.5 writes it, with the znode `/app`. `mzxid` is its last change. */
+/** Returns a snapshot in the format of ZooKeeper 3.5 with the znode `/app`, which was last changed at `mzxid`. */
 export function snapshotOf(
   text: string,
   { mzxid = 0n, nextSequence = 0, sessions = [] as readonly bigint[] } = {},
@@ -101,7 +101,7 @@ export function sourceWith(files: Files, chunkBytes = 50): DataSource {
   return sourceOf({ data: { location, path: '.' }, datalog: { location, path: '.' } });
 }
 
-/** Returns the folder. */
+/** Writes the files below a folder, and returns the folder. */
 export async function writeFolder(folder: string, files: Files): Promise<string> {
   for (const [name, content] of Object.entries(files)) {
     await mkdir(dirname(join(folder, name)), { recursive: true });

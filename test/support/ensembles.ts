@@ -1,46 +1,41 @@
-/**
- * Names for ensembles that tests make, and taking them away whatever state they are in: by label, not by what a test
- * remembers.
- */
+/** Names test ensembles, and removes them in any state. Resources are found by label, so tests need not track them. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import type { Engine } from '../../src/engine/index.js';
 import { isAlive } from '../../src/runtime/process/process-exit.js';
 import { hasReason } from '../../src/errors.js';
 
-/** Test ensembles start with this; nothing else on a machine should. */
+/** The prefix of test ensembles. Nothing else on the machine should use it. */
 const PREFIX = 'zkdtest-';
 
 /**
- * The name says which process made it, so that a run sweeps away what dead ones left and leaves those of others at work
- * alone.
+ * Returns a new name that contains the process id, so that a run can remove the leftovers of dead processes without
+ * touching the ensembles of running ones.
  */
 export const testEnsembleName = (): string => `${PREFIX}${process.pid}-${randomBytes(4).toString('hex')}`;
 
 /**
- * An ensemble that the test files of one worker have one after the other. It belongs to the parent of the workers. The
- * name has the process id, because two workers of vitest can have the same `VITEST_POOL_ID` at the same time.
+ * Returns the name of the ensemble that the test files of one worker use in turn. It belongs to the workers' parent
+ * process. The name contains the worker's process id, because two workers of vitest can have the same `VITEST_POOL_ID`
+ * at the same time.
  */
 export const sharedEnsembleName = (size: number): string =>
   `${PREFIX}${process.ppid}-${process.pid.toString(16).padStart(7, '0')}${size}`;
 
-/** Undefined where it is no test's. */
+/** Returns the id of the process that owns a test ensemble, or undefined for other names. */
 function makerOf(name: string): number | undefined {
   const pid = name.startsWith(PREFIX) ? /^(\d+)-[0-9a-f]{8}$/.exec(name.slice(PREFIX.length))?.[1] : undefined;
   return pid === undefined ? undefined : Number(pid);
 }
 
-/** Nobody needs it any more: its maker is gone, or ends now. */
+/** Returns whether the owner of a test ensemble has exited, or is this process, which is cleaning up. */
 function isAbandoned(name: string): boolean {
   const pid = makerOf(name);
   if (pid === undefined) return false;
   return pid === process.pid || !isTesting(pid);
 }
 
-/**
- * Whether this process is there, also as another user's, and is one of vitest: another program may have the number of
- * one that has ended.
- */
+/** Returns whether a process of any user exists and is vitest. Another program may have reused the id. */
 function isTesting(pid: number): boolean {
   try {
     return (
@@ -69,19 +64,19 @@ export async function removeTestEnsemble(engine: Engine, name: string): Promise<
   }
 }
 
-/** Docker 20.10 may keep the endpoint of a container that is gone until it is started again. Then the network stays. */
+/** Removes a network unless it is in use. Docker 20.10 may keep a removed container's endpoint until it restarts. */
 const removeFreeNetwork = (engine: Engine, id: string): Promise<void> =>
   engine.removeNetwork(id).catch((error: unknown) => {
     if (!hasReason(error, 'network-in-use')) throw error;
   });
 
-/** Whether it stands beside an abandoned test ensemble, as `zkdtest-7-0a1b2c3d-web-1` does. */
+/** Returns whether a resource is named after an abandoned test ensemble, as `zkdtest-7-0a1b2c3d-web-1` is. */
 const isBesideAbandoned = ({ name }: { readonly name: string }): boolean =>
   isAbandoned(/^(zkdtest-\d+-[0-9a-f]{8})[-_]/.exec(name)?.[1] ?? '');
 
 /**
- * Removes all test ensembles whose process is gone, and those of this one, with the containers and networks beside
- * them. Docker has addresses for 31 networks only.
+ * Removes the test ensembles of dead processes and of this one, along with the containers and networks that are named
+ * after them. Docker has addresses for only 31 networks.
  */
 export async function sweepTestEnsembles(engine: Engine): Promise<void> {
   const containers = await engine.listContainers({});

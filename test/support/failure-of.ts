@@ -1,7 +1,7 @@
-/** Catching what is to be looked at as a whole. */
+/** Catches an expected error, so that a test can check all its fields. */
 import { ZkdError } from '../../src/errors.js';
 
-/** Returns the ZkdError of the work, with its suggestions as text. Anything else, or none, fails the test. */
+/** Returns the ZkdError that the work throws, with its suggestions as text. Any other outcome fails the test. */
 export async function failureOf(
   work: Promise<unknown> | (() => unknown),
 ): Promise<ZkdError & { suggestions: string[] }> {

@@ -1,4 +1,4 @@
-/** The HTTP server of test/support/http-server as an image of its own: static, from scratch, no shell in it. */
+/** Builds an image from scratch that contains only the static HTTP server of http-server/server.c, and no shell. */
 import { createHash } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,12 +10,12 @@ import { pack } from 'tar-stream';
 const SOURCE = fileURLToPath(new URL('http-server/server.c', import.meta.url));
 const COMPILE = ['-static', '-O2', '-s', '-Wall', '-Wextra', '-Werror', '-pthread'];
 const PLAIN = ['ENTRYPOINT ["server"]', 'EXPOSE 80'];
-/** Quick enough for tests that wait for it; each check is a process that the engine starts in the container. */
+/** The interval is short enough for tests to wait for, but no shorter, because each check starts a process. */
 const CHECKED = [...PLAIN, 'HEALTHCHECK --interval=500ms --timeout=5s --retries=1 CMD ["server", "check"]'];
 
 /**
- * The reference of the image with the server (what it does: server.c); made where this content of it is not there yet.
- * `checked` has a health check: `docker exec NAME server unwell` lets it fail, `server well` lets it succeed again.
+ * Returns the reference of the image, and builds it unless it is up to date. The `checked` image has a health check,
+ * which fails after `docker exec NAME server unwell` and passes again after `server well`.
  */
 export async function httpServerImage(kind: 'plain' | 'checked' = 'plain'): Promise<string> {
   const changes = kind === 'plain' ? PLAIN : CHECKED;
@@ -25,7 +25,7 @@ export async function httpServerImage(kind: 'plain' | 'checked' = 'plain'): Prom
   const { stdout: id } = await execa('docker', ['import', ...changes.flatMap((change) => ['--change', change]), '-'], {
     input: await fileSystem(),
   });
-  // Two test files may be at it at once: one image is enough.
+  // Two test files may build at the same time. The first image is kept.
   if (await isThere(reference)) await execa('docker', ['rmi', id]);
   else await execa('docker', ['tag', id, reference]);
   return reference;
@@ -35,7 +35,7 @@ async function isThere(reference: string): Promise<boolean> {
   return (await execa('docker', ['image', 'inspect', reference], { reject: false })).exitCode === 0;
 }
 
-/** A tar of all there is in it: the server, and a place for the file by which it is unwell. */
+/** Returns the image's files as a tar archive: the server, and a folder for the file that marks it as unhealthy. */
 async function fileSystem(): Promise<Buffer> {
   const tar = pack();
   tar.entry({ name: 'tmp', type: 'directory', mode: 0o1777 });

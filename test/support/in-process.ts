@@ -1,10 +1,10 @@
 /**
- * Runs the built `zkd` inside this process: the same files and the same entry point as `bin/run.js`, at a tenth of a
- * process's cost. Each run loads its modules afresh and has a `process` and a `console` of its own, so that arguments,
- * streams, environment and exit code are those of one command, also where several run at once.
+ * Runs the built `zkd` inside this process, with the same files and entry point as `bin/run.js`, at a tenth of the cost
+ * of a child process. Each run reloads its modules and has its own `process` and `console`, so concurrent runs have
+ * separate arguments, streams, environments and exit codes.
  *
- * It is no process: signals do not reach it, and programs that it starts with inherited streams write where the test
- * does.
+ * Unlike a child process, a run receives no signals, and programs that it starts with inherited streams write to the
+ * streams of the test.
  */
 import { Console } from 'node:console';
 import { readFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const DIST = join(ROOT, 'dist/');
 const RUN = join(ROOT, 'bin/run.js');
 
-/** What a module finds under these names, in this order. */
+/** The parameters of the function that wraps each module. */
 const GIVEN = ['exports', 'require', 'module', '__filename', '__dirname', 'process', 'console'] as const;
 type Run = (...given: unknown[]) => void;
 type Load = (file: string) => Record<string, unknown>;
@@ -35,7 +35,7 @@ function compile(file: string): Run {
   return run;
 }
 
-/** A loader whose modules see these two in place of the real ones. */
+/** Returns a module loader that substitutes these objects for the global `process` and `console`. */
 function createLoader(ownProcess: NodeJS.Process, ownConsole: Console): Load {
   const modules = new Map<string, { exports: Record<string, unknown> }>();
   const load: Load = (file) => {
@@ -64,7 +64,7 @@ function createLoader(ownProcess: NodeJS.Process, ownConsole: Console): Load {
   return load;
 }
 
-/** Keeps what is written to it until the command has ended. */
+/** Collects output until the command exits. */
 class Sink extends Writable {
   isOver = false;
   readonly #chunks: Buffer[] = [];
@@ -74,7 +74,7 @@ class Sink extends Writable {
     done();
   }
 
-  /** Without the last line break, as execa answers it. */
+  /** The output without the final line break, as execa returns it. */
   get text(): string {
     return Buffer.concat(this.#chunks)
       .toString()
@@ -88,7 +88,7 @@ export interface InProcessResult {
   readonly stderr: string;
 }
 
-/** Runs `zkd <args>` to its end in this environment, which replaces the one of this process. */
+/** Runs `zkd <args>` to completion. `env` replaces the environment of this process. */
 export async function runInProcess(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -116,7 +116,7 @@ export async function runInProcess(
     get(target, name) {
       if (Object.hasOwn(own, name)) return own[name];
       const value: unknown = Reflect.get(target, name);
-      // With what stands on the function, as "hrtime.bigint" does.
+      // Keeps the function's own properties, such as `hrtime.bigint`.
       return typeof value === 'function' ? (Object.assign(value.bind(target), value) as unknown) : value;
     },
     set(_target, name, value) {
@@ -127,7 +127,7 @@ export async function runInProcess(
   const program = createLoader(ownProcess, new Console(stdout, stderr))(join(DIST, 'main.js')) as {
     execute(options: { readonly args: readonly string[]; readonly dir: string }): Promise<unknown>;
   };
-  // What rejects here has ended by `exit` before.
+  // A rejection here is the error that `exit` throws to stop the command.
   const ended = program.execute({ args, dir: pathToFileURL(RUN).href }).catch(() => exited);
   await Promise.race([ended, exited]);
   return { exitCode: Number(own['exitCode'] ?? 0), stdout: stdout.text, stderr: stderr.text };

@@ -1,15 +1,15 @@
-/** A process of the test's own that listens on a port or a socket. */
+/** A child process that listens on a port or a socket. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
 export interface Listener {
   readonly pid: number;
-  /** As `ps -o comm` shows it. */
+  /** The name of the program, as `ps -o comm` shows it. */
   readonly command: string;
   end(signal?: NodeJS.Signals): Promise<void>;
 }
 
-/** Listens in a child process, so that it is somebody else: on a port of 127.0.0.1, or on a unix socket's path. */
+/** Listens on a port of 127.0.0.1 or on a unix socket. It uses a child process, so that the owner is not the test. */
 export async function listenElsewhere(where: number | string): Promise<Listener> {
   const options = typeof where === 'number' ? { port: where, host: '127.0.0.1' } : { path: where };
   const child = spawn(

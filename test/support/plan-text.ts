@@ -1,4 +1,4 @@
-/** Plans as text: the lines a person reads, and the order they must keep. */
+/** Formats plans for tests: the lines that a user reads, and the dependencies between the operations. */
 import { formatPlan, planEnsemble, type Plan, type PlanRequest } from '../../src/cluster/plan/plan.js';
 import type { ExplicitSettings } from '../../src/cluster/model/settings.js';
 import { observedEnsemble, type Observation } from './worlds/observed-ensemble.js';
@@ -10,7 +10,7 @@ export interface Asked {
   readonly acceptDataLoss?: boolean;
 }
 
-/** The plan for ensemble `zk`, with this asked and that seen. */
+/** Returns the plan for ensemble `zk`, for this request and this observed state. */
 export function planFor(
   { explicitSettings = {}, mode = 'up', acceptDataLoss = false }: Asked = {},
   observation: Observation = {},
@@ -29,11 +29,11 @@ export function planFor(
 export const linesFor = (asked: Asked = {}, observation: Observation = {}): string[] =>
   formatPlan(planFor(asked, observation));
 
-/** `key <- the keys before it`, an operation a line. */
+/** Returns one line for each operation: `key <- the keys that it waits for`. */
 export const orderOf = (plan: Plan): string[] =>
   plan.operations.map(({ key, after }) => `${key} <- ${after.join(' ')}`.trim());
 
-/** Throws where an operation waits for one that does not come before it in the list, or has another's key. */
+/** Throws if an operation waits for one that does not precede it, or if two operations have the same key. */
 export function assertDoable(plan: Plan): void {
   const done = new Set<string>();
   for (const { key, after } of plan.operations) {

@@ -1,6 +1,6 @@
 /**
- * Runs one command in process, as `zkd` would, on fakes: the class from `src`, the outside replaced through the one
- * seam in `src/cli/command-context.ts`. What oclif does before a command runs is in the end-to-end tests.
+ * Runs a command class from `src` in this process, on fakes, which are injected through `src/cli/command-context.ts`.
+ * The end-to-end tests cover what oclif does before a command runs.
  */
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
@@ -18,59 +18,56 @@ import { loadCommand } from './commands.js';
 export interface RunWorld {
   readonly engine: Engine;
   readonly zooKeeper: FakeMembers;
-  /** What sessions are opened with; another one where it is in a test's hands. */
+  /** The server that sessions connect to. Default: a new, empty one. */
   readonly znodes?: FakeZooKeeper;
-  /** Stands beside what runs while a lock is held; another one where it is in a test's hands. */
+  /** The watchdog of a program that runs under a lock. Default: a new fake. */
   readonly watchdog?: FakeWatchdog;
 }
 
 export interface RunOptions {
-  /** Variables beside a clean environment. */
+  /** Variables to add to a clean environment. */
   readonly env?: Readonly<Record<string, string>>;
   /** The system that the command believes it runs on. Default: this one. */
   readonly platform?: NodeJS.Platform;
-  /** Which streams are terminals; none where absent. Live drawing is off under `CI`, which these runs have. */
+  /** Whether the streams are terminals. Default: false. Live redrawing is off anyway, because these runs set `CI`. */
   readonly tty?: boolean;
-  /** The width that the streams report; 120 where absent. */
+  /** The width that the streams report. Default: 120. */
   readonly columns?: number;
-  /** Who reads stdout leaves after so many writes: those that follow fail as on a closed pipe. */
+  /** The number of writes after which stdout fails like a closed pipe. */
   readonly readerLeavesAfter?: number;
-  /**
-   * Called after every write with all that was written so far: for what happens in the middle of a command without an
-   * end.
-   */
+  /** Called after every write with all output so far, so that a test can act while a command keeps running. */
   readonly onOutput?: (soFar: { readonly stdout: string; readonly stderr: string }) => void;
-  /** What comes in on stdin; a stream of the test's own where it is to last. Nothing where absent. */
+  /** The content of stdin, or a stream if it has to stay open. Default: empty. */
   readonly input?: string | Readable;
-  /** Told each change to and from raw mode of the terminal. */
+  /** Called whenever the terminal enters or leaves raw mode. */
   readonly onRawMode?: (isRaw: boolean) => void;
-  /** Called before each piece of stdout is taken; false refuses it, as a pipe does that nobody reads any more. */
+  /** Called for each write to stdout. If it returns false, the write fails like one to a closed pipe. */
   readonly onWrite?: () => Promise<boolean> | boolean;
-  /** What servers answer to four-letter words, in place of those of the world. */
+  /** Responds to four-letter words instead of the world's servers. */
   readonly queryServer?: CommandContext['queryServer'];
-  /** Answers the questions of a command on a terminal. */
+  /** Answers the prompts of a command on a terminal. */
   readonly answer?: (question: string) => boolean | Promise<boolean>;
   /** Makes each opening of a session fail with this error. */
   readonly openError?: Error;
-  /** Called once the command has opened the engine; for signals in the middle of the work. */
+  /** Called once the command has opened the engine, for example to send a signal during its work. */
   readonly onOpen?: () => void;
 }
 
 export interface RunResult {
   readonly stdout: string;
-  /** The same, byte by byte. */
+  /** The raw bytes of stdout. */
   readonly bytes: Buffer;
   readonly stderr: string;
   readonly exitCode: number;
-  /** What each opening of an engine was asked for. */
+  /** The options of each call that opened an engine. */
   readonly openings: readonly EndpointOptions[];
-  /** What each opening of a session was asked for. */
+  /** The options of each call that opened a session. */
   readonly sessions: readonly SessionOptions[];
-  /** What has become of them by the end of the command. */
+  /** The state of each opened session when the command ended. */
   readonly sessionStates: readonly SessionState[];
 }
 
-/** Does one thing after the other, each once the command has said something more. */
+/** Returns options that run the steps in order, one each time the command prints more output. */
 export function stepByStep(...steps: (() => void)[]): Pick<RunOptions, 'onOutput'> {
   let next = 0;
   let seen = 0;
@@ -88,7 +85,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const OURS = /^(ZKD_|DOCKER_|GITHUB_ENV$|NO_COLOR$|FORCE_COLOR$|CI$|TERM$)/;
 let loading: Promise<Config> | undefined;
 
-/** The configuration of the program, loaded once a process. */
+/** Returns oclif's configuration, which is loaded once per process. */
 export function loadConfig(): Promise<Config> {
   loading ??= Config.load({ root: ROOT });
   return loading;
@@ -98,9 +95,9 @@ let running = 0;
 let own: NodeJS.ProcessEnv = {};
 
 /**
- * Replaces the part of the process's environment that zkd reads, because oclif reads `process.env` itself. Answers how
- * to take that back, which happens when the last of several commands has ended: each of them may have seen another's
- * variables.
+ * Replaces the variables that zkd reads in `process.env`, because oclif reads it directly. Returns a function that
+ * restores them. With concurrent commands, only the last call restores them, because each command may have seen the
+ * variables of another.
  */
 function useEnvironment(env: Readonly<Record<string, string>>): () => void {
   if (running === 0) own = { ...process.env };
@@ -115,7 +112,7 @@ function useEnvironment(env: Readonly<Record<string, string>>): () => void {
   };
 }
 
-/** Collects what is written. */
+/** The options of a fake output stream, which collects what is written to it. */
 interface SinkOptions {
   readonly columns?: number | undefined;
   readonly tell?: () => void;
@@ -150,7 +147,7 @@ function inputOf({ tty = false, input = '', onRawMode }: RunOptions): CommandCon
   return Object.assign(stream, { isTTY: tty, setRawMode }) as unknown as CommandContext['stdin'];
 }
 
-/** The ports of a run on fakes, and what came out of it. */
+/** Returns the fake ports for a command, and accessors for what the command did with them. */
 export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
   const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite, answer } = options;
   const tell = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
@@ -202,8 +199,8 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
 }
 
 /**
- * Runs `zkd <id> <argv>`. A world that is an error is an engine that cannot be opened. Whatever JSON it prints is held
- * to what was released.
+ * Runs `zkd <id> <argv>`. If `world` is an error, opening the engine fails with it. Any JSON output is checked against
+ * the released shapes.
  */
 export async function runCommand(
   id: string,
@@ -236,7 +233,7 @@ export async function runCommand(
   }
 }
 
-/** Runs with `--json` and parses the one document on stdout; more or less than one fails. */
+/** Runs a command with `--json`, and parses stdout. Fails unless that is exactly one document. */
 export async function runJson(
   id: string,
   argv: readonly string[],

@@ -1,11 +1,8 @@
-/**
- * A terminal that keeps what is to be seen on it: as much of one as log-update needs, which moves up and down and
- * erases lines.
- */
+/** A minimal terminal emulator that supports what log-update needs: moving up and down, and erasing lines. */
 const ESCAPE = String.fromCharCode(27);
 const PARTS = new RegExp(`${ESCAPE}\\[(\\??\\d*)([A-Za-z])|[\\r\\n]|[^${ESCAPE}\\r\\n]+`, 'g');
 
-/** The lines that are on the screen after all this was written to it. */
+/** Returns the non-empty lines on the screen after this output. */
 export function linesOnScreen(written: string): string[] {
   const lines: string[] = [''];
   let row = 0;
@@ -28,7 +25,7 @@ export function linesOnScreen(written: string): string[] {
   return lines.filter((line) => line !== '');
 }
 
-/** The rows that a terminal of this width shows for plain text of single-width characters. */
+/** Returns the rows that a terminal of this width shows for plain text of single-width characters. */
 export function rowsOnScreen(text: string, width: number): string[] {
   const rows = text.match(new RegExp(`.{1,${width}}`, 'g')) ?? [];
   return rows.map((row) => row.trimEnd());

@@ -1,6 +1,7 @@
 /**
- * Answers to four-letter words as ZooKeeper 3.8.0 and 3.9.3 gave them (but for ids and addresses they are the same): a
- * follower with one client, which has two ephemeral nodes, watches one and the children of another; and its leader.
+ * Responses to four-letter words from ZooKeeper 3.8.0 and 3.9.3, which differ only in ids and addresses. They come from
+ * a leader and a follower. The follower has one client, which has two ephemeral nodes, and watches one node and the
+ * children of another.
  */
 export const SESSION = '0x100000912c60000';
 

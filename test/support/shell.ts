@@ -1,5 +1,5 @@
 /**
- * A real shell on a terminal of its own, to whose line editor keys are sent: what completion does shows nowhere else.
+ * A real shell on its own terminal. Tests send keys to its line editor, which is the only way to observe completion.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -14,10 +14,10 @@ const ALL_MATCHES = '\u0018a';
 const TELL = '\u0018p';
 const CLEAR = '\u0015';
 const END_OF_INPUT = '\u0004';
-/** Told by the shell itself once its line editor runs; keys before that would be the terminal's to edit. */
+/** The shell prints this once its line editor runs. Keys sent before that would be handled by the terminal. */
 const PROMPT = 'ready> ';
 
-/** Binds keys: one inserts all that would complete the word, one writes the line that is being edited into a file. */
+/** Startup files that bind two keys: one inserts all completions, and one appends the current line to a file. */
 const SETTINGS: Readonly<Record<ShellName, (answers: string) => string>> = {
   bash: (answers) => `PS1='${PROMPT}'; set +o history
 source <(zkd completion bash)
@@ -62,7 +62,7 @@ export class Shell {
     child.stdout?.on('data', (chunk: Buffer) => (this.#screen += chunk.toString()));
   }
 
-  /** Starts one that has the completion loaded; `zkd` is looked for in `path`. Whoever starts it closes it. */
+  /** Starts a shell with completion loaded, which finds `zkd` in `path`. The caller has to close it. */
   static async start(name: ShellName, options: { readonly path: string; readonly cwd: string }): Promise<Shell> {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-shell-'));
     const answers = join(folder, 'answers');
@@ -82,19 +82,19 @@ export class Shell {
     return shell;
   }
 
-  /** The line as it stands after the Tab key. */
+  /** Types the text, presses Tab, and returns the resulting line. */
   completed(typed: string): Promise<string> {
     return this.#line(`${typed}${TAB}`);
   }
 
-  /** Every word that would complete the last one, as the shell writes it into the line. */
+  /** Returns all completions of the last word, as the shell inserts them into the line. */
   async candidates(typed: string): Promise<string[]> {
     const line = await this.#line(`${typed}${ALL_MATCHES}`);
     const words = line.slice(typed.lastIndexOf(' ') + 1).split(' ');
     return words.filter((word) => word !== '').sort();
   }
 
-  /** All that was to be seen so far. */
+  /** All output of the terminal so far. */
   get screen(): string {
     return this.#screen;
   }

@@ -6,9 +6,9 @@ const OPEN_ACL = -1n;
 const UNKNOWN_ACL = 7n;
 const STAT_INTS = 15;
 
-/** It has one znode beside ZooKeeper's own. ZooKeeper 3.9.3 crashes when a log creates a child of it. */
+/** Returns a snapshot with one znode whose ACL is missing. ZooKeeper 3.9.3 crashes if a log creates a child of it. */
 export function snapshotWithoutAcl(path: string): Buffer {
-  // Magic number, version, id; no sessions, and no ACLs.
+  // The magic number, the version, the database's id, no sessions and no ACLs.
   const writer = new PacketWriter().int(0x5a4b534e).int(2).long(-1n).int(0).int(0);
   for (const node of ['', '/zookeeper', '/zookeeper/config', '/zookeeper/quota', path]) {
     writer

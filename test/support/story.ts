@@ -1,6 +1,6 @@
 /**
- * What stories on a real engine share: ensembles that are dumped when a test fails and always taken away, the docker
- * CLI as the hand that breaks things behind zkd's back, and the promises every failure keeps.
+ * Helpers for scenarios on a real engine: ensembles that are dumped when a test fails and are always removed, the
+ * docker CLI for breaking things without zkd's knowledge, and the checks that apply to every failure.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { execa } from 'execa';
@@ -14,15 +14,15 @@ import { IMAGE } from './images.js';
 import { isZkdElsewhere, zkd, type ZkdOptions, type ZkdResult } from './zkd.js';
 
 export { IMAGE };
-/** Servers answer writes before they are on the disk, which others keep busy: nobody cuts the power of this machine. */
+/** Lets servers acknowledge writes without fsync, because the disk is busy and this machine does not lose power. */
 export const WITHOUT_SYNC = ['--set', 'forceSync=no'] as const;
 
-/** Runs the docker CLI; rejects where it fails. */
+/** Runs the docker CLI and returns its stdout. Rejects if the command fails. */
 export async function docker(...args: string[]): Promise<string> {
   return (await execa('docker', args)).stdout;
 }
 
-/** The lag of an idle member of three. It may not have applied zkd's writes through the two others yet. */
+/** Matches the lag of an idle member of three, which may not have applied zkd's writes through the other two yet. */
 export const idleLag = (): number =>
   expect.toSatisfy((lag: unknown) => typeof lag === 'number' && lag <= 2 * 3) as number;
 
@@ -94,7 +94,7 @@ export interface FailureDocument {
   readonly details: Readonly<Record<string, unknown>>;
 }
 
-/** What exists of an ensemble, by label. */
+/** The names of the resources that have an ensemble's label. */
 export interface Belongings {
   readonly containers: readonly string[];
   readonly networks: readonly string[];
@@ -105,7 +105,7 @@ const NOTHING: Belongings = { containers: [], networks: [], volumes: [] };
 
 const words = (text: string): string[] => text.split('\n').filter(Boolean).sort();
 
-/** Lists what carries the ensemble's label, and what merely has one of its names. */
+/** Lists the containers, networks and volumes that have the ensemble's label. */
 export async function belongingsOf(name: string): Promise<Belongings> {
   const label = `label=zkd.cluster=${name}`;
   const [containers, networks, volumes] = await Promise.all([
@@ -116,12 +116,12 @@ export async function belongingsOf(name: string): Promise<Belongings> {
   return { containers: words(containers), networks: words(networks), volumes: words(volumes) };
 }
 
-/** Nothing of the ensemble is left, by label. */
+/** Checks that no resource with the ensemble's label is left. */
 export async function expectNothingLeft(name: string): Promise<void> {
   expect(await belongingsOf(name)).toEqual(NOTHING);
 }
 
-/** Everything an ensemble of so many members has, and nothing else. */
+/** Returns the resources of a complete ensemble of this size. */
 export function wholeEnsemble(name: string, size: number): Belongings {
   const ids = Array.from({ length: size }, (_, index) => index + 1);
   return {
@@ -131,7 +131,7 @@ export function wholeEnsemble(name: string, size: number): Belongings {
   };
 }
 
-/** Runs with `--json`; stdout must be exactly one document. */
+/** Runs zkd with `--json`. Its stdout must be exactly one document. */
 export async function run(
   args: readonly string[],
   options: ZkdOptions = {},
@@ -148,14 +148,14 @@ function parseOnly({ stdout, stderr, exitCode }: ZkdResult): unknown {
   }
 }
 
-/** Runs with `--json` and wants success. */
+/** Runs zkd with `--json`, expects exit code 0, and returns the document. */
 export async function succeed<T>(args: readonly string[], options: ZkdOptions = {}): Promise<T> {
   const { exitCode, document, stderr } = await run(args, options);
   expect(exitCode, `${JSON.stringify(document)}\n${stderr}`).toBe(0);
   return document as T;
 }
 
-/** `cluster up`, which must succeed. */
+/** Runs `cluster up`, and expects it to succeed. */
 export async function up(name: string, ...args: string[]): Promise<UpDocument & { readonly cluster: Cluster }> {
   const document = await succeed<UpDocument>([
     'cluster',
@@ -168,19 +168,19 @@ export async function up(name: string, ...args: string[]): Promise<UpDocument & 
   return { ...document, cluster: document.cluster };
 }
 
-/** Writes a znode, to be found again by `readFrom` whatever befalls the ensemble meanwhile. */
+/** Creates a znode, so that the test can check later with `readFrom` that it has survived. */
 export async function keep({ connect }: Cluster, path: string, data: string): Promise<void> {
   expect(await zkd(['znode', 'create', path, data, '--connect', connect])).toMatchObject({ exitCode: 0, stdout: path });
 }
 
-/** The data that this very member has of a znode. */
+/** Reads a znode from this particular member. */
 export async function readFrom({ address }: Member, path: string): Promise<string> {
   const { exitCode, stdout, stderr } = await zkd(['znode', 'get', path, '--connect', address]);
   expect(exitCode, stderr).toBe(0);
   return stdout;
 }
 
-/** `cluster status`, whatever it says; the exit code must agree with it, and the human form with both. */
+/** Runs `cluster status` and returns its document, healthy or not. The exit code must agree with the document. */
 export async function status(name: string): Promise<StatusDocument> {
   const { exitCode, ...result } = await run(['cluster', 'status', name]);
   const document = result.document as StatusDocument;
@@ -189,8 +189,8 @@ export async function status(name: string): Promise<StatusDocument> {
 }
 
 /**
- * What `cluster status` says, from this process where that reaches the members: a story that is not about the command
- * looks often, and a process each time would be most of its work.
+ * Returns the document of `cluster status`, computed in this process if the members are reachable from it. Scenarios
+ * poll the status often, and would otherwise spend most of their time starting the command.
  */
 export async function look(name: string): Promise<StatusDocument> {
   if (isZkdElsewhere()) return status(name);
@@ -202,7 +202,7 @@ export async function look(name: string): Promise<StatusDocument> {
   }
 }
 
-/** The failure document of a run that fails. */
+/** Returns the failure document of a failed run, and checks its shape. */
 export function failureOf(result: ZkdResult): FailureDocument {
   const document = parseOnly(result) as { error: FailureDocument };
   expect(Object.keys(document)).toEqual(['error']);
@@ -214,11 +214,11 @@ export function failureOf(result: ZkdResult): FailureDocument {
 export interface WantedFailure {
   readonly exitCode: number;
   readonly code: string;
-  /** In the message, of both forms. */
+  /** Texts or patterns that the message must contain, with and without `--json`. */
   readonly says: readonly (string | RegExp)[];
 }
 
-/** Checks a run without `--json` that must have failed: the error on stderr, nothing on stdout. */
+/** Checks a failed run without `--json`: the error is on stderr, and stdout is empty. */
 export function expectHumanFailure(
   result: ZkdResult,
   { exitCode, says }: Pick<WantedFailure, 'exitCode' | 'says'>,
@@ -229,7 +229,7 @@ export function expectHumanFailure(
   for (const part of says) expect(result.stderr).toMatch(asPattern(part));
 }
 
-/** Checks a run with `--json` that must have failed: one document on stdout, the same code. */
+/** Checks a failed run with `--json`: stdout has one failure document with the expected codes and message. */
 export function expectJsonFailure(result: ZkdResult, { exitCode, code, says }: WantedFailure): FailureDocument {
   const failure = failureOf(result);
   expect(failure, result.stderr).toMatchObject({ exitCode, code });
@@ -241,31 +241,31 @@ export function expectJsonFailure(result: ZkdResult, { exitCode, code, says }: W
 const asPattern = (part: string | RegExp): RegExp =>
   typeof part === 'string' ? new RegExp(part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')) : part;
 
-/** Runs in both output forms and checks both; answers the failure document. */
+/** Runs a command with and without `--json`, checks that both runs fail as expected, and returns the document. */
 export async function expectFailure(
   args: readonly string[],
   wanted: WantedFailure,
   options: ZkdOptions = {},
 ): Promise<FailureDocument> {
   expectHumanFailure(await zkd(args, options), wanted);
-  // What stands behind "--" is a command's own.
+  // The arguments after "--" belong to the child command.
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   return expectJsonFailure(await zkd(args.toSpliced(end, 0, '--json'), options), wanted);
 }
 
-/** Ensembles of a test file: dumped to `test-results/` when a test fails, removed at its end. */
+/** The ensembles of a test file. They are dumped to `test-results/` when a test fails, and removed after the file. */
 export interface Ensembles {
-  /** A new name, cleaned up after the file. */
+  /** Returns a new ensemble name, which is cleaned up after the file. */
   name(): string;
   /**
-   * An ensemble that the files of one worker have one after the other, each with an empty tree: most are not about the
-   * ensemble, and to start one costs more than many of their tests. What a file has stopped, killed or removed is made
-   * whole for the next one. Of three members it is small and quick to notice what is gone.
+   * Returns the ensemble that the files of one worker use in turn, with an empty tree. Most files do not test the
+   * ensemble itself, and starting one takes longer than many of their tests. Members that an earlier file stopped,
+   * killed or removed are repaired. With three members, the ensemble has a short tick, so it detects failures quickly.
    */
   share(size?: 1 | 3): Promise<{ readonly cluster: Cluster }>;
-  /** Takes away what there is by now, for a file whose tests each have ensembles of their own; not after a failure. */
+  /** Removes the ensembles created so far, unless a test has failed. For files whose tests each create their own. */
   removeAll(): Promise<void>;
-  /** Something else to undo after the file, last one first; failures are ignored. */
+  /** Registers a cleanup that runs after the file, in reverse order of registration. Its errors are ignored. */
   later(undo: () => Promise<unknown>): void;
   readonly engine: Engine;
 }
@@ -305,7 +305,7 @@ export function useEnsembles(): Ensembles {
     async share(size = 1) {
       const name = sharedEnsembleName(size);
       shared.push(name);
-      // Servers keep the last 500 transactions in memory, and some files write large values: so no smaller heap here.
+      // The heap is not reduced, because servers keep the last 500 transactions in memory, and some are large.
       const settings = [...WITHOUT_SYNC, ...(size === 1 ? [] : ['--tick-time', '500ms'])];
       const { cluster } = await up(
         name,
@@ -328,7 +328,7 @@ export function useEnsembles(): Ensembles {
   };
 }
 
-/** `ps`, networks, volumes and every member's log, into a folder of the failed test. */
+/** Writes the containers, networks, volumes and member logs of the ensembles into a folder for the failed test. */
 async function dump(test: string, names: readonly string[]): Promise<void> {
   const folder = new URL(`../../test-results/${test.replace(/[^\w.-]+/g, '-').slice(0, 100)}/`, import.meta.url);
   await mkdir(folder, { recursive: true });

@@ -1,16 +1,18 @@
-/** What templates are made with, in tests. */
+/** Builds the data that templates are rendered with in tests. */
 import { parseKey } from '../../src/configuration/store/keys.js';
 import type { Sources } from '../../src/configuration/templates/template-data.js';
 
 export interface SourcesInWords {
   readonly keys?: Readonly<Record<string, string | Uint8Array>>;
   readonly denied?: readonly string[];
-  /** Below `/docker`. */
+  /** The instances of each service below `/docker`, as `address:port`. */
   readonly services?: Readonly<Record<string, readonly string[]>>;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Instances as `address:port`; each has its place in the list for an id, a tag and a zone. */
+/**
+ * Returns the sources for a template. The id, tag and zone of an instance are derived from its position in the list.
+ */
 export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: SourcesInWords): Sources {
   const entries = Object.entries(keys).map(([text, value]) => {
     const key = parseKey(text);

@@ -1,4 +1,4 @@
-/** What children of locks and elections write while they run, and whether any two of them ran at the same time. */
+/** A log of heartbeats from the commands that run under locks and elections, which shows whether any two overlapped. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import type { Ensembles } from './story.js';
 
-/** From the first to the last sign of life of one child, in milliseconds since 1970. */
+/** The time from the first to the last heartbeat of a command, in milliseconds since 1970. */
 export interface Term {
   readonly id: string;
   readonly firstMs: number;
@@ -16,15 +16,15 @@ export interface Term {
 export interface TermLog {
   readonly file: string;
   /**
-   * A line for bash that writes a sign of life every 20 ms for so long (where absent: until `release`), whatever signal
-   * but KILL comes. It starts no process for that: on a busy machine the signs would come seldom, and make it busier.
+   * Returns a bash command that writes a heartbeat every 20 ms for `forMs`, or by default until `release`. It ignores
+   * SIGTERM, SIGINT and SIGHUP. It starts no processes, which would delay the heartbeats on a busy machine.
    */
   beat(id: string, forMs?: number): string;
-  /** Lets all of them end that have no time of their own; who begins later gives a few signs of life. */
+  /** Ends all commands that have no duration. Those that start later write only a few heartbeats. */
   release(): Promise<void>;
-  /** By their first sign of life. */
+  /** Returns the terms, sorted by their first heartbeat. */
   terms(): Promise<Term[]>;
-  /** Resolves when this child has written. */
+  /** Resolves when this command has written a heartbeat. */
   begins(id: string): Promise<Term>;
 }
 
@@ -51,7 +51,7 @@ export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<
     beat: (id, forMs) => {
       const [signs, isReleased] =
         forMs === undefined ? [FEWEST_SIGNS, `[[ -e ${file}.released ]]`] : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
-      // Nothing is ever written to what it reads from.
+      // Nothing is ever written to descriptor 9, so `read` acts as a sleep.
       const sign = `echo "${id} $EPOCHREALTIME" >>${file}; read -t ${PAUSE_S} -u 9`;
       return `trap '' TERM INT HUP; exec 9<> <(:); i=0; until ((i++ >= ${signs})) && ${isReleased}; do ${sign}; done; :`;
     },
@@ -68,7 +68,7 @@ export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<
   };
 }
 
-/** No child has given a sign of life before the one before it had given its last. */
+/** Checks that no term started before all earlier ones had ended. */
 export function expectNoOverlap(terms: readonly Term[]): void {
   const overlaps = terms.slice(1).flatMap((term, index) => {
     const before = terms.slice(0, index + 1).filter(({ lastMs }) => lastMs >= term.firstMs);

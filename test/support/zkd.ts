@@ -1,7 +1,4 @@
-/**
- * Runs the built `zkd`: as users do, `bin/run.js` in a child process, or inside this process where nothing of a process
- * matters.
- */
+/** Runs the built `zkd`, either as users do, in a child process, or inside this process if that makes no difference. */
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
@@ -28,14 +25,14 @@ const CLEAN = { ZKD_CLUSTER: undefined, ZKD_CONNECT: undefined, FORCE_COLOR: und
 let launcher: readonly string[] = [];
 
 /**
- * From now on every zkd is started by this command, which leads into the network of a private engine for example;
- * empty: directly.
+ * Sets a command that wraps every zkd from now on, for example to enter the network of a private engine. An empty
+ * command starts zkd directly again.
  */
 export function startZkdThrough(command: readonly string[]): void {
   launcher = command;
 }
 
-/** Whether every zkd is started by another command: what is published where it is may be out of reach for the test. */
+/** Returns whether zkd runs through a wrapper. If so, the test may be unable to reach the published ports. */
 export const isZkdElsewhere = (): boolean => launcher.length > 0;
 
 /** Starts zkd and leaves it running. */
@@ -50,7 +47,7 @@ export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
   });
 }
 
-/** Starts a zkd that lasts until the end of the test. `says` waits for a text on stdout or stderr. */
+/** Starts a zkd that runs until the end of the test. The result can wait for a text on stdout or stderr. */
 export function followZkd(args: readonly string[], options: ZkdOptions = {}): { says(text: string): Promise<void> } {
   const child = startZkd(args, options);
   let said = '';
@@ -69,7 +66,7 @@ interface Ended {
   readonly stderr: unknown;
 }
 
-/** What a zkd that was started has ended with. */
+/** Returns the exit code and the output of a finished zkd process. */
 export function endOf({ exitCode, signal, stdout, stderr }: Ended): ZkdResult {
   return {
     exitCode: exitCode ?? (signal === undefined ? -1 : 128 + constants.signals[signal]),
@@ -80,15 +77,15 @@ export function endOf({ exitCode, signal, stdout, stderr }: Ended): ZkdResult {
 
 const text = (output: unknown): string => (typeof output === 'string' ? output : '');
 
-/** They start programs that read and write where zkd does, which only a process has. */
+/** The commands that start programs with inherited streams, which requires a real process. */
 const STARTS_PROGRAMS = ['lock run', 'leader run', 'config exec', 'config render', 'znode watch', 'znode edit'];
 
 /**
- * Runs zkd to its end; inside this process where that makes no difference. A signal that ended it counts as 128 + its
- * number.
+ * Runs zkd to completion, inside this process if that makes no difference. If a signal kills it, the exit code is 128
+ * plus the signal's number.
  */
 export async function zkd(args: readonly string[], options: ZkdOptions = {}): Promise<ZkdResult> {
-  // Programs are looked for in the search path of the process.
+  // Another user or another PATH needs a real process, because programs are looked up in the process's own PATH.
   const hasOwnSurroundings = options.uid !== undefined || options.env?.['PATH'] !== undefined;
   const isProcess = isZkdElsewhere() || hasOwnSurroundings || STARTS_PROGRAMS.includes(args.slice(0, 2).join(' '));
   if (isProcess) return endOf(await startZkd(args, options));

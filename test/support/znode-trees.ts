@@ -18,7 +18,7 @@ const entry: fc.Arbitrary<AclEntry> = fc.record({
   permissions: fc.subarray([...everything], { minLength: 1 }),
 });
 const open: AclEntry = { scheme: 'world', id: 'anyone', permissions: everything };
-/** One that lets everybody go on writing below. */
+/** An ACL that still lets everybody create children. */
 const acl = fc.array(entry, { maxLength: 2 }).map((entries) => [open, ...entries]);
 
 const data = fc.oneof(
@@ -40,7 +40,7 @@ const stat = fc.record({
 });
 const content = fc.record({ data, acl, kind, stat });
 
-/** Whole trees, parents included, in the order of a walk. Every node may be read and written by everybody. */
+/** Complete trees, including all parents, in traversal order. Everybody may read and write every node. */
 export const records: fc.Arbitrary<TreeRecord[]> = fc
   .array(fc.array(name, { minLength: 1, maxLength: 4 }), { maxLength: 12 })
   .map((paths) => {

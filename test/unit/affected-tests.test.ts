@@ -16,7 +16,7 @@ it.each([
   expect(affectedBy([file])).toEqual(expect.arrayContaining(tests));
 });
 
-it('only the tests of a subject run where nothing else loads its sources', () => {
+it('selects only the tests of the topics that load a changed file', () => {
   expect(affectedBy(['src/balancer/plan.ts'])).not.toContain('test/e2e/znode/');
   expect(affectedBy(['README.md'])).toEqual(['test/commands/manual']);
   expect(affectedBy(['LICENSE'])).toEqual([]);

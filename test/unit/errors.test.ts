@@ -3,7 +3,7 @@ import { hasReason, messageOf, ZkdError } from '../../src/errors.js';
 import { EXIT_CODES, exitNumber } from '../../src/exit-codes.js';
 
 describe('exit codes', () => {
-  it('keeps the numbers of the contract', () => {
+  it('keep their released numbers', () => {
     const table = Object.fromEntries(Object.entries(EXIT_CODES).map(([name, { number }]) => [name, number]));
     expect(table).toEqual({
       ok: 0,
@@ -25,7 +25,7 @@ describe('exit codes', () => {
     expect(exitNumber('refused')).toBe(12);
   });
 
-  it('says of every code what it means', () => {
+  it('each have a description', () => {
     for (const { meaning } of Object.values(EXIT_CODES)) expect(meaning).not.toBe('');
   });
 });
@@ -48,19 +48,19 @@ describe('ZkdError', () => {
     expect(error).toBeInstanceOf(Error);
   });
 
-  it('has no cause of its own where none was given', () => {
+  it('has no cause property if none was passed', () => {
     expect('cause' in new ZkdError('failure', 'x')).toBe(false);
     expect(new ZkdError('failure', 'x')).toMatchObject({ suggestions: [], details: {} });
   });
 
-  it('is recognised by its reason, and by that only', () => {
+  it('is recognized by hasReason, unlike another error with the same details', () => {
     const error = new ZkdError('conflict', 'taken', { details: { reason: 'port-taken' } });
     expect(hasReason(error, 'port-taken')).toBe(true);
     expect(hasReason(error, 'name-taken')).toBe(false);
     expect(hasReason(Object.assign(new Error('x'), { details: { reason: 'port-taken' } }), 'port-taken')).toBe(false);
   });
 
-  it('takes the words of whatever was thrown', () => {
+  it('messageOf returns the message of any thrown value', () => {
     expect(messageOf(new Error('words'))).toBe('words');
     expect(messageOf('bare')).toBe('bare');
     expect(messageOf(undefined)).toBe('undefined');

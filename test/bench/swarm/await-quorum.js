@@ -1,4 +1,4 @@
-// Ends when the servers on all these hosts answer with a mode: await-quorum.js HOST...
+// await-quorum.js HOST...: exits when the servers on all these hosts report a mode.
 import { allAnswer } from '../bare-engine.js';
 
 const servers = process.argv.slice(2).map((host) => ({ host, port: 2181 }));

@@ -1,4 +1,4 @@
-// Writes without end, and prints ACK for each acknowledged write: writer.js HOSTS.
+// writer.js HOSTS: writes until it is killed, and prints ACK for each acknowledged write.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openSession, parseConnectString } from '../../../dist/zookeeper/index.js';
 

@@ -1,7 +1,4 @@
-/**
- * Programs on Curator and on kazoo that take locks and run for elections with their own recipes, as children told what
- * to do.
- */
+/** Child processes that take locks and join elections with the recipes of Curator and kazoo, controlled via stdin. */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -15,17 +12,17 @@ const WAIT_MS = 30_000;
 export interface Take {
   readonly kind: string;
   readonly path: string;
-  /** Half a minute where absent. */
+  /** How long to wait for the lock. Default: 30 seconds. */
   readonly waitMs?: number;
   readonly permits?: number;
-  /** In the thread that took this one. */
+  /** An earlier acquisition whose thread makes this one, too. */
   readonly after?: Taking;
 }
 
-/** Something that was asked for. */
+/** An attempt to acquire a lock or a leadership. */
 export interface Taking {
   readonly number: string;
-  /** Resolves when it is had, or with false when the time is over. */
+  /** Resolves with true when it is acquired, or with false on timeout. */
   readonly had: Promise<boolean>;
   release(): Promise<void>;
 }
@@ -33,7 +30,7 @@ export interface Taking {
 export interface Contender {
   readonly session: string;
   take(take: Take): Taking;
-  /** Dies without a word; its session goes on for its time. */
+  /** Kills the process without closing its session, which lasts until it expires. */
   kill(): void;
   end(): Promise<void>;
 }
@@ -49,7 +46,7 @@ async function start(file: string, args: readonly string[]): Promise<Contender> 
   createInterface({ input: child.stdout }).on('line', (line) => said.push(line));
   let isOver = false;
   void child.finally(() => (isOver = true));
-  /** The rest of the line that begins so; of failures the whole one is thrown. */
+  /** Waits for a line that matches, and returns it. Throws if the program reports a failure or exits. */
   const hear = async (pattern: RegExp, withinMs: number): Promise<string> => {
     const look = async (): Promise<string | undefined> =>
       said.find((line) => pattern.test(line)) ?? (isOver ? `over ${(await child).stderr}` : undefined);

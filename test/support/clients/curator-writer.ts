@@ -1,7 +1,4 @@
-/**
- * The Curator program of test/support/curator on this host, as a child that writes numbered znodes until its input
- * ends.
- */
+/** Runs curator/Writer.java on this host. It creates numbered znodes until its stdin is closed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -17,7 +14,7 @@ export interface Writer {
   readonly lines: readonly string[];
   readonly acknowledged: () => number;
   readonly connection: () => string;
-  /** Closes its input, waits for its end, and expects every acknowledged write to be there, and no other. */
+  /** Closes its stdin, waits for it to exit, and checks that exactly the acknowledged writes exist. */
   end(): Promise<void>;
 }
 
@@ -25,15 +22,13 @@ export interface WriterRequest {
   readonly connect: string;
   readonly tracker: 'tracker' | 'no-tracker';
   readonly root: string;
-  /** What it sees as /etc/hosts, in a mount namespace of its own. */
+  /** A file that replaces /etc/hosts for the writer, in a private mount namespace. */
   readonly hosts?: string;
   /** The lines of a user's `java.properties`. */
   readonly properties?: string;
 }
 
-/**
- * Compiles the program before the tests of a file. Answers how to start it; it is killed after the test in any case.
- */
+/** Compiles the writer before the tests of a file, and returns a way to start it. Writers are killed after the file. */
 export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'later'>) {
   let classes = '';
   beforeAll(async () => {
@@ -90,7 +85,7 @@ export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'lat
 const numbers = (lines: readonly string[], word: string): number[] =>
   lines.filter((line) => line.startsWith(`${word} `)).map((line) => Number(line.split(' ')[1]));
 
-/** Waits for a program to come so far. */
+/** Waits up to a minute for a condition, and throws with its description otherwise. */
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const held = await retryUntil(async () => (holds() ? true : undefined), { timeoutMs: 60_000, intervalMs: 50 });
   if (!held) throw new Error(`never: ${what}`);

@@ -1,7 +1,4 @@
-/**
- * Java services on Curator's service discovery (test/support/clients/curator/Discovery.java), in one program for all of
- * a test file.
- */
+/** Java services that use Curator's service discovery. One process of curator/Discovery.java serves a whole file. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -12,18 +9,18 @@ const SOURCE = fileURLToPath(new URL('curator/Discovery.java', import.meta.url))
 const JVM = ['-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp'];
 
 export interface JavaServices {
-  /** `ID ADDRESS PORT` of each instance, as a service with this payload class finds them. */
+  /** Returns `ID ADDRESS PORT` for each instance, as a service with this payload class finds them. */
   list(payload: 'Object' | 'Void' | 'Map', service: string): Promise<string[]>;
-  /** The URI of each instance, as Spring Cloud builds it. */
+  /** Returns the URI of each instance, as Spring Cloud builds it. */
   uris(service: string): Promise<string[]>;
-  /** Registers one until `end`. */
+  /** Registers an instance, which lasts until `end` is called. */
   register(service: string, id: string, address: string, port: number): Promise<void>;
   end(): Promise<void>;
 }
 
 /**
- * Compiles the program: worth doing while something else is waited for. Answers how to start it, on a registry below
- * `/docker`.
+ * Compiles the program, which is slow enough to run in parallel with other setup. Returns a function that starts it for
+ * the registry at `/docker`.
  */
 export async function compileJavaServices({
   later,

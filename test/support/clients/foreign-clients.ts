@@ -1,7 +1,4 @@
-/**
- * Clients of ZooKeeper that are not ours, as sessions that stay until they are ended: Python's kazoo, and ZooKeeper's
- * own `zkCli.sh`.
- */
+/** Sessions of third-party ZooKeeper clients, Python's kazoo and `zkCli.sh`, that stay open until `end` is called. */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -20,30 +17,30 @@ export interface NewNode {
 
 export interface ForeignNode {
   readonly path: string;
-  /** Null where it is no text, and the client shows text only. */
+  /** The data, or null if it is binary and the client can show only text. */
   readonly data: Buffer | null;
   readonly length: number;
   readonly acl: readonly string[];
-  /** Of an ephemeral node; null otherwise. */
+  /** The owner of an ephemeral node, or null for other nodes. */
   readonly session: string | null;
 }
 
 export interface ForeignClient {
   readonly session: string;
-  /** Answers the paths, in the order asked for. */
+  /** Creates the nodes, and returns their paths in the same order. */
   create(nodes: readonly NewNode[]): Promise<string[]>;
   read(paths: readonly string[]): Promise<ForeignNode[]>;
-  /** Ends the session. */
+  /** Closes the session. */
   end(): Promise<void>;
 }
 
-/** How long a node with a time to live is left alone. */
+/** The time to live of TTL nodes. */
 export const TTL_MS = 600_000;
 
 export const KAZOO = join(CACHE, 'kazoo');
 const PEER = fileURLToPath(new URL('kazoo/peer.py', import.meta.url));
 
-/** The text of each node of a tree, by path as seen from its root. */
+/** The text of each node of a tree, by its path relative to the root. */
 export type KazooTree = Readonly<Record<string, string>>;
 
 export interface KazooClient extends ForeignClient {
@@ -52,7 +49,7 @@ export interface KazooClient extends ForeignClient {
   findNullData(paths: readonly string[]): Promise<string[]>;
 }
 
-/** Opens a session of kazoo; `auth` as in `ZKD_AUTH`. */
+/** Opens a kazoo session. `auth` has the format of `ZKD_AUTH`. */
 export async function openKazoo(connect: string, ...auth: readonly string[]): Promise<KazooClient> {
   const child = execa('python3', [PEER, connect, ...auth], {
     env: { PYTHONPATH: KAZOO },
@@ -95,7 +92,7 @@ export async function openKazoo(connect: string, ...auth: readonly string[]): Pr
 export interface ZkCliOptions {
   /** A running member, in which the client runs. */
   readonly container: string;
-  /** As seen in there. */
+  /** The server's address inside that container. */
   readonly address: string;
   readonly auth: string;
 }
@@ -112,10 +109,7 @@ const FLAGS: Readonly<Record<CreateMode, readonly string[]>> = {
 
 const PROMPT = /\[zk: [^\]]*\] /;
 
-/**
- * Opens a session of `zkCli.sh`, typed into as by hand: text only goes in, without quotes, backslashes and exclamation
- * marks.
- */
+/** Opens an interactive `zkCli.sh` session. It can write only text without quotes, backslashes or exclamation marks. */
 export async function openZkCli({ container, address, auth }: ZkCliOptions): Promise<ForeignClient> {
   const child = execa('docker', ['exec', '--interactive', container, 'zkCli.sh', '-server', address], {
     stdin: 'pipe',
@@ -127,7 +121,7 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
   let typed = 0;
-  /** Types these, and answers what was printed after each, and what was complained or told of all of them. */
+  /** Enters the commands. Returns the stdout of each one, and the stderr lines of all of them. */
   const type = async (
     commands: readonly string[],
   ): Promise<{ readonly printed: string[]; readonly told: string[] }> => {
@@ -154,12 +148,12 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
         .filter((line) => line !== '' && line !== complaint),
     };
   };
-  // Connected before its number is in the log on stdout.
+  // The client logs its session id on stdout once it is connected.
   const isConnected = async (): Promise<string | undefined> => /session id = (0x[0-9a-f]+)/.exec(stdout)?.[1];
   const session = await retryUntil(isConnected, { timeoutMs: 60_000, intervalMs: 20 });
   if (session === undefined) throw new Error(`zkCli.sh does not connect\n${stdout}\n${stderr}`);
   const { told: help } = await type([`addauth ${auth.replace(':', ' ')}`, 'help']);
-  // From 3.9 on.
+  // `get -b` exists since ZooKeeper 3.9.
   const base64 = help.some((line) => /^\s*get .*\[-b\]/.test(line)) ? ' -b' : '';
   return {
     session,

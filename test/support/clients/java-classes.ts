@@ -1,14 +1,14 @@
-/** Java programs of test/support, compiled once for all runs. */
+/** Compiles the Java programs of the tests, and caches the classes across runs. */
 import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { CACHE } from '../machines/machine.js';
 
-/** Curator, and all it needs. */
+/** The class path of Curator and its dependencies. */
 export const JARS = join(CACHE, 'curator', '*');
 
-/** The folder with the classes of this source file; made where this content of it has not been compiled yet. */
+/** Returns the folder with the classes of a source file. Compiles the file unless this content is already cached. */
 export async function javaClasses(source: string): Promise<string> {
   const key = createHash('sha256')
     .update(await readFile(source))
@@ -22,7 +22,7 @@ export async function javaClasses(source: string): Promise<string> {
     await rm(fresh, { recursive: true });
     throw new Error(`the Curator program does not compile; bin/setup --yes --with-tests brings what it needs\n${all}`);
   }
-  // Two test files may be at it at once: whoever is first is as good.
+  // Two test files may compile at the same time. The result of the first one is kept.
   await rename(fresh, classes).catch(() => rm(fresh, { recursive: true }));
   return classes;
 }

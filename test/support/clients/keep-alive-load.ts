@@ -1,4 +1,4 @@
-/** HTTP clients that keep their connections, as services do: whatever fails on one of them is a failed request. */
+/** HTTP clients that keep their connections open, as services do. Any error on a connection is a failed request. */
 import { Agent, request, type AgentOptions } from 'node:http';
 import * as https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,36 +7,34 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 
 export interface LoadResult {
   readonly answered: number;
-  /** `GET ECONNRESET`, `POST 503`, ... */
+  /** The failed requests, such as `GET ECONNRESET` or `POST 503`. */
   readonly failures: readonly string[];
-  /** How often which answer came. */
+  /** The number of responses with each body. */
   readonly answers: ReadonlyMap<string, number>;
 }
 
 export interface Load {
-  /**
-   * Resolves when every client has asked something after this call, on the connection it has, and knows what became of
-   * it.
-   */
+  /** Resolves when every client has started and finished a request after this call, on its current connection. */
   round(): Promise<void>;
-  /** Resolves when each of these has answered at least once. */
+  /** Resolves when each of these servers has responded at least once. */
   hears(names: readonly string[]): Promise<void>;
   stop(): Promise<LoadResult>;
 }
 
 const CLIENTS = 32;
-/** Every so many requests are a POST, which nobody may repeat. */
+/** One in this many requests is a POST, which a proxy must not retry. */
 const POST_EVERY = 5;
 const TIMEOUT_MS = 10_000;
 /**
- * Connections are idle most of the time, which is when a server that goes may close them. All clients together ask some
- * 200 times a second: more finds no more, and keeps the machine from what is tested.
+ * The longest pause between a client's requests. Connections are idle most of the time, which is when a stopping server
+ * may close them. Together the clients send about 200 requests per second. More would find no more bugs, and would take
+ * CPU time from the code under test.
  */
 const PAUSE_MS = 300;
 
 /**
- * 32 clients ask until `stop` is called, one request after the other, each on one connection of its own. With
- * certificates to trust they speak HTTPS.
+ * Starts 32 clients that send requests sequentially, each on its own connection, until `stop` is called. They use HTTPS
+ * if there are certificates to trust.
  */
 export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
   const send = trusted ? https.request : request;
@@ -77,7 +75,7 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
     }
     agent.destroy();
   };
-  // A failed test does not get to `stop`, and other files run in the same process.
+  // A failed test does not reach `stop`, and other files run in the same process.
   onTestFinished(() => {
     isOver = true;
   });
@@ -88,7 +86,7 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
   };
   return {
     async round() {
-      // One may have been under way.
+      // One request may already be in flight, so two have to finish.
       const wanted = asked.map((count) => count + 2);
       await until('every client has asked', () => wanted.every((count, number) => (asked[number] ?? 0) >= count));
     },

@@ -1,4 +1,4 @@
-/** The contract of sessions, with ZooKeeper's own servers. */
+/** Runs the contract tests for sessions against real ZooKeeper servers. */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSessionWith } from '../../../src/zookeeper/session/connect.js';
@@ -31,17 +31,17 @@ const CLIENTS = {
   },
 } satisfies Record<string, Client>;
 
-/** Sessions of the contract end soon when nobody is heard of; the servers may be slow on a busy machine. */
+/** Disconnected sessions expire quickly. The other timeout is long, because servers are slow on a busy machine. */
 const PATIENCE = { sessionTimeoutMs: 4000, timeoutMs: 60_000 };
 
 export interface RealSessions {
-  /** Of ZooKeeper. */
+  /** The release of ZooKeeper. */
   readonly release: '3.8' | '3.9';
   readonly size: 1 | 3;
   readonly clients: readonly (keyof typeof CLIENTS)[];
 }
 
-/** Runs the contract for sessions of these clients with servers of their own. */
+/** Runs the session contract for these clients against a dedicated ensemble. */
 export function describeRealSessions({ release, size, clients }: RealSessions): void {
   describe(`${size} of ZooKeeper ${release}`, () => {
     const ensembles = useEnsembles();

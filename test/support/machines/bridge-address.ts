@@ -1,6 +1,6 @@
 /**
- * An address of this machine that is not its loopback: that of the engine's bridge. The engine tells it only where it
- * has found the bridge there at its start, and Node only while something is connected to it.
+ * Returns a non-loopback address of this machine: that of the engine's bridge. It runs `ip`, because the engine reports
+ * the address only if the bridge existed when it started, and Node only while a container is connected.
  */
 import { execFileSync } from 'node:child_process';
 

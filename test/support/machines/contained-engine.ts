@@ -1,6 +1,6 @@
 /**
- * Another engine than the machine's own, in a container of that: the one that a release of Debian packages. Its
- * containers' ports are published in its own network, where every zkd of the test file is started, too.
+ * Runs a second engine, from the packages of a Debian release, in a container of the machine's engine. It publishes
+ * ports in its own network namespace, so every zkd of the test file is started in that namespace, too.
  */
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ const PODMAN = {
   data: '/var/lib/containers',
   serve: 'exec podman system service --time 0',
 };
-/** `serve` is completed by the address to listen on. */
+/** The available engines. The address to listen on is appended to `serve`. */
 const ENGINES = {
   'the newest Docker Engine': {
     release: 'sid',
@@ -40,30 +40,30 @@ const ENGINES = {
 export type EngineKind = keyof typeof ENGINES;
 export const ENGINE_KINDS = Object.keys(ENGINES) as EngineKind[];
 
-/** It mounts file systems, makes networks and finds those of containers that run as other users. */
+/** The engine mounts file systems, creates networks, and enters the namespaces of containers of other users. */
 const PRIVILEGES = [
   ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'].flatMap((capability) => ['--cap-add', capability]),
   ...['seccomp', 'apparmor', 'systempaths'].flatMap((profile) => ['--security-opt', `${profile}=unconfined`]),
-  // Its containers' cgroups lie in its own and go with it.
+  // The cgroups of its containers are nested in its own, and are removed with it.
   ...['--cgroupns', 'private'],
 ];
 
-/** Docker mounts the cgroups read-only. */
+/** Returns a script that first remounts the cgroups, which Docker mounts read-only, and then runs the command. */
 const script = (command: string): string =>
   `for mount in /sys/fs/cgroup/*/; do mount -o remount,bind,rw $mount; done; ${command}`;
 
 export interface ContainedEngine {
-  /** Runs a command where the ports of its containers are published. */
+  /** Runs a command in the network namespace in which the engine publishes ports. */
   beside(...command: string[]): Promise<string>;
   close(): Promise<void>;
 }
 
-/** Starts the engine with copies of these images. Until it is closed, the docker command line and zkd use it. */
+/** Starts the engine with copies of these images. Until it is closed, the docker CLI and zkd use it. */
 export async function startContainedEngine(kind: EngineKind, images: readonly string[]): Promise<ContainedEngine> {
   const { packages, data, serve, release } = ENGINES[kind];
   const name = `zkdtest-${process.pid}-engine`;
   const folder = await mkdtemp(join(tmpdir(), `${name}.`));
-  // An engine without root makes its socket there, too. Other users of this machine cannot enter the folder above.
+  // A rootless engine must be able to create its socket here. Other users cannot enter the parent folder.
   const shared = join(folder, 'shared');
   await mkdir(shared);
   await chmod(shared, 0o777);
@@ -91,7 +91,7 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
     ];
     const command = [name, 'sh', '-c', script(`${serve} unix://${socket}`)];
     await execa('docker', ['run', '--detach', '--name', name, ...PRIVILEGES, ...places, ...command]);
-    // Not by the engine's process: podman's main thread sometimes stays in the network of a container that it has made.
+    // The engine's process id would not do: podman's main thread sometimes stays in the namespace of a new container.
     const { stdout: namespace } = await execa('docker', [
       'inspect',
       '--format',
@@ -116,7 +116,7 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
   }
 }
 
-/** Installs packages of a release of Debian into a tar file, with the mirror and the settings that apt has here. */
+/** Installs packages of a Debian release into a tar file, with the mirror and the apt settings of this machine. */
 async function makeRoot(release: string, file: string, packages: string, settings: string): Promise<void> {
   const fields = ['indextargets', '--format', '$(REPO_URI)', 'Created-By: Packages', 'Label: Debian'];
   const [mirror = ''] = (await execa('apt-get', fields)).stdout.split('\n');

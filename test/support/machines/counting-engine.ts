@@ -1,6 +1,6 @@
 /**
- * An HTTP proxy on a unix socket in front of the real engine. It counts the calls zkd makes, and can hold the answer
- * back while a test does something: kill zkd, let another one pass, go away itself.
+ * An HTTP proxy on a unix socket in front of the real engine. It counts zkd's calls, and can delay a response while a
+ * test kills zkd, lets another zkd overtake it, or closes the proxy.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import {
@@ -17,33 +17,33 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { DEFAULT_SOCKET } from './machine.js';
 
-/** One call the engine has answered. */
+/** A call to which the engine has responded. */
 export interface EngineCall {
-  /** 1 for the first that was answered. */
+  /** The position among the responses, starting at 1. */
   readonly number: number;
-  /** Method and path without the version: `POST /containers/create`. */
+  /** The method and the path without the API version, such as `POST /containers/create`. */
   readonly what: string;
   readonly status: number;
 }
 
 export interface CountingEngine {
-  /** What to give as `DOCKER_HOST`. */
+  /** The value for `DOCKER_HOST`. */
   readonly url: string;
   readonly socketPath: string;
-  /** Answered calls, in the order they were answered. */
+  /** The completed calls, in the order of their responses. */
   readonly calls: readonly EngineCall[];
-  /** Called when the engine has answered and before the caller gets the answer; the answer waits for it. */
+  /** Called when the engine has responded. The response is held back until this function resolves. */
   onAnswer: ((call: EngineCall) => Promise<void> | void) | undefined;
   /**
-   * Words to refuse a call with, by HTTP 500 and without asking the engine, when they are there; undefined lets it
-   * through.
+   * Called before a call is forwarded. If it returns a message, the proxy responds with HTTP 500 and that message
+   * instead of forwarding the call.
    */
   onCall: ((what: string) => Promise<string> | string | undefined) | undefined;
-  /** Goes away at once, as a dying engine does. */
+  /** Drops all connections immediately, as a crashing engine does. */
   close(): Promise<void>;
 }
 
-/** Opens a proxy on a socket of its own, in front of the engine on that socket, or else the one that the test uses. */
+/** Opens a proxy on a new socket, in front of the engine on `engineSocket` (by default the one that the test uses). */
 export async function openCountingEngine(
   engineSocket = process.env['DOCKER_HOST']?.replace('unix://', '') ?? DEFAULT_SOCKET,
 ): Promise<CountingEngine> {
@@ -52,7 +52,7 @@ export async function openCountingEngine(
   const calls: EngineCall[] = [];
   const handle = async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
     const { method, url = '/', headers } = incoming;
-    // In one piece: the engine refuses some requests before it has read them, and closes the connection.
+    // The body is sent in one piece, because the engine rejects some requests unread and closes the connection.
     const asked = await bodyOf(incoming);
     const what = `${method} ${withoutVersion(url)}`;
     const refusal = await proxy.onCall?.(what);
@@ -109,7 +109,7 @@ export async function openCountingEngine(
   return proxy;
 }
 
-/** An exec with stdin takes over its connection. Such a call is neither counted nor held back. */
+/** Forwards an upgraded connection, such as an exec with stdin. Such a call is neither counted nor delayed. */
 function passThrough(incoming: IncomingMessage, socket: Duplex, head: Buffer, engineSocket: string): void {
   const engine = connect({ path: engineSocket, allowHalfOpen: true });
   const headers = Object.entries(incoming.headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);

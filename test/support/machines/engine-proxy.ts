@@ -1,6 +1,4 @@
-/**
- * What can stand between zkd and an engine, for tests: a tcp (or TLS) door to its socket, and things that misbehave.
- */
+/** TCP and TLS listeners that tests put between zkd and an engine, to forward connections or to misbehave. */
 import { readFileSync } from 'node:fs';
 import { createServer, connect } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -8,14 +6,14 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { TlsOptions } from 'node:tls';
 import { ENGINE_SOCKET } from './machine.js';
 
-/** A listening door; `sockets` are the connections that are open through it now. */
+/** A listening port. `sockets` are its currently open connections. */
 export interface Door {
   readonly port: number;
   readonly sockets: Set<Socket>;
   close(): void;
 }
 
-/** Listens on loopback, where nothing else is said, and handles each connection. */
+/** Listens on a free port, by default on loopback, and passes each connection to the handler. */
 export async function openDoor(
   onConnection: (socket: Socket) => void,
   tls?: TlsOptions,
@@ -43,16 +41,16 @@ export async function openDoor(
   };
 }
 
-/** Access to the engine is as good as root, and every user of the machine can reach a port. */
+/** Returns whether the peer runs as this user. Any user can reach a port, and access to the engine amounts to root. */
 function isOfThisUser({ remotePort = 0, localPort = 0 }: Socket): boolean {
   const [from, to] = [remotePort, localPort].map((port) => port.toString(16).toUpperCase().padStart(4, '0'));
-  // The other end, which is still open: addresses, state, queues, timer, retransmissions, user, timeout, inode.
+  // The peer's open socket: addresses, state, queues, timer, retransmissions, user, timeout, inode.
   const row = new RegExp(`:${from} \\w+:${to}( +\\S+){4} +${process.getuid?.()} +\\d+ [1-9]`);
   // A row can be missed while other connections come and go.
   return [1, 2, 3].some(() => row.test(readFileSync('/proc/net/tcp', 'utf8')));
 }
 
-/** Hands everything on to the engine's socket; after `cutAfter` bytes of an answer the connection is cut. */
+/** Forwards a connection to the engine's socket. Drops it after `cutAfter` bytes of responses. */
 export function toEngine(socket: Socket, { cutAfter = Infinity }: { readonly cutAfter?: number } = {}): void {
   if (!isOfThisUser(socket)) {
     socket.destroy();

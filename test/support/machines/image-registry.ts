@@ -1,6 +1,6 @@
 /**
- * An image registry on loopback: engines speak plain HTTP to 127.0.0.0/8. Protocol: OCI distribution, as much of it as
- * a pull needs.
+ * An image registry on loopback, because engines use plain HTTP for 127.0.0.0/8. It implements the part of the OCI
+ * distribution protocol that a pull needs.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** The configuration of an image: what `docker inspect` shows, and more. */
+/** The configuration of an image, which includes what `docker inspect` shows. */
 interface ImageConfiguration {
   readonly config: { readonly Env?: readonly string[]; readonly Labels?: Readonly<Record<string, string>> };
 }
@@ -25,7 +25,7 @@ export interface ServedImage {
 export interface ImageRegistry {
   /** `127.0.0.1:PORT` */
   readonly host: string;
-  /** Serves an image under a name with a tag, in the place of an earlier one; returns its whole reference. */
+  /** Serves an image under `name:tag`, replacing any earlier one, and returns its full reference. */
   serve(name: string, image: ServedImage): string;
   close(): void;
 }
@@ -33,7 +33,7 @@ export interface ImageRegistry {
 export interface ImageRegistryOptions {
   /** `user:password` that a pull has to send. */
   readonly login?: string | undefined;
-  /** Layers are not what the manifests say. */
+  /** Whether the layers are served with content that does not match their digests. */
   readonly isBroken?: boolean | undefined;
   /** Rejects requests for manifests as Docker Hub does at its rate limit. */
   readonly isRateLimited?: boolean;
@@ -57,7 +57,7 @@ export async function openImageRegistry({
   const manifests = new Map<string, Buffer>();
   const server = createServer((request, response) => {
     const send = (body: Buffer, headers: Readonly<Record<string, string>> = {}): void => {
-      // A HEAD is asked for the length, which node only adds to what it sends.
+      // The response to HEAD needs the length, which Node adds only when it sends a body.
       response.writeHead(200, { 'content-length': body.length, ...headers }).end(body);
     };
     const sendInHalves = async (body: Buffer): Promise<void> => {
@@ -117,7 +117,7 @@ export async function openImageRegistry({
   };
 }
 
-/** An image of this engine, as a registry would have it. */
+/** Exports an image of the machine's engine in the form in which a registry serves it. */
 export async function savedImage(reference: string): Promise<ServedImage> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-image-'));
   try {

@@ -1,7 +1,4 @@
-/**
- * zkd as its users get it: installed by npm, from the archive or from its sources, with a release of Node of our
- * choice.
- */
+/** Installs zkd as users do: with npm, from the archive or from the sources, on a chosen release of Node. */
 import { cp, mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -13,10 +10,10 @@ import type { Cluster } from '../story.js';
 import { zkd } from '../zkd.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-/** What is not committed. */
+/** The top-level folders that a fresh clone does not need. */
 const MADE = ['.git', 'node_modules', 'dist', '.cache', 'test-results'];
 
-/** Those it is for; `bin/setup --with-tests` brings them. */
+/** The supported releases of Node. `bin/setup --with-tests` installs them. */
 export const NODE_RELEASES = [20, 22, 24, 26] as const;
 
 export interface Packed {
@@ -27,7 +24,7 @@ export interface Packed {
   readonly unpackedBytes: number;
 }
 
-/** The sources as a clone has them, without anything built. The path has a space and an umlaut. */
+/** Copies the sources as a fresh clone has them, to a path with a space and an umlaut, and returns that path. */
 export async function copySources(folder: string): Promise<string> {
   const copy = join(folder, 'my Entwürfe');
   await cp(root, copy, {
@@ -47,7 +44,7 @@ export async function pack(folder: string): Promise<Packed> {
     join(copy, 'package.json'),
     '{ "name": "zkd", "version": "0.1.0", "scripts": { "prepack": "node bin/lib/pack.js", "postpack": "node bin/lib/pack.js" } }',
   );
-  // What the build says comes before the document.
+  // The output of the build precedes the JSON document.
   const { stdout } = await execa('npm', ['pack', '--json', '--pack-destination', folder], { cwd: copy });
   await rm(join(copy, 'node_modules'));
   expect(await readFile(join(copy, 'package.json'), 'utf8')).toBe(await readFile(join(root, 'package.json'), 'utf8'));
@@ -62,9 +59,9 @@ export async function pack(folder: string): Promise<Packed> {
   };
 }
 
-/** Makes a repository of the sources in `folder`; answers its URL as npm takes it. */
+/** Creates a git repository of the sources in `folder`, and returns its URL for npm. */
 export async function commitSources(folder: string): Promise<string> {
-  // npm cannot read other characters in a URL.
+  // npm cannot handle the space and the umlaut in a URL.
   const copy = join(folder, 'repository');
   await rename(await copySources(folder), copy);
   const git = (...args: string[]) =>
@@ -75,7 +72,7 @@ export async function commitSources(folder: string): Promise<string> {
   return `git+file://${copy}`;
 }
 
-/** What a machine needs to reach its registry, and nothing else of the caller's environment or configuration. */
+/** Returns the variables that npm needs to reach its registry, and nothing else of the caller's configuration. */
 async function readReach(): Promise<Record<string, string>> {
   const kept = Object.entries(process.env).filter(([name]) => /^(https?_proxy|no_proxy|DOCKER_\w+)$/i.test(name));
   const certificates = process.env['CERTIFICATES_FOR_NPM'] ?? '';
@@ -88,7 +85,7 @@ async function readReach(): Promise<Record<string, string>> {
 }
 let reach: Promise<Record<string, string>> | undefined;
 
-/** A clean home with a release of Node, and its npm. */
+/** An empty home folder with a release of Node and its npm. */
 export class Home {
   readonly #reach: Readonly<Record<string, string>>;
 
@@ -105,34 +102,34 @@ export class Home {
     return new Home(folder, await (reach ??= readReach()), release);
   }
 
-  /** The same home, with what is installed in it, after its owner has changed to another release of Node. */
+  /** Returns the same home folder and installations, with another release of Node. */
   with(release: number): Home {
     return new Home(this.folder, this.#reach, release);
   }
 
-  /** Where the package is once it is installed for all projects. */
+  /** The folder of the globally installed package. */
   get package(): string {
     return join(this.folder, 'prefix/lib/node_modules/zkd');
   }
 
-  /** Where zkd keeps what it has compiled. */
+  /** The folder of zkd's compile cache. */
   get compiled(): string {
     return join(this.folder, '.cache/zkd');
   }
 
-  /** Puts a program first in its search path. */
+  /** Creates a shell script that comes first in `PATH`. */
   async provide(name: string, script: string): Promise<void> {
     const programs = join(this.folder, 'prefix/bin');
     await mkdir(programs, { recursive: true });
     await writeFile(join(programs, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
 
-  /** `npm install --global`. */
+  /** Runs `npm install --global`. */
   install(what: string, ...flags: string[]) {
     return this.run(['npm', 'install', '--global', ...flags, what]);
   }
 
-  /** Runs a command that is found as a user's shell would find it. */
+  /** Runs a command with the `PATH` and the environment of this home folder. */
   async run(words: readonly string[], env: Readonly<Record<string, string>> = {}) {
     const prefix = join(this.folder, 'prefix');
     const all = {
@@ -142,13 +139,13 @@ export class Home {
       npm_config_prefix: prefix,
       npm_config_update_notifier: 'false',
       npm_config_audit: 'false',
-      // What was fetched before is not asked for again.
+      // Packages that are already in the cache are not requested again.
       npm_config_prefer_offline: 'true',
       NO_COLOR: '1',
       ...env,
     };
     const options = { env: all, extendEnv: false, reject: false, stdin: 'ignore', cwd: this.folder } as const;
-    // Through env(1): the command is to be found in that search path, not in this one.
+    // env(1) looks the command up in the new PATH, not in that of this process.
     const { exitCode, stdout, stderr } = await execa('/usr/bin/env', words, options);
     return { exitCode, stdout, stderr };
   }
@@ -158,7 +155,7 @@ export class Home {
   }
 }
 
-/** `command` is how it is called. */
+/** Checks the output of `--version`. `command` is the command line that starts zkd. */
 export async function expectVersion(home: Home, command: readonly string[] = ['zkd']): Promise<void> {
   const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string };
   const { stdout, ...result } = await home.run([...command, '--version']);
@@ -166,7 +163,7 @@ export async function expectVersion(home: Home, command: readonly string[] = ['z
   expect(stdout).toMatch(new RegExp(`^zkd/${version} ${process.platform}-${process.arch} node-v${home.release}\\.`));
 }
 
-/** Its version, a page of help, a script for a shell: what is loaded in different ways. */
+/** Checks the version, a help page and a completion script, each of which is loaded in a different way. */
 export async function expectWorking(home: Home, command: readonly string[] = ['zkd']): Promise<void> {
   await expectVersion(home, command);
   const help = await home.run([...command, 'cluster', '--help']);
@@ -175,7 +172,7 @@ export async function expectWorking(home: Home, command: readonly string[] = ['z
   expect((await home.run([...command, 'completion', 'bash'])).stdout).toContain('complete -F _zkd zkd');
 }
 
-/** All kinds of commands, with a server: what is loaded late, and what needs programs. */
+/** Runs commands of each kind against a server, to cover code that is loaded lazily or that starts other programs. */
 export async function expectAtWork(home: Home, { name, connect }: Pick<Cluster, 'name' | 'connect'>): Promise<void> {
   await expectWorking(home);
   const env = { ZKD_CONNECT: connect };

@@ -1,4 +1,4 @@
-/** Where things are on the machine that runs the tests. */
+/** Paths on the machine that runs the tests. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DEFAULT_SOCKET, selectEndpoint } from '../../../bin/lib/engine/endpoint.js';
@@ -9,10 +9,10 @@ export { CACHE, DEFAULT_SOCKET, isRoot };
 
 export const COMPOSE = join(CACHE, 'compose/docker-compose');
 
-/** That of the machine's engine, also while a test uses another one. */
+/** The socket of the machine's engine, even while a test uses another engine. */
 export const ENGINE_SOCKET = selectEndpoint().host.replace('unix://', '');
 
-/** The built zkd, as words for a shell. */
+/** The shell command that starts the built zkd. */
 export const ZKD = [process.execPath, fileURLToPath(new URL('../../../bin/run.js', import.meta.url))]
   .map(asShellWord)
   .join(' ');

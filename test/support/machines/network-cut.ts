@@ -1,9 +1,9 @@
-/** Cuts a container off from one address, in the way of `cluster fault`. */
+/** Partitions a container from other addresses, as `cluster fault` does. */
 import { endPartition, startPartition } from '../../../src/cluster/apply/partition.js';
 import { openEngine } from '../../../src/engine/index.js';
 import { docker } from '../story.js';
 
-/** Lasts until the returned function is called. The container needs perl. */
+/** Starts a partition that lasts until the returned function is called. The container needs perl. */
 export async function cutOff(name: string, ...addresses: string[]): Promise<() => Promise<unknown>> {
   const engine = await openEngine();
   const container = await engine.findContainer(name);

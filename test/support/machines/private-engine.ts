@@ -1,8 +1,8 @@
 /**
- * A Docker engine of a test's own, to harm: it can be killed, lose its power and have a full disk, and no other engine
- * notices. It runs in network, process and mount namespaces of its own, so that its members' ports are nobody else's
- * and all it started ends with it. The namespaces live as long as the test process: their first process reads from it,
- * and takes everything along when it ends.
+ * A private Docker engine that a test can kill, power off or fill up without affecting any other engine. It runs in its
+ * own network, PID and mount namespaces, so its ports do not conflict with others, and everything that it starts ends
+ * with it. The namespaces last as long as the test process: their init process reads from a pipe of that process, and
+ * exits when the pipe is closed.
  */
 import { once } from 'node:events';
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
@@ -24,29 +24,28 @@ const DISKS = join(CACHE, 'engine-disks');
 
 export interface PrivateEngine {
   readonly socket: string;
-  /** Starts the engine over the data there is, and waits until it answers. */
+  /** Starts the engine with its existing data, and waits until it responds. */
   start(): Promise<void>;
-  /** SIGKILL to the engine alone: containers run on, and nobody looks after them. */
+  /** Sends SIGKILL to the engine only. Its containers keep running unsupervised. */
   kill(): Promise<void>;
   /**
-   * Everything is gone from one moment to the next, containers too; data stays. `start` brings the machine and the
-   * engine up again.
+   * Kills the engine and its containers instantly, and keeps the data. `start` boots the machine and the engine again.
    */
   cutPower(): Promise<void>;
-  /** Writes until the disk is full, for root too or for everybody else, then gives back so many bytes. */
+  /** Fills the disk, either completely or up to the space reserved for root, and then frees `freeBytes`. */
   fillDisk(by: 'root' | 'others', freeBytes?: number): Promise<void>;
   freeDisk(): Promise<void>;
 }
 
 export interface PrivateEngineOptions {
-  /** Beside the engine of this machine, which everything else goes on to use. */
+  /** Whether everything else keeps using the machine's engine instead of the private one. */
   readonly isBeside?: boolean;
 }
 
 /**
- * A private engine that has the image of ZooKeeper 3.9, for all of a test file: the docker CLI, the engine client and
- * every zkd that the file starts use it. To be called before anything else that has hooks. Its data is on a small disk
- * of its own, an ext4 file.
+ * Starts a private engine with the image of ZooKeeper 3.9 for a test file. The docker CLI, the engine client and every
+ * zkd that the file starts use it. Its data is on a small ext4 disk image. Call this before anything else that
+ * registers hooks.
  */
 export function usePrivateEngine({ isBeside = false }: PrivateEngineOptions = {}): PrivateEngine {
   let engine: NamespacedEngine | undefined;
@@ -82,19 +81,19 @@ export function usePrivateEngine({ isBeside = false }: PrivateEngineOptions = {}
 }
 
 interface Machine {
-  /** Settles when all processes of its namespaces are gone. */
+  /** Settles when all processes in the namespaces have exited. */
   readonly ended: Promise<unknown>;
-  /** Their first process, by the number it has outside. */
+  /** The id of their init process, as seen from outside. */
   readonly init: number;
 }
 
-/** What makes a machine of its own of the namespaces. */
+/** The additions that make the namespaces look like a separate host. */
 export interface MachineParts {
-  /** Shell commands that run in them before the engine starts. */
+  /** Shell commands that run in the namespaces before the engine starts. */
   readonly boot: string;
-  /** A socket of the engine that only they see. */
+  /** An additional socket of the engine, which is visible only in the namespaces. */
   readonly socket: string;
-  /** Connects their network, after they have booted and before the engine starts. `init` is their first process. */
+  /** Connects the network after the boot and before the engine starts. `init` is the id of the init process. */
   plug(init: number): Promise<void>;
 }
 
@@ -132,7 +131,7 @@ export class NamespacedEngine {
     await this.#makeFolders();
   }
 
-  /** Begins with a copy of a disk that is ready. */
+  /** Uses a copy of a prepared disk image. */
   async takeDisk(image: string): Promise<void> {
     await copySparse(image, this.diskImage);
     await this.#makeFolders();
@@ -143,12 +142,12 @@ export class NamespacedEngine {
     await mkdir(this.#run);
   }
 
-  /** Ends the engine in peace, and leaves its disk whole. */
+  /** Stops the engine gracefully, and unmounts its disk cleanly. */
   async shutDown(): Promise<void> {
     if (this.#daemon) process.kill(this.#daemon.pid, 'SIGTERM');
     await this.#daemon?.ended;
     this.#daemon = undefined;
-    // What was only passing through takes no room in copies.
+    // After a trim, deleted temporary files take no space in copies of the disk.
     await this.inside(['fstrim', this.#disk], { reject: false });
     await this.inside(['umount', this.#disk]);
     await this.cutPower();
@@ -160,8 +159,7 @@ export class NamespacedEngine {
       await this.parts?.plug(this.#machine.init);
     }
     const { init } = this.#machine;
-    // Numbers in the files of a daemon that was killed are other processes' by now, and would keep the next one from
-    // starting.
+    // The pid files of a killed daemon may now name other processes, which would keep the next daemon from starting.
     for (const stale of [join(this.folder, 'dockerd.pid'), join(this.#run, 'containerd/containerd.pid'), this.socket]) {
       await rm(stale, { force: true });
     }
@@ -179,7 +177,7 @@ export class NamespacedEngine {
       reject: false,
       stdout: log,
       stderr: log,
-      // As bin/setup starts it.
+      // bin/setup starts the engine with the same setting.
       env: { GOGC: '400' },
     });
     const isUp = async (): Promise<true | undefined> => {
@@ -207,7 +205,7 @@ export class NamespacedEngine {
     this.#machine = undefined;
     this.#daemon = undefined;
     if (!machine) return;
-    // The end of the first process is the end of all others: the kernel kills them, then takes the mounts away.
+    // When the init process dies, the kernel kills all other processes and removes the mounts.
     process.kill(machine.init, 'SIGKILL');
     await machine.ended;
   }
@@ -215,8 +213,8 @@ export class NamespacedEngine {
   async fillDisk(by: 'root' | 'others', freeBytes = 0): Promise<void> {
     const filler = join(this.#disk, `filler-${by}`);
     const user = by === 'root' ? '' : 'setpriv --reuid=65534 --regid=65534 --clear-groups';
-    // Nearly all at once, without writing it; then what ends where there is no space left. Some is kept for root, as on
-    // most disks.
+    // fallocate takes most of the space quickly, and dd writes until none is left. As on most disks, some space is
+    // reserved for root.
     const script = `free=$(df --block-size=1 --output=avail "$1" | tail --lines=1)
       fallocate --length $((free * 99 / 100)) "$0"
       exec ${user} dd if=/dev/zero bs=4k status=none >>"$0"`;
@@ -272,8 +270,8 @@ const copySparse = (from: string, to: string): Promise<unknown> =>
   execa('cp', ['--sparse=always', '--reflink=auto', from, to]);
 
 /**
- * A disk that has the image already, for copies. It is made once for an image and kept beside what else tests need: to
- * load the image into a new engine takes longer than most tests on it.
+ * Returns a disk image that already contains the ZooKeeper image, for engines to copy. It is cached per image, because
+ * loading the image into a new engine takes longer than most tests.
  */
 export async function diskWithImage(): Promise<string> {
   const { stdout: id } = await execa('docker', ['image', 'inspect', '--format', '{{.Id}}', IMAGE]);
@@ -290,7 +288,7 @@ export async function diskWithImage(): Promise<string> {
     // Commands without --image fall back only to an image that bin/setup has built. Any other one becomes the default.
     if (IMAGE !== BUILT_IMAGE) await execa('docker', ['--host', `unix://${maker.socket}`, 'tag', IMAGE, DEFAULT_IMAGE]);
     await maker.shutDown();
-    // Whole at once under its name: another worker may look for it, or make one too.
+    // The rename is atomic, because another worker may be looking for the disk, or creating it too.
     const part = `${ready}.${process.pid}`;
     await copySparse(maker.diskImage, part);
     await rename(part, ready);
@@ -301,19 +299,19 @@ export async function diskWithImage(): Promise<string> {
   return ready;
 }
 
-/** Those of other images, whole or cut off. Another worker may be writing one of this image. */
+/** Removes the complete and partial disks of other images. Another worker may be writing a disk of this image. */
 async function removeOutdated(ready: string): Promise<void> {
   for (const name of await readdir(DISKS))
     if (!name.startsWith(basename(ready))) await rm(join(DISKS, name), { force: true });
 }
 
 /**
- * As the engine says it; the other where there was no space for a folder of the kernel's own, which the engine then
- * looks for.
+ * The engine's messages for a full disk. The second one appears if the kernel had no space for its overlay work folder,
+ * which the engine then cannot find.
  */
 const NO_SPACE = /no space left on device|\/overlay2\/[\w-]+\/work\/work: no such file/;
 
-/** `up` on a disk that is full for the engine itself. */
+/** Checks that `up` fails cleanly if the disk is full even for the engine. */
 export async function expectUpFindsNoSpace(name: string): Promise<void> {
   const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--json'];
   const failure = expectJsonFailure(await zkd(args), { exitCode: 1, code: 'failure', says: [/^Cannot /, NO_SPACE] });
@@ -324,7 +322,7 @@ export async function expectUpFindsNoSpace(name: string): Promise<void> {
 
 export const withSbin = (): string => `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
 
-/** The only child of a process that does nothing but wait for it. */
+/** Returns the only child of a wrapper process. */
 async function childOf(pid: number | undefined): Promise<number> {
   const children = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8');
   const child = Number(children.trim());
@@ -332,7 +330,7 @@ async function childOf(pid: number | undefined): Promise<number> {
   return child;
 }
 
-/** What a test process that was killed has left: its engine ended with it, the data did not. */
+/** Removes the data of private engines whose test process was killed. The engines themselves ended with it. */
 export async function removeAbandoned(): Promise<void> {
   for (const entry of await readdir(tmpdir())) {
     const pid = entry.startsWith(PREFIX) ? /^(\d+)-/.exec(entry.slice(PREFIX.length))?.[1] : undefined;

@@ -1,4 +1,4 @@
-/** An engine for tests of the set-up's pulls. A real one would contact Docker Hub for the official images. */
+/** A fake engine for testing the pulls of bin/setup. A real one would contact Docker Hub for the official images. */
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
@@ -17,7 +17,7 @@ interface Options {
   readonly pull?: () => Promise<readonly object[]> | readonly object[];
   /** Cuts the connection of a pull after its events. */
   readonly cutsPull?: boolean;
-  /** The name by which it calls itself. */
+  /** The name that the engine reports. */
   readonly name?: string;
 }
 

@@ -1,10 +1,10 @@
-/** A HAProxy that somebody else configures: it starts with its first configuration, and takes a new one at SIGUSR2. */
+/** An HAProxy that `zkd lb` does not manage. It starts once it has a configuration, and reloads on SIGUSR2. */
 import { execa } from 'execa';
 import { docker } from '../story.js';
 
 export const PROXY_FILE = '/tmp/haproxy.cfg';
 
-/** What a careful administrator writes, with keys below `proxy` and the instances of a service. */
+/** Returns a realistic configuration template that uses keys below `proxy` and the instances of a service. */
 export const proxyTemplate = (service: string): string => `
 {{#each (ls "proxy/many" min=0)}}# {{name}} {{value}}
 {{/each}}
@@ -53,7 +53,7 @@ export async function startProxy(name: string, network: string, port: number): P
   );
 }
 
-/** How often it was told to take a new file. */
+/** Returns how often the proxy has reloaded its configuration. */
 export async function reloadsOf(name: string): Promise<number> {
   const { all } = await execa('docker', ['logs', name], { all: true });
   return all.match(/Reloading HAProxy/g)?.length ?? 0;

@@ -1,7 +1,4 @@
-/**
- * A ZooKeeper server as people run it in production: with TLS and client certificates on one port, and names by SASL on
- * both.
- */
+/** A ZooKeeper server as it is run in production: TLS with client certificates on one port, and SASL on both. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,7 +33,7 @@ const JAAS = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule requir
 export interface SecuredServer {
   readonly plain: ServerAddress;
   readonly secure: ServerAddress;
-  /** As files for a command, and as a session takes them. */
+  /** The TLS files for a command. `tls` has their content for a session. */
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
   readonly tls: TlsOptions;
 }
@@ -59,7 +56,7 @@ export async function startSecuredServer(
   copyFileSync(files.cert, join(conf, 'trust.pem'));
   writeFileSync(join(conf, 'zoo.cfg'), isFipsMode ? ZOO_CFG : `${ZOO_CFG}fips-mode=false\n`);
   writeFileSync(join(conf, 'jaas.conf'), JAAS);
-  // The server runs as somebody else.
+  // The server runs as another user.
   for (const path of [folder, conf]) chmodSync(path, 0o755);
   execFileSync('chmod', ['-R', 'a+r', conf]);
   const container = `${name()}-secured`;

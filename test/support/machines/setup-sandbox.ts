@@ -1,4 +1,4 @@
-/** `bin/setup` in a checkout and on a search path of the test's own. */
+/** Runs `bin/setup` in a private checkout with a private `PATH`. */
 import { chmod, cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { CACHE } from './machine.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** Commands by which bin/setup knows an engine. */
+/** The commands by which bin/setup detects an installed engine. */
 export const ENGINES = ['dockerd', 'podman', 'nerdctl', 'colima', 'orbctl', 'rdctl'];
 
 /** Returns the variables that make Node report another value for a property, such as `process.platform`. */
@@ -19,11 +19,11 @@ export function pretend(object: string, property: string, value: string): Record
 }
 
 /**
- * A checkout and a search path of the test's own, so that nothing of the machine's is installed or started: `npm` is a
- * shim that records its calls, and a missing engine is a search path without one.
+ * A private checkout and `PATH`, so that nothing is installed or started on the machine. `npm` is a shim that records
+ * its calls, and a missing engine is simulated by leaving it out of `PATH`.
  */
 export class Sandbox {
-  /** Every command of the machine, and where it is. */
+  /** The path of each command on the machine, by name. */
   readonly #commands = new Map<string, string>();
 
   private constructor(readonly folder: string) {}
@@ -53,7 +53,7 @@ exit 0`,
     return join(this.folder, 'repo');
   }
 
-  /** All that the machine has. */
+  /** A cache folder with links to everything in the machine's cache. */
   get cache(): string {
     return join(this.folder, 'cache-of-machine');
   }
@@ -66,7 +66,7 @@ exit 0`,
     return join(this.engine, 'docker.sock');
   }
 
-  /** Puts a command first in the search path; each call is recorded. */
+  /** Creates a command that comes first in `PATH`, and records its calls. */
   async shim(name: string, script: string): Promise<void> {
     const path = join(this.folder, 'shims', name);
     await writeFile(path, `#!/bin/sh\necho "${name} $*" >>${this.folder}/calls\n${script}\n`);
@@ -79,7 +79,7 @@ exit 0`,
     return text.split('\n').filter((line) => line !== '');
   }
 
-  /** Changes a file of the checkout; each text must be in it. */
+  /** Replaces texts in a file of the checkout. Throws if one is not found. */
   async edit(file: string, changes: Readonly<Record<string, string>>): Promise<void> {
     const path = join(this.repo, file);
     let text = await readFile(path, 'utf8');
@@ -90,9 +90,9 @@ exit 0`,
     await writeFile(path, text);
   }
 
-  /** A search path with all the machine's commands but these; the one of the call before is no longer to be used. */
+  /** Returns a folder for `PATH` with all commands of the machine except these. Each call reuses the same folder. */
   async pathWithout(names: readonly string[]): Promise<string> {
-    // A search path with an sbin is left as it is; setup adds root's folders to any other.
+    // The folder is named sbin, because bin/setup adds root's folders to a PATH that has no sbin.
     const folder = join(this.folder, 'sbin');
     if (this.#commands.size === 0) {
       for (const source of ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']) {
@@ -119,7 +119,7 @@ exit 0`,
     return folder;
   }
 
-  /** Runs bin/setup to its end; see {@link start}. */
+  /** Runs bin/setup to completion; see {@link start}. */
   async setup(...parameters: Parameters<Sandbox['start']>) {
     const { exitCode, stdout, stderr } = await this.start(...parameters);
     return { exitCode, stdout, stderr };
@@ -155,8 +155,7 @@ exit 0`,
   }
 
   /**
-   * What a killed engine leaves: a socket nobody listens on, and pid files whose number is another program's now, this
-   * one's.
+   * Creates the leftovers of a killed engine: a dead socket, and pid files that name an unrelated process (this one).
    */
   async leaveStaleFiles(): Promise<void> {
     const listen = `require("net").createServer().listen("${this.socket}", () => process.kill(process.pid, "SIGKILL"))`;
@@ -166,12 +165,12 @@ exit 0`,
       await writeFile(join(this.engine, pidFile), `${process.pid}`);
   }
 
-  /** Asks the private engine. */
+  /** Runs the docker CLI against the private engine. */
   async docker(...args: string[]): Promise<string> {
     return (await execa('docker', ['--host', `unix://${this.socket}`, ...args])).stdout;
   }
 
-  /** Tears the data of an image that the killed engine had: its own layer is gone. */
+  /** Damages an image of the killed engine by deleting one of its layers. */
   async tear(layers: string): Promise<void> {
     await rm(join(layers.split(':')[0] ?? '', '..'), { recursive: true });
   }
@@ -186,7 +185,7 @@ exit 0`,
   }
 }
 
-/** Kills what a pid file names, if it is an engine, and waits until it is gone. */
+/** Kills the process of a pid file if it is an engine, and waits until it has exited. */
 async function killPidFile(path: string): Promise<void> {
   const pid = Number(await readFile(path, 'utf8').catch(() => '0'));
   const program = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '');

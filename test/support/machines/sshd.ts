@@ -1,7 +1,4 @@
-/**
- * An sshd of a test's own, with keys of its own, and the real `ssh` with a configuration of its own in front of the
- * search path.
- */
+/** A private sshd with its own keys, and a wrapper in `PATH` that runs the real `ssh` with a private configuration. */
 import { execFileSync, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -16,14 +13,14 @@ export interface Sshd {
   readonly address: string;
   readonly port: number;
   /**
-   * A search path whose `ssh` uses only what this folder holds. `known` and `key` false: without the host's key, with a
-   * key it does not know.
+   * Returns a `PATH` whose `ssh` uses only the files of this sshd. With `known: false` the client does not know the
+   * host key. With `key: false` it uses a key that the server does not accept.
    */
   path(client?: { readonly known?: boolean; readonly key?: boolean; readonly config?: string }): string;
   close(): Promise<void>;
 }
 
-/** Starts it in a folder that exists; logs in whoever runs the test. */
+/** Starts an sshd that accepts the user who runs the test. The folder must exist. */
 export async function startSshd(folder: string, address = '127.0.0.1'): Promise<Sshd> {
   const file = (name: string): string => join(folder, name);
   for (const key of ['host_key', 'user_key', 'stranger_key']) {
@@ -39,7 +36,7 @@ export async function startSshd(folder: string, address = '127.0.0.1'): Promise<
     `HostKey ${file('host_key')}`,
     `AuthorizedKeysFile ${file('authorized_keys')}`,
     'PidFile none',
-    // The default refuses some of ten and more logins at once; this refuses all of them, so that one too many is seen.
+    // The default randomly rejects logins beyond ten at once. This rejects all of them, so that a test notices it.
     'MaxStartups 10',
     'UsePAM no',
     'StrictModes no',
@@ -49,7 +46,7 @@ export async function startSshd(folder: string, address = '127.0.0.1'): Promise<
   writeFileSync(file('sshd_config'), `${lines.join('\n')}\n`);
   writeFileSync(file('known_hosts'), `[${address}]:${port} ${publicKey('host_key')}\n`);
   writeFileSync(file('nobody_known'), '');
-  // Its package makes the folder only when the service starts, which it never does.
+  // The package creates this folder only when its service starts, which never happens here.
   if (process.getuid?.() === 0 && !existsSync('/run/sshd')) mkdirSync('/run/sshd', { mode: 0o755 });
   const child = spawn(SSHD, ['-D', '-e', '-f', file('sshd_config')], { stdio: ['ignore', 'ignore', 'pipe'] });
   let words = '';

@@ -1,7 +1,7 @@
 /**
- * Machines with Docker on a network of their own, for a swarm. Each is a private engine in namespaces, with a name, an
- * address and the usual socket, so that commands run on it as the manual has them. No packet of theirs leaves the
- * machine. All of it ends with the test process.
+ * Docker hosts on an isolated network, for a swarm. Each is a private engine in its own namespaces, with a host name,
+ * an address and the default socket, so that the manual's commands run unchanged. None of their packets leave the
+ * machine. Everything ends with the test process.
  */
 import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -16,12 +16,12 @@ const SOCKET = '/var/run/docker.sock';
 export interface SwarmHosts {
   /** Runs a shell command on a host, where `zkd` is the built one. */
   run(host: string, command: string): Promise<{ exitCode: number; all: string }>;
-  /** Where the engine of a host can be reached from here. */
+  /** Returns the address at which the test can reach the engine of a host. */
   endpoint(host: string): string;
-  /** The host is gone from one moment to the next, with all that runs on it. */
+  /** Instantly kills a host and everything that runs on it. */
   cutPower(host: string): Promise<void>;
   start(host: string): Promise<void>;
-  /** Takes a host's cable out, or puts it in again. */
+  /** Connects or disconnects a host's network. */
   plug(host: string, isIn: boolean): Promise<void>;
   /** Copies an image from the engine of this machine. */
   load(host: string, image: string): Promise<void>;
@@ -29,7 +29,9 @@ export interface SwarmHosts {
 
 const addressOf = (index: number): string => `10.0.0.${index + 1}`;
 
-/** To be called before anything else that has hooks. The hosts have the image of ZooKeeper 3.9. */
+/**
+ * Starts hosts with the image of ZooKeeper 3.9 for a test file. Call this before anything else that registers hooks.
+ */
 export function useSwarmHosts(names: readonly string[]): SwarmHosts {
   const hosts = swarmHosts(names);
   beforeAll(() => hosts.boot());
@@ -55,7 +57,7 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
   const connect = async (name: string, init: number): Promise<void> => {
     const host = hostOf(name);
     const port = `to-${name}`;
-    // The kernel may still be busy with what a lost host had.
+    // The kernel may not have removed the link of a lost host yet.
     await onWires('ip', 'link', 'delete', port).catch(() => undefined);
     await onWires('ip', 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(init));
     await onWires('ip', 'link', 'set', port, 'master', 'wires', 'up');
@@ -79,7 +81,7 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
         await mkdir(join(folder, 'bin'));
         const program = `#!/bin/sh\nexec ${ZKD} "$@"\n`;
         await writeFile(join(folder, 'bin/zkd'), program, { mode: 0o755 });
-        // The engine of this machine is not to be seen there, nor the key from which it has its id.
+        // Hides the machine's engine, and the key from which an engine derives its id.
         const hidden = ['/run', '/etc/docker'].map((path) => `mkdir -p ${path} && mount -t tmpfs tmpfs ${path}`);
         const boot = [`hostname ${name}`, ...hidden, `mount --bind ${folder}/hosts /etc/hosts`].join(' && ');
         const host = new NamespacedEngine(folder, true, {
@@ -105,20 +107,20 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
       const host = hostOf(name);
       const path = `${join(host.folder, 'bin')}:${withSbin()}`;
       const env = { PATH: path, HOME: host.folder, NO_COLOR: '1', DOCKER_HOST: undefined, ZKD_CLUSTER: undefined };
-      // Entering the namespaces leads to the root folder of the machine.
+      // Entering the namespaces changes to the root folder, so the command starts with `cd`.
       const { exitCode, all } = await host.inside(['bash', '-c', `cd\n${command}`], {
         all: true,
         reject: false,
         env,
       });
-      // An engine that has ended says why.
+      // If the engine has exited, its log shows why.
       const isGone = /Cannot connect to the Docker daemon|nothing is listening there/.test(String(all));
       const log = isGone ? (await readFile(join(host.folder, 'dockerd.log'), 'utf8')).slice(-3000) : '';
       return { exitCode: exitCode ?? -1, all: `${String(all)}${log}` };
     },
     endpoint: (name) => `unix://${hostOf(name).socket}`,
     async cutPower(name) {
-      // First the cable: programs that are killed still say goodbye to their peers.
+      // The network is disconnected first, because the kernel would close the connections of killed programs.
       await plug(name, false);
       await hostOf(name).cutPower();
     },
@@ -131,7 +133,10 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
   };
 }
 
-/** Commands on `host1`, or another host: one that has to succeed, and one that is repeated until it says a text. */
+/**
+ * Returns helpers that run a command on a host (`host1` by default): one expects success, and the other repeats the
+ * command until it prints a text.
+ */
 export const commandsOn = (hosts: SwarmHosts) => ({
   succeed: async (command: string, host = 'host1'): Promise<string> => {
     const { exitCode, all } = await hosts.run(host, command);

@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { packArchive } from '../../../src/engine/docker/archive.js';
 import { digest, openImageRegistry, type ImageRegistryOptions } from './image-registry.js';
 
-/** The least size of the image's only layer. */
+/** The minimum size of the image's only layer. */
 export const LAYER_BYTES = 256 * 1024;
 
 /** A running registry. */

@@ -1,6 +1,6 @@
 /**
- * A container zkd runs in, as a CI job does: the engine's socket mounted, and the built zkd with this machine's node.
- * It is an image that is there, with this machine's programs and libraries laid over its own.
+ * A container that runs zkd as a CI job does, with the engine's socket mounted. It uses a local image, and mounts the
+ * built zkd and this machine's Node, programs and libraries over it.
  */
 import { randomBytes } from 'node:crypto';
 import { realpathSync } from 'node:fs';
@@ -15,17 +15,17 @@ const NODE = '/zkd-node';
 
 export interface ZkdContainer {
   readonly name: string;
-  /** The words that start zkd in it. */
+  /** The command line that starts zkd in the container. */
   readonly program: readonly string[];
-  /** Runs zkd in it to its end. */
+  /** Runs zkd in the container to completion. */
   zkd(...args: string[]): Promise<ZkdResult>;
 }
 
-/** Starts one with these options of `docker run`, for instance `--network host`; it is removed after the file. */
+/** Starts a container with these options of `docker run`, such as `--network host`. It is removed after the file. */
 export const startZkdContainer = (ensembles: Ensembles, ...options: string[]): Promise<ZkdContainer> =>
   startContainerWithZkd(ensembles, '--volume', `${ENGINE_SOCKET}:${DEFAULT_SOCKET}`, ...options);
 
-/** The same without the engine's socket. */
+/** Starts such a container without the engine's socket. */
 export async function startContainerWithZkd(ensembles: Ensembles, ...options: string[]): Promise<ZkdContainer> {
   const name = `zkdtest-${process.pid}-${randomBytes(4).toString('hex')}-job`;
   ensembles.later(() => docker('rm', '--force', '--volumes', name));
@@ -33,7 +33,7 @@ export async function startContainerWithZkd(ensembles: Ensembles, ...options: st
     '/usr:/usr:ro',
     `${process.execPath}:${NODE}:ro`,
     `${ROOT}:${ROOT}:ro`,
-    // Where the dependencies are a link, what it leads to.
+    // If node_modules is a symbolic link, its target is needed too.
     `${realpathSync(`${ROOT}/node_modules`)}:${realpathSync(`${ROOT}/node_modules`)}:ro`,
   ];
   const volumes = [...new Set(mounts)].flatMap((mount) => ['--volume', mount]);

@@ -1,4 +1,4 @@
-/** The container image of zkd, under a name of the test's own: the user may have a `zkd:latest`. */
+/** Builds the container image of zkd under a test-specific name, because the user may have a `zkd:latest`. */
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll } from 'vitest';
@@ -6,7 +6,7 @@ import { docker } from '../story.js';
 
 const BUILD = fileURLToPath(new URL('../../../bin/images/zkd/build', import.meta.url));
 
-/** Builds it before the tests of a file, and removes it after them. Returns its name. */
+/** Builds the image before the tests of a file, and removes it after them. Returns its name. */
 export function useZkdImage(): string {
   const image = `zkdtest/zkd:${process.pid}`;
   beforeAll(async () => {

@@ -1,14 +1,14 @@
-// Which tests a change can affect, by the imports of the sources.
+// Finds the tests that a change can affect, by following the imports of the sources.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const FAST = ['test/unit/', 'test/commands/'];
-/** Whatever lies here can change how every test runs. */
+/** The files that can affect every test. */
 const ALL =
   /^(\.config\/|package(-lock)?\.json$|tsconfig\.json$|test\/support\/|src\/main\.ts$|src\/hooks\/|bin\/(run|lib\/(compiled|engine\/endpoint|setup\/machine))|test\/released\/)/;
-/** Programs that are started beside zkd are named by a URL. */
+/** Matches imports, and the URLs by which zkd refers to the helper programs that it starts. */
 const IMPORT = /(?:from|import\(|URL\() ?'(\.[^']+)'/g;
 
 const filesIn = (place) =>
@@ -18,7 +18,7 @@ const filesIn = (place) =>
         .map((name) => join(place, name))
         .filter((file) => file.endsWith('.ts'));
 
-/** All source files that these load, sooner or later. */
+/** Returns all source files that these files load, directly or indirectly. */
 function closureOf(files) {
   const seen = new Set(files);
   for (const file of seen) {
@@ -30,7 +30,7 @@ function closureOf(files) {
   return seen;
 }
 
-/** Tests on a real engine, and where the sources begin that they are about. */
+/** The tests on a real engine, each with the entry points of the sources that they cover. */
 const SUBJECTS = [
   {
     tests: ['test/e2e/cluster/', 'test/e2e/examples', 'test/e2e/terminal'],
@@ -54,7 +54,7 @@ const SUBJECTS = [
   })),
 ];
 
-/** What to give vitest to run: paths, or undefined for everything. None where no test can be affected. */
+/** Returns the paths of the affected tests, which may be none, or undefined if all tests have to run. */
 export function affectedBy(changed) {
   if (changed.some((file) => ALL.test(file))) return undefined;
   const tests = changed.filter((file) => /^test\/.*\.test\.ts$/.test(file) && existsSync(join(root, file)));
@@ -64,7 +64,7 @@ export function affectedBy(changed) {
     sources.length === 0
       ? []
       : SUBJECTS.map(({ tests, sources }) => ({ tests, loaded: closureOf(sources.flatMap(filesIn)) }));
-  // What no import leads to is loaded by its name: anything may need it.
+  // A file that nothing imports is loaded by name, so any test may need it.
   if (sources.some((file) => !subjects.some(({ loaded }) => loaded.has(file)))) return undefined;
   const concerned = subjects.filter(({ loaded }) => sources.some((file) => loaded.has(file)));
   const setup = changed.some((file) => /^bin\//.test(file))

@@ -1,6 +1,6 @@
 /**
- * Before tests on a real engine: one clear line where there is none, and a sweep of what an interrupted earlier run
- * left behind. After them: what several files shared.
+ * The global setup of the tests on a real engine. It fails with a clear message if there is no engine, and removes the
+ * leftovers of an interrupted run. After the tests it removes the shared ensembles.
  */
 import { openEngine } from '../../../src/engine/index.js';
 import { sweepTestEnsembles } from '../ensembles.js';

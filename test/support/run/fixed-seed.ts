@@ -1,7 +1,4 @@
-/**
- * Property tests draw the same cases every time, so that a failure is there to be looked at again; ZKD_SEED=random (or
- * a number) draws others.
- */
+/** Gives property tests a fixed seed, so that failures are reproducible. ZKD_SEED sets another number, or "random". */
 import fc from 'fast-check';
 
 const wanted = process.env['ZKD_SEED'];

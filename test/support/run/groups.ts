@@ -1,6 +1,7 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
- * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Elsewhere those run that can.
+ * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Elsewhere, groups with missing requirements are
+ * skipped.
  */
 import { spawnSync } from 'node:child_process';
 import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
@@ -10,7 +11,7 @@ const IMAGES = 'zkd/zookeeper:3.8 zkd/zookeeper:3.9 zkd/zookeeper:3.9.3 zkd/hapr
 const brought = (...folders: string[]): string =>
   folders.map((one) => `test -e "$CACHE/${one}/.zkd-setup"`).join(' && ');
 
-/** What its tests are about, what they need, and a shell command that succeeds if that is there. */
+/** For each group: what its tests cover, what they need, and a shell command that succeeds if that is available. */
 const GROUPS = {
   engine: [
     'all of test/integration and test/e2e',

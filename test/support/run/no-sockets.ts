@@ -1,7 +1,4 @@
-/**
- * Unit and command tests talk to nothing. A socket opened in one is a mistake, found here; a host name is one that no
- * name server knows.
- */
+/** Keeps unit and command tests off the network: opening a socket throws, and no host name resolves. */
 import { syncBuiltinESMExports } from 'node:module';
 import dns from 'node:dns/promises';
 import net from 'node:net';

@@ -12,7 +12,7 @@ import { afterAll, beforeAll, vi } from 'vitest';
 /** Turns of the event loop before each jump, so that no timer overtakes a round trip of the fakes. */
 const TURNS = 5;
 
-/** Milliseconds, at least. */
+/** How long the clock waits for pending I/O before it advances anyway, in polls of at least 1 ms. */
 const LONGEST_STAND = 1000;
 
 const { setImmediate: nextTurn, setTimeout: pause } = promises;
@@ -42,7 +42,7 @@ function leap(): void {
 
 const isReadingFiles = (): boolean => process.getActiveResourcesInfo().some((kind) => kind.startsWith('FSReq'));
 
-/** What all streams of zlib inherit. */
+/** The prototype that all zlib streams share. */
 const zlibStream = Object.getPrototypeOf(Object.getPrototypeOf(Gunzip.prototype)) as {
   _transform: (this: Transform, ...given: Parameters<Transform['_transform']>) => void;
 };
@@ -63,10 +63,10 @@ function isCompressing(): boolean {
   return compressing.size > 0;
 }
 
-/** Node does not list the threads that make keys and signatures either. */
+/** The number of running crypto operations, which Node does not list as active either. */
 let keyJobs = 0;
 
-/** Returns what ends the counting. */
+/** Starts counting crypto operations, and returns a function that stops it. */
 function countKeyJobs(): () => void {
   const { subtle } = webcrypto;
   const names = ['generateKey', 'exportKey', 'sign', 'digest'] as const;
@@ -81,8 +81,9 @@ function countKeyJobs(): () => void {
 }
 
 /**
- * For all tests of a file. The clock stands still while modules load, files are read or written, keys are made, and
- * data is compressed or decompressed. It does not wait for child processes, which would miss every timeout.
+ * Uses the fake clock for all tests of a file. The clock pauses while modules load, files are read or written, keys are
+ * generated, and data is compressed or decompressed. It does not wait for child processes, so these would exceed every
+ * timeout.
  */
 export function useQuickTime(): void {
   let isOver = false;

@@ -1,7 +1,6 @@
 /**
- * Examples of the help, as users type them: in a folder with the files that they name, `zkd` and other programs. What
- * needs a shell gets one; a line of plain words is taken apart as a shell would do it, which saves most examples a
- * shell and a process.
+ * Runs the help examples as users do, in a folder with the files and programs that they refer to. Only lines that need
+ * a shell get one. Others are split into arguments here, which saves most examples a shell and a process.
  */
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,17 +17,17 @@ interface Manifest {
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const manifest = JSON.parse(await readFile(join(ROOT, 'oclif.manifest.json'), 'utf8')) as Manifest;
-/** Nothing that means something to a shell but single quotes. */
+/** Matches a line whose only shell syntax is single quotes. */
 const PLAIN = /^zkd( +('[^']*'|[\w./:@=,+-])+)+$/;
 
-/** The examples of the cluster commands with the names that they use replaced. */
+/** Replaces the names of the ensembles in an example of a cluster command. */
 export const withNames = (example: string, own: (name: string) => string): string =>
   example.replace(/\b(zk|dev|large|ci|big)\b(?!\.)/g, (name) => own(name));
 
 export const commandsWithExamples = (ids: RegExp): string[] =>
   Object.keys(manifest.commands).filter((id) => ids.test(id));
 
-/** As they stand in the help; at least two. */
+/** Returns the examples in the help of a command, and expects at least two. */
 export function examplesOf(id: string): string[] {
   const examples = (manifest.commands[id]?.examples ?? []).map(({ command }) =>
     command.replaceAll('<%= config.bin %>', 'zkd'),
@@ -45,12 +44,12 @@ function wordsOf(line: string): string[] | undefined {
 export interface Typed {
   readonly exitCode: number | undefined;
   readonly stdout: string;
-  /** On stdout and stderr. */
+  /** Both stdout and stderr. */
   readonly said: string;
 }
 
 export interface Running {
-  /** Resolves when it has said that. */
+  /** Resolves when the output matches the pattern. */
   hears(pattern: RegExp): Promise<void>;
   kill(signal: NodeJS.Signals): void;
   readonly end: Promise<Typed>;
@@ -59,13 +58,16 @@ export interface Running {
 export interface Typing {
   readonly folder: string;
   type(line: string): Promise<Typed>;
-  /** For what goes on until it is told to end. */
+  /** Starts a command that runs until it is stopped. */
   start(line: string): Running;
-  /** Presses Ctrl-C once it has said that. */
+  /** Starts a command, and presses Ctrl-C once its output matches the pattern. */
   interrupt(line: string, pattern: RegExp): Promise<Typed>;
 }
 
-/** `env`: asked when something is typed; `scripts`: lines for the shell by the name of the program. */
+/**
+ * Creates the folder for the examples of a test file. `env` is called for each command. `scripts` maps the names of
+ * additional programs to their shell code.
+ */
 export function useTyping(
   env: () => Readonly<Record<string, string>>,
   scripts: Readonly<Record<string, string>> = {},
@@ -81,7 +83,7 @@ export function useTyping(
       await writeFile(join(folder, name), `#!/bin/sh\n${line}\n`);
       await chmod(join(folder, name), 0o755);
     }
-    // Files are named as seen from there, and programs looked for.
+    // The examples use relative paths, and look for their programs in PATH.
     process.chdir(folder);
     process.env['PATH'] = `${folder}:${before.path ?? ''}`;
   });
@@ -91,7 +93,7 @@ export function useTyping(
     await rm(folder, { recursive: true, force: true });
   });
   const allEnv = () => ({ NO_COLOR: '1', ...env() });
-  // A group of its own: Ctrl-C reaches all that a line has started.
+  // The shell gets its own process group, so that Ctrl-C reaches everything that the line has started.
   const shell = (line: string) =>
     execa('bash', ['-o', 'pipefail', '-c', line], { reject: false, stdin: 'ignore', env: allEnv(), detached: true });
   const typing: Typing = {

@@ -1,4 +1,4 @@
-/** `up` that is killed in the middle or that meets another one: what must hold of the ensemble afterwards. */
+/** Scenarios in which `up` is killed or races with another `up`, and the checks of the resulting ensemble. */
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
 import { openCountingEngine, type EngineCall } from '../machines/counting-engine.js';
@@ -6,18 +6,18 @@ import type { PrivateEngine } from '../machines/private-engine.js';
 import { belongingsOf, docker, expectJsonFailure, IMAGE, look, succeed, up, wholeEnsemble } from '../story.js';
 import { endOf, startZkd, zkd, type ZkdResult } from '../zkd.js';
 
-/** Three small ones of the default image, which is not fetched from anywhere: one of ours stands in for it. */
+/** The flags for three small members of the default image. It is never pulled, so a locally built image is used. */
 export const UP = '--size 3 --client-port auto --pull never --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
 
-/** The n-th call of this kind that succeeds. */
+/** Returns a predicate that is true for the n-th successful call that matches the pattern. */
 export const nth = (number: number, pattern: RegExp): ((call: EngineCall) => boolean) => {
   let seen = 0;
   return ({ what, status }) => status < 300 && pattern.test(what) && (seen += 1) === number;
 };
 
 /**
- * Kills an `up`, a fresh one unless said otherwise, with SIGKILL when the engine has done a call for which `isThePoint`
- * holds, before zkd has the answer. Answers that call, or undefined where `up` came to its end first.
+ * Runs `up`, by default for a new ensemble, and kills it with SIGKILL when the engine has completed a call that
+ * satisfies the predicate, before zkd gets the response. Returns that call, or undefined if `up` finished first.
  */
 export async function killUp(
   name: string,
@@ -33,7 +33,7 @@ export async function killUp(
         point = call;
         child.kill('SIGKILL');
       }
-      // What was asked at the same time gets no answer either.
+      // Concurrent calls get no response either.
       if (point) await child;
     };
     const { exitCode, stderr } = endOf(await child);
@@ -45,8 +45,8 @@ export async function killUp(
 }
 
 /**
- * Another `up` makes it whole: healthy, three containers, one network, nine volumes, one id, one credential. Then it is
- * removed.
+ * Checks that another `up` completes the ensemble: it is healthy, and has three containers, one network, nine volumes,
+ * one id and one credential. Then removes it.
  */
 export async function expectUpMakesWhole(name: string): Promise<void> {
   const { cluster } = await up(name, ...UP);
@@ -56,8 +56,8 @@ export async function expectUpMakesWhole(name: string): Promise<void> {
 }
 
 /**
- * A change of the heap is killed when the engine has done a call for which `isThePoint` holds; the same command
- * finishes it.
+ * Kills a change of the heap after the engine call that satisfies the predicate, and checks that the same command
+ * finishes the change.
  */
 export async function expectRollGoesOn(name: string, isThePoint: (call: EngineCall) => boolean): Promise<void> {
   await up(name, '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms');
@@ -74,14 +74,14 @@ export async function expectRollGoesOn(name: string, isThePoint: (call: EngineCa
   });
 }
 
-/** What is asked of containers, volumes and networks alike. */
+/** The fields of `docker inspect` that are checked, for containers, volumes and networks. */
 interface Inspected {
   readonly Config?: { readonly Labels: Readonly<Record<string, string>> };
   readonly Labels?: Readonly<Record<string, string>>;
   readonly HostConfig?: { readonly RestartPolicy: { readonly Name: string } };
 }
 
-/** The ensemble is healthy, and there is nothing of a second one in it. */
+/** Checks that the ensemble is healthy, and contains no parts of a second one. */
 export async function expectWhole(name: string): Promise<void> {
   expect(await look(name)).toMatchObject({ healthy: true, causes: [] });
   const belongings = await belongingsOf(name);
@@ -101,7 +101,7 @@ export async function expectWhole(name: string): Promise<void> {
         await docker('exec', container, 'sh', '-c', 'cat /conf/zkd-super; echo; cat /conf/zoo.cfg')
       ).split('\n');
       const digest = createHash('sha1').update(credential.trim()).digest('base64');
-      // Properties escape what they must.
+      // The properties format escapes some characters of the digest.
       expect(zooCfg.join('\n').replaceAll('\\', '')).toContain(`superDigest=super:${digest}`);
       return digest;
     }),
@@ -110,8 +110,8 @@ export async function expectWhole(name: string): Promise<void> {
 }
 
 /**
- * A fresh `up` that gets no answer from the engine, from a call for which `isThePoint` holds, until another one has
- * come to its end. Answers that call, or undefined where the first came to its end before.
+ * Stalls an `up` at the engine call that satisfies the predicate until a second `up` has finished, and checks that they
+ * create one ensemble. Returns that call, or undefined if the first `up` never made it.
  */
 export async function expectSlowAndQuickUpMakeOne(
   name: string,
@@ -136,7 +136,7 @@ export async function expectSlowAndQuickUpMakeOne(
   }
 }
 
-/** Two `up` of one name at once: each ends with 0 or 4, one at least with 0, and one whole ensemble is there. */
+/** Checks that two concurrent `up` commands create one ensemble. Each exits with 0 or 4, and at least one with 0. */
 export async function expectTwoUpsMakeOne(name: string): Promise<void> {
   const both = await Promise.all([1, 2].map(() => zkd(['cluster', 'up', name, ...UP, '--image', IMAGE])));
   await expectOneEnsemble(name, both);
@@ -159,8 +159,8 @@ async function expectOneEnsemble(name: string, both: readonly ZkdResult[]): Prom
 }
 
 /**
- * An `up`, a fresh one unless said otherwise, whose engine is killed when it has done a call for which `isThePoint`
- * holds, before zkd has the answer: exit 5. Then the engine is started again.
+ * Runs `up`, by default for a new ensemble, and kills the engine when it has completed a call that satisfies the
+ * predicate, before zkd gets the response. Expects exit code 5, and then restarts the engine.
  */
 export async function upUntilEngineDies(
   engine: PrivateEngine,
@@ -194,8 +194,8 @@ export async function upUntilEngineDies(
 }
 
 /**
- * An engine that dies while it publishes a port may hold it for nobody after its next start: 20.10 lets it go at the
- * one after that.
+ * Restarts the engine once more if a port is still taken. If Docker 20.10 dies while it publishes a port, it may hold
+ * that port after its next start, and releases it only at the start after that.
  */
 async function freePorts(engine: PrivateEngine, name: string, args: readonly string[]): Promise<void> {
   const result = await zkd(['cluster', 'up', name, ...args, '--json']);

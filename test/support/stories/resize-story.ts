@@ -1,16 +1,16 @@
-/** An ensemble grows and shrinks while a program writes all the time. */
+/** An ensemble grows and shrinks while a client writes continuously. */
 import { expect, it } from 'vitest';
 import { until, useWriters } from '../clients/curator-writer.js';
 import { killUp, nth } from './killed-up.js';
 import { docker, expectFailure, look, succeed, up, useEnsembles, type UpDocument } from '../story.js';
 
-/** The ids that a member's server has in its configuration. */
+/** Returns the ids of the servers in a member's dynamic configuration. */
 async function serversOf(container: string): Promise<number[]> {
   const text = await docker('exec', container, 'sh', '-c', 'cat $(ls -t /conf/zoo.cfg.dynamic.* | head -n 1)');
   return [...text.matchAll(/^server\.(\d+)=/gm)].map(([, id]) => Number(id)).sort((a, b) => a - b);
 }
 
-/** On the way to five members, zkd is killed once. */
+/** Defines the test of resizing. If the ensemble grows to five members, zkd is killed once on the way. */
 export function testResizing(image: string, largest: 3 | 5): void {
   const ensembles = useEnsembles();
   const writers = useWriters(ensembles);

@@ -1,27 +1,27 @@
-/** Types the manual of ensembles on a swarm, as it stands, on hosts of a test. */
+/** Runs the commands of docs/swarm.md as written, on test hosts. */
 import { readFile } from 'node:fs/promises';
 import { expect } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import type { SwarmHosts } from '../machines/swarm-hosts.js';
 
-/** Those of the manual. */
+/** The host names in the manual. */
 export const MANUAL_HOSTS = ['host1', 'host2', 'host3', 'host4'];
 
 interface Block {
   readonly on: readonly string[];
-  /** A host that is lost before. */
+  /** A host that loses power before this block runs. */
   readonly without: string | undefined;
   readonly commands: string;
 }
 
 export interface SwarmManual {
-  /** The commands up to an ensemble that has replaced a lost host. */
+  /** The blocks that create an ensemble and replace a lost host. */
   readonly ensemble: readonly Block[];
-  /** A backup; two blocks that repair the swarm; a rescue; a restore. */
+  /** The blocks for a backup, for repairing the swarm (two), for a rescue, and for a restore. */
   readonly worstDay: readonly Block[];
-  /** Those that start an agent on each host. */
+  /** The blocks that start an agent on each host. */
   readonly agents: readonly Block[];
-  /** The stack of the agents. */
+  /** The stack file of the agents. */
   readonly stack: string;
 }
 
@@ -36,27 +36,27 @@ export async function readSwarmManual(): Promise<SwarmManual> {
   return { ensemble: blocks.slice(0, 6), worstDay: blocks.slice(6, -1), agents: blocks.slice(-1), stack };
 }
 
-/** Types these blocks, each on its hosts. The first one makes the swarm. */
+/** Runs each block on its hosts. The first block of the manual creates the swarm. */
 export async function typeManual(hosts: SwarmHosts, blocks: readonly Block[]): Promise<void> {
   const said: string[] = [];
   for (const { on, without, commands } of blocks) {
     if (without !== undefined) await lose(hosts, without);
     for (const host of on) {
-      // `init` prints the one for workers before.
+      // The last token is that for managers, because `init` prints the token for workers first.
       const token =
         said
           .join('\n')
           .match(/SWMTKN\S+/g)
           ?.at(-1) ?? '';
       const { exitCode, all } = await hosts.run(host, `set -e\n${commands.replaceAll('TOKEN', token)}`);
-      // `status` of an ensemble that has lost a member ends with 10.
+      // `status` exits with 10 for an ensemble that has lost a member.
       expect(exitCode, `${host}: ${commands}\n${all}`).toBe(without === undefined ? 0 : 10);
       said.push(all);
     }
   }
 }
 
-/** Cuts the power of a host. The others go on, and say what is wrong. */
+/** Cuts the power of a host, and checks that the others keep serving and report the lost host. */
 async function lose(hosts: SwarmHosts, lost: string): Promise<void> {
   await hosts.cutPower(lost);
   const written = await hosts.run('host2', 'zkd znode set /hello again --cluster zk --timeout 30s');

@@ -1,7 +1,6 @@
 /**
- * Old and new zkd side by side: what is written today is taken by the readers of commit 7f17deb, whose rules are
- * repeated here, and what that commit wrote is read today. Not one of these rules may be made laxer: that commit does
- * not change any more.
+ * Checks that the first release (commit 7f17deb) and the current zkd can read each other's data. The parsing rules of
+ * that release are repeated here. They must never be relaxed, because that release cannot change.
  */
 import { describe, expect, it } from 'vitest';
 import { createBackupEntry } from '../../../src/configuration/delivery/backup.js';
@@ -19,13 +18,13 @@ import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 type Fields = Record<string, unknown>;
 const json = (text: string): Fields => JSON.parse(text) as Fields;
 
-/** What that commit takes out of what it reads; undefined where it takes nothing. */
+/** The parsers of the first release. Each returns the fields that it reads, or undefined if it rejects the data. */
 const FIRST = {
   state(text: string) {
     const { revision, by, at, pending, recent } = json(text);
     return Number.isInteger(revision) && Array.isArray(recent) ? { revision, by, at, pending, recent } : undefined;
   },
-  /** It hands on the whole record. */
+  /** This parser returns the entire record. */
   target(text: string) {
     const record = json(text);
     const isOurs =
@@ -65,7 +64,7 @@ describe('the state of a configuration', () => {
     ],
   };
 
-  it('is the same to both', () => {
+  it('is read the same way by both releases', () => {
     expect(FIRST.state(formatState(STATE).toString())).toEqual(STATE);
     const { revision, at, by, pending, recent } = STATE;
     const first = JSON.stringify({ revision, at, by, pending, recent });
@@ -86,7 +85,7 @@ describe('the record of a target', () => {
     applied: { version: '0123456789ab', at: AT, containerId: 'a'.repeat(64), told: null, by: null },
   };
 
-  it('is the same to both', async () => {
+  it('is read the same way by both releases', async () => {
     const server = new FakeZooKeeper();
     const session = await openFakeSession(server);
     const path = recordPath(RECORD);
@@ -113,7 +112,7 @@ describe('the record of an instance', () => {
     isAgentManaged: true,
   };
 
-  it('is the same to both', () => {
+  it('is read the same way by both releases', () => {
     const { tags, metadata, weight, container, engine } = OWN;
     const own = { tags, metadata, weight, container, engine, keeper: 'agent' };
     expect(FIRST.own(formatRecord(OWN))).toEqual(own);
@@ -124,8 +123,8 @@ describe('the record of an instance', () => {
   });
 });
 
-describe('what a holder says of itself', () => {
-  it('is the same to both', () => {
+describe('the owner information of a lock holder', () => {
+  it('is read the same way by both releases', () => {
     const written = declareSelf({ BUILD_URL: 'https://ci/7' }, 3).toString();
     expect(FIRST.declaration(written)).toMatchObject({ pid: process.pid, job: 'https://ci/7', permits: 3 });
     const first = JSON.stringify({ zkd: FIRST.declaration(written) });
@@ -133,8 +132,8 @@ describe('what a holder says of itself', () => {
   });
 });
 
-describe('the file from before', () => {
-  it('is taken by that commit', () => {
+describe('the backup of a delivered file', () => {
+  it('can be read by the first release', () => {
     const before = { path: '/a', mode: 0o600, uid: 7, gid: 8, content: Buffer.from('old') };
     const { content } = createBackupEntry({ path: '/a', current: before, backup: before, unproven: ['x'] }, 'y');
     const file = { ...before, content: before.content.toString('base64') };

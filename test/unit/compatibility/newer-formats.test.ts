@@ -1,6 +1,6 @@
 /**
- * What a newer zkd has stored: unknown fields survive whatever this zkd writes, and a later version is refused with
- * nothing changed (docs/compatibility.md).
+ * Data that a newer zkd has stored: unknown fields survive every write of this zkd, and a later format version is
+ * rejected without any change (docs/compatibility.md).
  */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { SCHEMA as BALANCER_SCHEMA } from '../../../src/balancer/model/names.js';
@@ -32,12 +32,12 @@ useFakeHostPorts();
 const NEWER = { code: 'refused', details: { reason: 'newer-format' } };
 const json = (text: string | undefined): Record<string, unknown> => JSON.parse(text ?? '{}') as Record<string, unknown>;
 
-describe('a version', () => {
-  it.each([undefined, 1, 2, '1', '2'])('%j can be read by a zkd that knows 2', (version) => {
+describe('a format version', () => {
+  it.each([undefined, 1, 2, '1', '2'])('%j can be read by a zkd that supports version 2', (version) => {
     expect(newerFormatError('It', { version, known: 2 })).toBeUndefined();
   });
 
-  it.each([3, '3', 1.5, 0, null, 'x', {}])('%j cannot, and the message says what to do', (version) => {
+  it.each([3, '3', 1.5, 0, null, 'x', {}])('%j is rejected with the advice to upgrade', (version) => {
     expect(newerFormatError('It', { version, known: 2 })).toMatchObject({
       ...NEWER,
       message: 'It was written by a newer zkd; upgrade zkd to use it',
@@ -57,7 +57,7 @@ describe('the state of a configuration', () => {
     expect(json(server.text(STATE))).toMatchObject({ version: 1, revision: 3, pending: null, lease: { by: 'newer' } });
   });
 
-  it('is refused in a later version by readers and writers, and nothing is changed', async () => {
+  it('is rejected in a later version by readers and writers, and nothing is changed', async () => {
     const { session, change, server } = await createConfigurationWorld();
     await change({ 'app/a': '1' });
     const later = JSON.stringify({ ...json(server.text(STATE)), version: 2 });
@@ -73,7 +73,7 @@ describe('the state of a configuration', () => {
   });
 
   it.each(['', 'x', '[]', '{"revision":"1"}'])(
-    'is never suggested to be removed, whatever it holds: %j',
+    'is never suggested for deletion, whatever it contains: %j',
     async (data) => {
       const { session, server } = await createConfigurationWorld();
       server.put(STATE, { data });
@@ -82,7 +82,7 @@ describe('the state of a configuration', () => {
     },
   );
 
-  it('is not swept of staged changes whose root cannot be read', async () => {
+  it('keeps staged changes whose root cannot be parsed', async () => {
     const { change, server } = await createConfigurationWorld();
     server.put('/zkd/config/staged/abc', { data: '{"root":"/config"}' });
     server.put('/zkd/config/staged/def', { data: '/config' });
@@ -141,7 +141,7 @@ describe('on a container', () => {
     expect(zkd).not.toHaveProperty('keeper');
   });
 
-  it('a record without a version stays as it is, to its last byte', async () => {
+  it('a record without a version is left unchanged, byte for byte', async () => {
     await once();
     const first = (server.text(path()) ?? '').replace('"version":1,', '');
     expect(json(first)['zkd']).not.toHaveProperty('version');
@@ -150,7 +150,7 @@ describe('on a container', () => {
     expect(server.text(path())).toBe(first);
   });
 
-  it('a record of a later version is neither changed nor taken away', async () => {
+  it('a record of a later version is neither changed nor deleted', async () => {
     await once();
     withOwn({ version: 2 });
     const later = server.text(path());
@@ -163,7 +163,7 @@ describe('on a container', () => {
     expect(server.text(path())).toBe(later);
   });
 
-  it('the file from before keeps the fields of a newer zkd, and is refused in a later version', async () => {
+  it('the backup of a delivered file keeps the fields of a newer zkd, and is rejected in a later version', async () => {
     const file = { path: '/app.env', mode: 0o644, uid: 0, gid: 0 };
     const beside = '/.app.env.zkd-before';
     await engine.writeFiles(id, [{ ...file, content: 'new' }]);
@@ -189,7 +189,7 @@ describe('the record of a target', () => {
     applied: null,
   };
 
-  it('is read with the fields of a newer zkd and written back with them, and refused in a later version', async () => {
+  it('keeps the fields of a newer zkd when it is rewritten, and is rejected in a later version', async () => {
     const server = new FakeZooKeeper();
     const session = await openFakeSession(server);
     const path = recordPath(RECORD);
@@ -223,7 +223,7 @@ describe('an ensemble', () => {
     for (const member of [1, 2, 3]) {
       expect(labelsOf(member)).toMatchObject({ 'zkd.revision': '2', 'zkd.zone': `zone-${member}` });
       expect(json(labelsOf(member)['zkd.settings'])).toMatchObject({ heapBytes: 512 * 1024 ** 2, zones: ['a', 'b'] });
-      // They come with the image, and would tell of the one before.
+      // These labels come from the image, so copies of them would describe the previous image.
       expect(labelsOf(member)).not.toHaveProperty(['zkd.zookeeper.version']);
       expect(labelsOf(member)).not.toHaveProperty(['zkd.build']);
     }
@@ -239,7 +239,7 @@ describe('the settings in the configuration of HAProxy', () => {
 });
 
 describe('a lock', () => {
-  it('is not suggested to be broken where a newer zkd says who holds it', async () => {
+  it('is not suggested for breaking if a newer zkd wrote its owner information', async () => {
     const holder = { node: '/lock/n', session: '0x1', data: '{"zkd":{"version":2}}' } as unknown as QueuedNode;
     const view = { connections: new Map(), isComplete: true } as unknown as SessionsView;
     const evidence = assessHolder(holder, null, view, undefined);

@@ -3,7 +3,7 @@ import { ALL_GROUPS, describeMissing, findMissingGroups } from '../../support/ru
 
 afterEach(() => vi.unstubAllEnvs());
 
-it('a machine without programs leaves out every group and says why, unless all tests are demanded', () => {
+it('a machine without programs skips every group and explains why, unless ZKD_ALL_TESTS is set', () => {
   vi.stubEnv('PATH', '/nowhere');
   vi.stubEnv('ZKD_ALL_TESTS', '');
   expect(findMissingGroups()).toEqual(ALL_GROUPS);

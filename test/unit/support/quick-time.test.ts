@@ -6,7 +6,7 @@ import { useQuickTime } from '../../support/run/quick-time.js';
 
 useQuickTime();
 
-it('stands still while data is compressed and decompressed', async () => {
+it('the fake clock pauses while data is compressed and decompressed', async () => {
   const timer = setInterval(() => undefined, 1000);
   const startedAt = performance.now();
   const data = randomBytes(5_000_000);
@@ -15,7 +15,7 @@ it('stands still while data is compressed and decompressed', async () => {
   expect(performance.now() - startedAt).toBeLessThan(10_000);
 });
 
-it('stands still while a key is made', async () => {
+it('the fake clock pauses while a key is generated', async () => {
   const timer = setInterval(() => undefined, 1000);
   const startedAt = performance.now();
   const kind = { name: 'RSA-PSS', modulusLength: 1024, publicExponent: Uint8Array.of(1, 0, 1), hash: 'SHA-256' };
