@@ -72,13 +72,13 @@ const onEngine = {
  * These files are small, so they would start last and leave the other CPUs idle. Only one of them has a private engine,
  * because the first such file prepares a disk for all the others.
  */
-const LONG =
+const SLOW_FILES =
   /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure)|e2e\/examples)\.test\.ts$/;
 
-class LongOnesFirst extends BaseSequencer {
+class SlowFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLater = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
-    return (await super.sort(files)).sort((a, b) => isLater(a) - isLater(b));
+    const rankOf = ({ moduleId }: TestSpecification): number => (SLOW_FILES.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
   }
 }
 
@@ -90,7 +90,7 @@ class LongOnesFirst extends BaseSequencer {
 export default defineConfig({
   root,
   test: {
-    sequence: { sequencer: LongOnesFirst },
+    sequence: { sequencer: SlowFilesFirst },
     // Only `npm run test:coverage` enables this.
     coverage: {
       provider: 'v8',

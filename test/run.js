@@ -44,11 +44,11 @@ async function check() {
   const [command, ...args] = [...idle, 'npm', 'run', '--silent', 'check'];
   const { child, end } = run(command, args, ['ignore', 'pipe', 'pipe']);
   setPriority(child.pid, constants.priority.PRIORITY_LOW);
-  const said = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => said.push(chunk));
+  const output = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
   const code = await end;
   process.stdout.write(
-    `\n${Buffer.concat(said)}\nchecks of types, lint, imports, unused code and generated files: ${code === 0 ? 'passed' : 'FAILED'}\n\n`,
+    `\n${Buffer.concat(output)}\nchecks of types, lint, imports, unused code and generated files: ${code === 0 ? 'passed' : 'FAILED'}\n\n`,
   );
   return code;
 }

@@ -38,7 +38,7 @@ export function call(method, path, body) {
   });
 }
 
-function mode(server) {
+function queryMode(server) {
   return new Promise((resolve) => {
     const socket = createConnection(server);
     let text = '';
@@ -114,12 +114,12 @@ export async function measureBareStarts(containers, ports) {
 const published = (ports) => ports.map((port) => ({ host: '127.0.0.1', port }));
 
 /** Waits until all servers, each `{ host, port }`, report a mode. */
-export async function allAnswer(servers, what) {
+export async function allAnswer(servers, description) {
   const startedAt = performance.now();
   for (;;) {
-    const modes = await Promise.all(servers.map(mode));
+    const modes = await Promise.all(servers.map(queryMode));
     if (modes.every(Boolean)) return;
-    if (performance.now() - startedAt > 60_000) throw new Error(`${what} reach no quorum within 60 s`);
+    if (performance.now() - startedAt > 60_000) throw new Error(`${description} reach no quorum within 60 s`);
     await sleep(20);
   }
 }
@@ -135,9 +135,9 @@ export async function listenToEngine() {
   });
   createInterface({ input: incoming }).on('line', (line) => {
     const { Action, Actor } = JSON.parse(line);
-    for (const one of waiting.filter(({ id, action }) => id === Actor.ID && action === Action)) {
-      waiting.splice(waiting.indexOf(one), 1);
-      one.resolve();
+    for (const waiter of waiting.filter(({ id, action }) => id === Actor.ID && action === Action)) {
+      waiting.splice(waiting.indexOf(waiter), 1);
+      waiter.resolve();
     }
   });
   return {

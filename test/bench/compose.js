@@ -16,9 +16,9 @@ const KINDS = ['conf', 'data', 'datalog'];
  * Returns the command line of a working docker compose, from bin/setup or from the machine. Throws if there is none.
  */
 function findCompose() {
-  const brought = join(SETUP_CACHE, 'compose/docker-compose');
-  const candidates = [[brought], ['docker', 'compose'], ['docker-compose']];
-  const found = candidates.find(([file, ...words]) => spawnSync(file, [...words, 'version']).status === 0);
+  const installed = join(SETUP_CACHE, 'compose/docker-compose');
+  const candidates = [[installed], ['docker', 'compose'], ['docker-compose']];
+  const found = candidates.find(([file, ...baseArgs]) => spawnSync(file, [...baseArgs, 'version']).status === 0);
   if (!found) throw new Error('there is no docker compose to measure against: bin/setup --with-tests brings one');
   return found;
 }
@@ -69,12 +69,12 @@ function projectOf(name, image, ports, tuning) {
  * removes everything.
  */
 export function openCompose(image, ports, { isTuned }) {
-  const [file, ...words] = findCompose();
+  const [file, ...baseArgs] = findCompose();
   const name = `zkdbench-${process.pid}-${isTuned ? 'tuned' : 'documented'}`;
   const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
   const project = join(folder, 'compose.json');
   writeFileSync(project, JSON.stringify(projectOf(name, image, ports, isTuned ? TUNED : undefined)));
-  const run = (...args) => timeProcess(file, [...words, '--project-name', name, '--file', project, ...args]);
+  const run = (...args) => timeProcess(file, [...baseArgs, '--project-name', name, '--file', project, ...args]);
   return {
     up: () => run('up', '--wait', '--quiet-pull'),
     /** Removes the containers and the network, and keeps the volumes, as zkd does. */

@@ -16,7 +16,7 @@ const WATCHED = 10_000;
 const IDLE_MS = 20_000;
 /** The unit of CPU time in `/proc/PID/stat`. */
 const TICK_MS = 10;
-const MOST_MB = 250;
+const MAX_MB = 250;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
 /** Returns the benchmarks of `config apply` and `config watch`. benches.js describes the parameter. */
@@ -111,7 +111,7 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
           isWarm: true,
           async measure() {
             const { perMinuteMs, megabytes } = await idleCost('many');
-            return [600, perMinuteMs, MOST_MB, megabytes];
+            return [600, perMinuteMs, MAX_MB, megabytes];
           },
         });
       }),

@@ -31,9 +31,9 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
         execFileSync('docker', ['run', '--detach', '--name', CONTAINER, '--entrypoint', 'bash', image, '-c', PROGRAM]);
         session = await openSession({ servers: parseConnectString(HOSTS).servers, sessionTimeoutMs: 40_000 });
         log = spawn('docker', ['logs', '--follow', CONTAINER], { stdio: ['ignore', 'pipe', 'ignore'] });
-        const said = createInterface({ input: log.stdout });
-        const heard = async (value) => {
-          for (;;) if ((await once(said, 'line'))[0] === `COLOR=${value}`) return;
+        const logLines = createInterface({ input: log.stdout });
+        const waitForColor = async (value) => {
+          for (;;) if ((await once(logLines, 'line'))[0] === `COLOR=${value}`) return;
         };
         const set = (value) =>
           changeKeys(session, {
@@ -42,16 +42,16 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
             changes: [{ key: 'bench/color', value: Buffer.from(value) }],
           });
         const time = async (value, act) => {
-          const isTaken = heard(value);
+          const reloaded = waitForColor(value);
           const startedAt = performance.now();
-          await Promise.all([act(), isTaken]);
+          await Promise.all([act(), reloaded]);
           return performance.now() - startedAt;
         };
         await set('first');
         const argv = ['config', 'sync', 'bench', '--target', `${CONTAINER}:${FILE}`, '--signal', 'HUP', '--watch'];
-        const taken = heard('first');
+        const firstReload = waitForColor('first');
         watch = spawn(process.execPath, [zkdScript, ...argv], { env: { ...process.env, ...env }, stdio: 'ignore' });
-        await taken;
+        await firstReload;
         const byHand = [];
         const byZkd = [];
         for (let round = 0; round < rounds(CHANGES); round += 1) {
@@ -64,13 +64,13 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
         for (let round = 0; round < rounds(CHANGES); round += 1) {
           const file = join(folder, 'app.env');
           writeFileSync(file, `COLOR=hand${round}\n`);
-          const copyAndTell = async () => {
+          const copyAndSignal = async () => {
             await timeProcess('docker', ['cp', file, `${CONTAINER}:${FILE}`]);
             await timeProcess('docker', ['kill', '--signal', 'HUP', CONTAINER]);
           };
-          byHand.push(await time(`hand${round}`, copyAndTell));
+          byHand.push(await time(`hand${round}`, copyAndSignal));
         }
-        return [figures('median', median, byHand, byZkd, LIMIT), figures('slowest', slowest, byHand, byZkd)];
+        return [summarize('median', median, byHand, byZkd, LIMIT), summarize('slowest', slowest, byHand, byZkd)];
       } finally {
         log?.kill();
         watch?.kill('SIGKILL');
@@ -85,7 +85,7 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
 
 const slowest = (values) => Math.max(...values);
 
-function figures(kind, pick, baseline, subject, limit) {
+function summarize(kind, pick, baseline, subject, limit) {
   const baselineMedian = pick(baseline);
   const subjectMedian = pick(subject);
   return {

@@ -10,7 +10,7 @@ import { compare, compareSeveral, peakMegabytes, timeProcess } from './measure.j
 
 const MILLION = 1_000_000;
 const AT_ONCE = 10_000;
-const MOST_MB = 150;
+const MAX_MB = 150;
 const PATH = '/app/service-0042';
 
 /** Appends transactions that change a thousand znodes, each with 100 bytes of data and the tree's digest. */
@@ -65,7 +65,7 @@ export const historyBenches = ({ image, rounds, zkdScript }) => ({
         ],
         rounds: 1,
         isWarm: true,
-        measure: async () => [MOST_MB, await peakMegabytes(folder, args)],
+        measure: async () => [MAX_MB, await peakMegabytes(folder, args)],
       });
     try {
       appendChanges(log, 0, MILLION);

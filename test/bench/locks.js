@@ -45,7 +45,7 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
           kazoo: kazoo.command('lock_times.py'),
           curator: ['java', '-cp', `${folder}:${JARS}`, 'LockTimes'],
         };
-        const timesOf = async (who) => readTimes(programs[who], [HOSTS, `/bench-${who}`, String(TURNS)]);
+        const timesOf = async (client) => readTimes(programs[client], [HOSTS, `/bench-${client}`, String(TURNS)]);
         return compareSeveral({
           comparisons: [
             { name: 'a free lock, acquired and released', baseline: 'kazoo', limit: 1 },
@@ -58,11 +58,11 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
             const zkdTimes = await timesOf('zkd');
             const kazooTimes = await timesOf('kazoo');
             const curatorTimes = await timesOf('curator');
-            return ['free', 'handed'].flatMap((what) => [
-              kazooTimes[what],
-              zkdTimes[what],
-              curatorTimes[what],
-              zkdTimes[what],
+            return ['free', 'handed'].flatMap((kind) => [
+              kazooTimes[kind],
+              zkdTimes[kind],
+              curatorTimes[kind],
+              zkdTimes[kind],
             ]);
           },
         });
@@ -126,6 +126,6 @@ async function readTimes([file, ...args], more) {
     .trim()
     .split('\n')
     .map((line) => line.split(' '));
-  const of = (what) => median(lines.filter(([name]) => name === what).map(([, ms]) => Number(ms)));
-  return { free: of('free'), handed: of('handed') };
+  const medianOf = (kind) => median(lines.filter(([name]) => name === kind).map(([, ms]) => Number(ms)));
+  return { free: medianOf('free'), handed: medianOf('handed') };
 }

@@ -5,13 +5,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Omits the extra certificates, because reading them takes Node longer than the rest of its startup. */
-const OURS = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+const BASE_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
 /** Returns the run time of a process in milliseconds. Rejects unless the process exits with code 0. */
 export function timeProcess(command, args, env = {}) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
-    const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], env: { ...OURS, ...env } });
+    const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], env: { ...BASE_ENV, ...env } });
     let stderr = '';
     child.stderr.on('data', (chunk) => (stderr += chunk));
     child.on('error', reject);
@@ -27,7 +27,7 @@ export function timeProcess(command, args, env = {}) {
 export function timeUntil(command, args, pattern, env = {}) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
-    const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], env: { ...OURS, ...env } });
+    const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], env: { ...BASE_ENV, ...env } });
     let stderr = '';
     let tookMs;
     child.stderr.on('data', (chunk) => {

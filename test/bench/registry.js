@@ -30,21 +30,21 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
 
   const within = async (work) => {
     makeImage();
-    const made = [];
+    const containerIds = [];
     const create = async (name, labels) => {
       const { Id } = await call('POST', `/containers/create?name=${name}`, {
         Image: IMAGE,
         Labels: labels,
         HostConfig: { NetworkMode: NETWORK },
       });
-      made.push(Id);
+      containerIds.push(Id);
       return Id;
     };
     try {
       await ensemble.up();
       return await work(create);
     } finally {
-      for (const id of made) await call('DELETE', `/containers/${id}?force=true`).catch(() => undefined);
+      for (const id of containerIds) await call('DELETE', `/containers/${id}?force=true`).catch(() => undefined);
       await ensemble.remove();
     }
   };
@@ -67,16 +67,16 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
             const started = await timeBoth(
               events,
               { id, action: 'start', act: 'start' },
-              untilNode(session, path, true),
+              waitForNode(session, path, true),
             );
-            const killed = await timeBoth(events, { id, action: 'kill', act: 'kill' }, untilNode(session, path, false));
+            const killed = await timeBoth(events, { id, action: 'kill', act: 'kill' }, waitForNode(session, path, false));
             if (count < 0) continue;
             times.start.push(started);
             times.kill.push(killed);
           }
           return [
-            ...figures('docker start to record', times.start),
-            ...figures('docker kill to record gone', times.kill),
+            ...summarize('docker start to record', times.start),
+            ...summarize('docker kill to record gone', times.kill),
           ];
         } finally {
           agent.kill('SIGTERM');
@@ -149,33 +149,33 @@ function makeImage() {
 }
 
 /** Calls the engine, and returns the milliseconds until it reports the event and until the record has changed. */
-async function timeBoth(events, { id, action, act }, isSo) {
-  const told = events.next(id, action);
+async function timeBoth(events, { id, action, act }, recordChanged) {
+  const eventReported = events.next(id, action);
   // Lets the requests for the previous container finish.
   await sleep(50);
   const startedAt = performance.now();
   const [, event, record] = await Promise.all([
     call('POST', `/containers/${id}/${act}`),
-    told.then(() => performance.now() - startedAt),
-    isSo.then(() => performance.now() - startedAt),
+    eventReported.then(() => performance.now() - startedAt),
+    recordChanged.then(() => performance.now() - startedAt),
   ]);
   return { event, record };
 }
 
-async function untilNode(session, path, isWanted) {
+async function waitForNode(session, path, shouldExist) {
   for (;;) {
     const { node, watch } = await session.watchNode(path);
-    if ((node !== null) === isWanted) return;
+    if ((node !== null) === shouldExist) return;
     while ((await watch.next()) !== 'fired');
   }
 }
 
 /** Returns the rows that compare the record with the engine's event: the median, with a limit, and the slowest. */
-function figures(name, samples) {
-  const of = (which) => samples.map((sample) => sample[which]).sort((a, b) => a - b);
+function summarize(name, samples) {
+  const sortedTimes = (which) => samples.map((sample) => sample[which]).sort((a, b) => a - b);
   const row = (kind, pick, limitMs) => {
-    const baselineMedian = pick(of('event'));
-    const subjectMedian = pick(of('record'));
+    const baselineMedian = pick(sortedTimes('event'));
+    const subjectMedian = pick(sortedTimes('record'));
     const limit = limitMs === undefined ? undefined : (baselineMedian + limitMs) / baselineMedian;
     const ratio = subjectMedian / baselineMedian;
     const met = ratio <= (limit ?? Infinity);

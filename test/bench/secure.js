@@ -13,7 +13,7 @@ const { queryServer, openSession, parseConnectString } = createRequire(import.me
 const { servers } = parseConnectString('127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183');
 
 /** Returns the longest time between two acknowledged writes while the work runs. */
-async function longestPause(work, tls) {
+async function measureLongestPause(work, tls) {
   const session = await openSession({ servers, tls, sessionTimeoutMs: 30_000, timeoutMs: 30_000 });
   const state = { isOver: false };
   const working = work().finally(() => (state.isOver = true));
@@ -84,9 +84,9 @@ export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
         isWarm: true,
         async measure() {
           await up();
-          const restart = await longestPause(() => zkd('cluster', 'restart', name));
-          const halfway = await longestPause(() => up('--secure', '--allow-plain'));
-          const closing = await longestPause(() => up('--secure', '--yes'), memberTls());
+          const restart = await measureLongestPause(() => zkd('cluster', 'restart', name));
+          const halfway = await measureLongestPause(() => up('--secure', '--allow-plain'));
+          const closing = await measureLongestPause(() => up('--secure', '--yes'), memberTls());
           await remove();
           return [restart, Math.max(halfway, closing)];
         },

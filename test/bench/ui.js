@@ -28,7 +28,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
     async function timeUntil(text, act) {
       const startedAt = performance.now();
       await act();
-      await page.waitForFunction((wanted) => document.body.textContent.includes(wanted), text);
+      await page.waitForFunction((expected) => document.body.textContent.includes(expected), text);
       return performance.now() - startedAt;
     }
     async function start() {

@@ -12,7 +12,7 @@ import { findKazoo } from './kazoo.js';
 import { compare, compareSeveral, peakMegabytes, timeProcess, timeUntil } from './measure.js';
 import { openZkCli } from './zkcli.js';
 
-const MOST_MB = 250;
+const MAX_MB = 250;
 const here = fileURLToPath(new URL('.', import.meta.url));
 const CREDENTIAL = 'bench:secret';
 const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
@@ -61,11 +61,11 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       };
       // zkd does the preparation and the cleanup, because it is the fastest.
       const clear = () => runs.zkd('rm', COPY);
-      for (const who of needsExports ? ['asynchronous', 'zkd'] : []) await runs[who]('export', TREE, join(folder, who));
-      const measure = async (who) => {
-        const given = join(folder, who === 'zkd' ? 'zkd' : 'asynchronous');
+      for (const client of needsExports ? ['asynchronous', 'zkd'] : []) await runs[client]('export', TREE, join(folder, client));
+      const measure = async (client) => {
+        const given = join(folder, client === 'zkd' ? 'zkd' : 'asynchronous');
         const step = {
-          run: runs[who],
+          run: runs[client],
           given,
           made: join(folder, 'made'),
           clear,
@@ -195,7 +195,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
             unit: 'MB',
           };
           figures.push(
-            ...(await compareSeveral({ ...single, comparisons: [comparison], measure: () => [MOST_MB, peak] })),
+            ...(await compareSeveral({ ...single, comparisons: [comparison], measure: () => [MAX_MB, peak] })),
           );
         }
         const growth = { name: 'znode export, most memory', baseline: `export of ${fewer} nodes`, limit: 1.1 };

@@ -59,13 +59,13 @@ describe('the archive', () => {
       /\.(m?js|css|html|svg)$/.test(file),
     );
     const docs = (await readdir(join(root, 'docs'), { recursive: true })).filter((file) => /\.\w+$/.test(file));
-    const wanted = [
+    const expected = [
       ...['LICENSE', 'README.md', 'oclif.manifest.json', 'package.json'],
       ...['bin/run.js', 'bin/lib/compiled.cjs', 'bin/completion/zkd.bash', 'bin/completion/zkd.zsh'],
       ...['package.json', 'THIRD-PARTY-NOTICES.txt', ...built].map((file) => `dist/${file}`),
       ...docs.map((file) => `docs/${file}`),
     ];
-    expect(packed.files).toEqual(wanted.sort());
+    expect(packed.files).toEqual(expected.sort());
   });
 
   it('has the licence notices of the libraries in it, and of their libraries', async () => {

@@ -22,11 +22,11 @@ const PROGRAMS = {
   zkd: `exec ${ZKD} "$@"`,
 };
 
-it('the five-minute tour of the README works', () => typeTour('--size', isSoak ? '3' : '1'));
+it('the five-minute tour of the README works', () => runTour('--size', isSoak ? '3' : '1'));
 
-itInSoak('the tour works on a secure ensemble', () => typeTour('--secure', '--size', '1'));
+itInSoak('the tour works on a secure ensemble', () => runTour('--secure', '--size', '1'));
 
-async function typeTour(...settings: string[]): Promise<void> {
+async function runTour(...settings: string[]): Promise<void> {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...settings);
   const folder = await mkdtemp(join(tmpdir(), 'zkd-readme-'));
   ensembles.later(() => rm(folder, { recursive: true, force: true }));
@@ -58,13 +58,13 @@ async function typeTour(...settings: string[]): Promise<void> {
     },
   );
   expect(exitCode, all).toBe(0);
-  for (const words of [
+  for (const text of [
     '{"color":"blue"}',
     'the backup runs',
     'the scheduler runs',
     '3 of 3 servers up',
     'the server has jdbc:postgresql://db/shop',
   ])
-    expect(all).toContain(words);
+    expect(all).toContain(text);
   expect(await docker('volume', 'ls', '--quiet', '--filter', `label=zkd.cluster=${cluster.name}`)).toBe('');
 }

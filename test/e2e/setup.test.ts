@@ -32,12 +32,12 @@ describe('bin/setup', { tags: ['root'] }, () => {
 
   describe('on a machine with an engine and images', () => {
     // The machine's own engine, as found by the usual rules.
-    const found = {
+    const machineEngine = {
       ZKD_SETUP_ENGINE_DIR: '',
       DOCKER_HOST: process.env['DOCKER_HOST'],
       DOCKER_CONFIG: process.env['DOCKER_CONFIG'],
     };
-    const failing = async () => {
+    const failInstallers = async () => {
       for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
     };
 
@@ -45,7 +45,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
     const cacheWithout = async (...missing: string[]): Promise<string> => {
       const cache = await mkdtemp(join(sandbox.folder, 'cache-'));
       await mkdir(join(cache, 'node'));
-      for (const part of ['npm-client', 'curator', 'kazoo', 'compose', ...[20, 22, 24, 26].map((one) => `node/${one}`)])
+      for (const part of ['npm-client', 'curator', 'kazoo', 'compose', ...[20, 22, 24, 26].map((major) => `node/${major}`)])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
       return cache;
     };
@@ -60,7 +60,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
     it('lists each missing package once', async () => {
       const path = await sandbox.pathWithout(['python3', 'make', 'javac', 'apt-get']);
       await rm(join(sandbox.folder, 'shims/apt-get'), { force: true });
-      const { exitCode, stderr } = await sandbox.setup(['--with-tests'], { ...found, PATH: path, ZKD_ALL_TESTS: '1' });
+      const { exitCode, stderr } = await sandbox.setup(['--with-tests'], { ...machineEngine, PATH: path, ZKD_ALL_TESTS: '1' });
       expect(exitCode).toBe(5);
       expect(stderr).toContain('missing: make default-jdk-headless python3 (');
     });
@@ -68,22 +68,22 @@ describe('bin/setup', { tags: ['root'] }, () => {
     it('retries an installation that failed, and builds', async () => {
       const working = await readFile(join(sandbox.folder, 'shims/npm'), 'utf8');
       await sandbox.shim('npm', 'mkdir -p node_modules; exit 1');
-      const failed = await sandbox.setup([], found);
+      const failed = await sandbox.setup([], machineEngine);
       expect(failed.exitCode).toBe(1);
       expect(failed.stderr).toContain('setup: the step "dependencies" failed');
       const install = 'npm ci --ignore-scripts --no-audit --no-fund';
       expect(await sandbox.calls()).toEqual([install]);
 
       await writeFile(join(sandbox.folder, 'shims/npm'), working);
-      const result = await sandbox.setup([], found);
+      const result = await sandbox.setup([], machineEngine);
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       expect(result.stdout, 'what only tests need').not.toMatch(/^(client|curator|kazoo|docker|compose|node) /m);
       expect(await sandbox.calls()).toEqual([install, 'npm run build']);
     });
 
     it('calls no package manager if everything is installed', async () => {
-      await failing();
-      const result = await sandbox.setup(['--yes', '--with-tests'], found);
+      await failInstallers();
+      const result = await sandbox.setup(['--yes', '--with-tests'], machineEngine);
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       for (const line of [
         /^packages +none missing$/m,
@@ -111,7 +111,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       await cp(node, join(cache, 'node/26'), { recursive: true });
       await writeFile(join(cache, 'node/26/old'), '');
       await writeFile(join(cache, 'node/26/.zkd-setup'), '');
-      await failing();
+      await failInstallers();
       await sandbox.shim('micromamba', `while [ "$1" != --prefix ]; do shift; done; cp -r ${node} "$2"`);
 
       const package_ = join(sandbox.folder, 'python3-kazoo');
@@ -126,10 +126,10 @@ describe('bin/setup', { tags: ['root'] }, () => {
         `case $* in indextargets*) echo Debian bookworm file:/nowhere;; download*) cp ${package_}.deb .;; esac`,
       );
 
-      for (const what of [/^kazoo +unpacking it into \S+\/kazoo$/m, /^kazoo +it is in \S+\/kazoo$/m]) {
-        const result = await sandbox.setup(['--with-tests'], { ...found, ZKD_CACHE_DIR: cache });
+      for (const expectedLine of [/^kazoo +unpacking it into \S+\/kazoo$/m, /^kazoo +it is in \S+\/kazoo$/m]) {
+        const result = await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache });
         expect(result).toMatchObject({ exitCode: 0, stderr: '' });
-        expect(result.stdout).toMatch(what);
+        expect(result.stdout).toMatch(expectedLine);
       }
       const calls = await sandbox.calls();
       expect(calls.filter((call) => !call.startsWith('apt-get indextargets ')).sort()).toEqual([
@@ -143,7 +143,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
 
     it('downloads the official Node if conda-forge is unavailable, and rejects an archive with a wrong checksum', async () => {
       const cache = await cacheWithout('node/26');
-      await failing();
+      await failInstallers();
       // The layout of https://nodejs.org/dist.
       const dist = join(sandbox.folder, 'dist/latest-v26.x');
       await mkdir(dist, { recursive: true });
@@ -164,7 +164,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       const { port } = server.address() as AddressInfo;
       await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
       const env = {
-        ...found,
+        ...machineEngine,
         ZKD_CACHE_DIR: cache,
         ZKD_NODE_ARCHIVES: `http://127.0.0.1:${port}`,
         PATH: await sandbox.pathWithout(['micromamba']),
@@ -190,9 +190,9 @@ describe('bin/setup', { tags: ['root'] }, () => {
 
     it('uses the docker compose that the machine has', async () => {
       const cache = await cacheWithout('compose');
-      await failing();
+      await failInstallers();
       await sandbox.shim('docker', 'echo "the plugin got $*"');
-      expect(await sandbox.setup(['--with-tests'], { ...found, ZKD_CACHE_DIR: cache })).toMatchObject({ exitCode: 0 });
+      expect(await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache })).toMatchObject({ exitCode: 0 });
       expect(
         (await execa(join(cache, 'compose/docker-compose'), ['up'], { env: { PATH: join(sandbox.folder, 'shims') } }))
           .stdout,
@@ -202,13 +202,13 @@ describe('bin/setup', { tags: ['root'] }, () => {
     });
 
     it('pulls the image of ZKD_TEST_IMAGE, and fails if that does not exist', async () => {
-      await failing();
+      await failInstallers();
       const registry = await openTinyRegistry({ 'zkd.test': 'setup' });
       onTestFinished(async () => {
         registry.close();
         await execa('docker', ['rmi', registry.reference], { reject: false });
       });
-      const setup = (image: string) => sandbox.setup(['--with-tests'], { ...found, ZKD_TEST_IMAGE: image });
+      const setup = (image: string) => sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_TEST_IMAGE: image });
 
       expect((await setup(registry.reference)).stdout).toContain(`pulled ${registry.reference}`);
       await execa('docker', ['image', 'inspect', registry.reference]);
@@ -218,9 +218,9 @@ describe('bin/setup', { tags: ['root'] }, () => {
     });
 
     it('builds again when a source is newer than the build', async () => {
-      await failing();
+      await failInstallers();
       await writeFile(join(sandbox.repo, 'src/new.ts'), '');
-      await sandbox.setup([], found);
+      await sandbox.setup([], machineEngine);
       expect(await sandbox.calls()).toEqual(['npm run build']);
     });
   });
@@ -388,9 +388,9 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     return id;
   };
   /** Waits until the server reports a mode. Polls inside the container, because a docker command per poll is costly. */
-  const hasMode = async (id: string) => {
-    const look = 'exec 3<>/dev/tcp/localhost/2181 && printf srvr >&3 && timeout 5 cat <&3';
-    const wait = `until [[ $( (${look}) 2>/dev/null) == *Mode:* ]]; do sleep 0.1; done`;
+  const waitForMode = async (id: string) => {
+    const probe = 'exec 3<>/dev/tcp/localhost/2181 && printf srvr >&3 && timeout 5 cat <&3';
+    const wait = `until [[ $( (${probe}) 2>/dev/null) == *Mode:* ]]; do sleep 0.1; done`;
     const { exitCode } = await execa('docker', ['exec', id, 'timeout', '30', 'bash', '-c', wait], {
       reject: false,
       timeout: 60_000,
@@ -416,7 +416,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     env.push('ZOO_CFG_EXTRA=minSessionTimeout=1000 maxSessionTimeout=50000', 'ZK_SERVER_HEAP=200');
     const id = await create(...asUser, ...env.flatMap((entry) => ['--env', entry]), image);
     await docker('start', id);
-    await hasMode(id);
+    await waitForMode(id);
 
     const config = (await docker('exec', id, 'cat', '/conf/zoo.cfg')).split('\n');
     expect(config).toEqual(
@@ -438,9 +438,9 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     expect((await execa('docker', ['logs', id])).stdout).toMatch(/^\d{4}-\d\d-\d\d [\d:,]+ \[myid:7?\] - INFO /m);
     expect(await docker('exec', id, 'zkCli.sh', '-server', 'localhost:2181', 'ls', '/')).toContain('[zookeeper]');
 
-    const began = Date.now();
+    const startedAt = Date.now();
     await docker('stop', '--time', '30', id);
-    expect(Date.now() - began).toBeLessThan(10_000);
+    expect(Date.now() - startedAt).toBeLessThan(10_000);
     expect(await docker('inspect', '--format', '{{.State.ExitCode}}', id)).toBe('143');
   });
 
@@ -454,7 +454,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     await docker('cp', join(folder, 'zoo.cfg'), `${id}:/conf/zoo.cfg`);
     await rm(folder, { recursive: true });
     await docker('start', id);
-    await hasMode(id);
+    await waitForMode(id);
     expect(await docker('exec', id, 'cat', '/conf/zoo.cfg')).toBe(own.trimEnd());
     expect(await docker('exec', id, 'sh', '-c', 'grep -E "^Uid:" /proc/1/status')).toMatch(/^Uid:\s+1000\s+1000/);
   });

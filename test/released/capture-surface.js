@@ -17,7 +17,7 @@ const folder = join(root, '.cache/released');
  * The variables that zkd passes to commands and containers. The sources have no single list of them, so they are listed
  * here, and each one must occur in the sources.
  */
-const GIVEN = [
+const PASSED_VARIABLES = [
   ...['ZKD_LOCK_PATH', 'ZKD_LOCK_NODE', 'ZKD_SESSION', 'ZKD_FENCING_TOKEN', 'ZKD_EVENT', 'ZKD_PATH', 'ZKD_RENDERED'],
   ...['ZOOKEEPER_CONNECT', 'CI_JOB_URL', 'BUILDKITE_BUILD_URL', 'CIRCLE_BUILD_URL', 'BUILD_URL'],
 ];
@@ -68,11 +68,11 @@ function compact({ commands, ...rest }) {
       if (JSON.stringify(flags[reference]) === JSON.stringify(word)) return reference;
     }
   };
-  const isSaid = ([, value]) => value !== false && value.length !== 0;
+  const isSet = ([, value]) => value !== false && value.length !== 0;
   const short = Object.entries(commands).map(([words, command]) => {
     const references = Object.entries(command.flags).map(referenceTo).join(' ');
     const lines = references.match(/.{1,110}(?= |$)/g).map((line) => line.trim());
-    return [words, Object.fromEntries(Object.entries({ ...command, flags: lines }).filter(isSaid))];
+    return [words, Object.fromEntries(Object.entries({ ...command, flags: lines }).filter(isSet))];
   });
   const sorted = Object.entries(flags).sort(([a], [b]) => (a < b ? -1 : 1));
   return { ...rest, flags: Object.fromEntries(sorted), commands: Object.fromEntries(short) };
@@ -90,13 +90,13 @@ unpack(commit);
 const { commands, EXIT_CODES, describeSurface, variablesIn, readJsonShapes } = await load();
 const sources = join(folder, 'src/');
 const { read, used } = variablesIn(sources);
-const unknown = GIVEN.filter((name) => !used.has(name));
+const unknown = PASSED_VARIABLES.filter((name) => !used.has(name));
 if (unknown.length > 0) throw new Error(`Not in the sources of ${commit}: ${unknown.join(', ')}`);
 const surface = await describeSurface(commands, EXIT_CODES, []);
 const ofFlags = new Set(
   Object.values(surface.commands).flatMap(({ flags }) => Object.values(flags).map(({ variable }) => variable)),
 );
-const variables = [...new Set([...[...read].filter((name) => !ofFlags.has(name)), ...GIVEN])].sort();
+const variables = [...new Set([...[...read].filter((name) => !ofFlags.has(name)), ...PASSED_VARIABLES])].sort();
 await write('surface.json', compact({ ...surface, variables }));
 await write('json-fields.json', readJsonShapes(sources));
 rmSync(folder, { recursive: true });

@@ -192,20 +192,20 @@ export function findJsonBreaks(released: Shapes, current: Shapes): readonly stri
       const where = `zkd ${command} --json${kind === 'lines' ? ', on each line' : ''}`;
       if (now === undefined) return [`${where}: no such document is found any more`];
       const compared = hasNewCall(released, command) ? now : withoutNewCalls(command, now, current);
-      return comparison.shapes(shape, compared).map((what) => `${where}: ${what}`);
+      return comparison.shapes(shape, compared).map((change) => `${where}: ${change}`);
     }),
   );
   const collected = new Comparison(released, current, true);
   const details = Object.entries(released.details).flatMap(([code, fields]) =>
     collected
       .shapes(fields, current.details[code] ?? {})
-      .map((what) => `details of an error with the code "${code}": ${what}`),
+      .map((change) => `details of an error with the code "${code}": ${change}`),
   );
   return [...documents, ...details];
 }
 
 /** Returns the ways in which a document deviates from a type. New fields and values are allowed. */
-function strays(document: unknown, type: Type, names: Names, path: string): readonly string[] {
+function findDeviations(document: unknown, type: Type, names: Names, path: string): readonly string[] {
   const kind = document === null ? 'null' : Array.isArray(document) ? 'list' : typeof document;
   const kinds = kindsOf(type);
   if (kinds.has('anything')) return [];
@@ -213,19 +213,19 @@ function strays(document: unknown, type: Type, names: Names, path: string): read
     return [`${path || 'the document'} is ${nameOf([kind])}, not ${nameOf(kinds)}`];
   if (Array.isArray(document)) {
     const elements = partsOf(type, 'list').flatMap(({ of }) => of);
-    return document.flatMap((element: unknown) => strays(element, elements, names, `${path}[]`));
+    return document.flatMap((element: unknown) => findDeviations(element, elements, names, `${path}[]`));
   }
   if (kind !== 'object') return [];
   const values = document as Readonly<Record<string, unknown>>;
   const asMap = partsOf(type, 'map').map(({ of }) =>
-    Object.entries(values).flatMap(([name, value]) => strays(value, of, names, inside(path, name))),
+    Object.entries(values).flatMap(([name, value]) => findDeviations(value, of, names, inside(path, name))),
   );
   const asObject = partsOf(type, 'object').map(({ fields }) =>
     Object.entries(fields).flatMap(([name, text]) => {
       const value = values[bare(name)];
       const place = inside(path, bare(name));
       if (value === undefined) return isOptional(name) ? [] : [`${place} is missing`];
-      return strays(value, parse(text, names), names, place);
+      return findDeviations(value, parse(text, names), names, place);
     }),
   );
   return fewest([...asMap, ...asObject]) ?? [];
@@ -239,7 +239,7 @@ export function findStrays(released: Shapes, command: string, printed: string): 
   return documentsIn(printed).flatMap((document) => {
     if (isOfNewCall(command, document) && !hasNewCall(released, command)) return [];
     const types = (isFailure(document) ? [failure] : shapes).map((shape) => typeOf(shape, released));
-    return fewest(types.map((type) => strays(document, type, released, ''))) ?? [];
+    return fewest(types.map((type) => findDeviations(document, type, released, ''))) ?? [];
   });
 }
 
@@ -262,6 +262,6 @@ function documentsIn(printed: string): readonly object[] {
       return [];
     }
   };
-  const whole = read(printed);
-  return whole.length > 0 ? whole : printed.split('\n').flatMap(read);
+  const single = read(printed);
+  return single.length > 0 ? single : printed.split('\n').flatMap(read);
 }

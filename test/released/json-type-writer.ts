@@ -5,7 +5,7 @@ import type { Fields } from './json-shapes.js';
 const asName = (words: string): string => words.replace(/(?:^|\W+)(\w)/g, (_, letter: string) => letter.toUpperCase());
 
 /** Longer lists of values are given a name. */
-const MOST_VALUES = 6;
+const MAX_INLINE_VALUES = 6;
 
 interface Property {
   readonly name: string;
@@ -71,7 +71,7 @@ export class TypeWriter {
     const values = [...new Set(parts.filter((part) => part.startsWith("'")))].map((part) => part.slice(1, -1)).sort();
     const others = new Set(parts.filter((part) => !part.startsWith("'") && part !== 'null'));
     const named =
-      values.length > MOST_VALUES ? [this.#nameValues(values, asName(hint))] : values.map((value) => `'${value}'`);
+      values.length > MAX_INLINE_VALUES ? [this.#nameValues(values, asName(hint))] : values.map((value) => `'${value}'`);
     return [...named, ...others, ...(parts.includes('null') ? ['null'] : [])].join(' | ');
   }
 
@@ -124,16 +124,16 @@ export class TypeWriter {
         one && /^[A-Z]/.test(one.name) && one.declarations?.[0]?.getSourceFile().fileName.startsWith(this.sources),
     );
     const base = symbol?.name ?? asName(hint);
-    const alike = (count: number): string => `${base}${count === 1 ? '' : count}`;
+    const numberedName = (count: number): string => `${base}${count === 1 ? '' : count}`;
     let count = 1;
-    while (alike(count) in this.objects || alike(count) in this.values) count += 1;
-    const name = alike(count);
+    while (numberedName(count) in this.objects || numberedName(count) in this.values) count += 1;
+    const name = numberedName(count);
     this.#names.set(type, name);
     this.objects[name] = {};
     const fields = this.#fields(type, base);
     this.objects[name] = fields;
     const isSame = (other: string): boolean => JSON.stringify(this.objects[other]) === JSON.stringify(fields);
-    const first = Array.from({ length: count }, (_, index) => alike(index + 1)).find(isSame) ?? name;
+    const first = Array.from({ length: count }, (_, index) => numberedName(index + 1)).find(isSame) ?? name;
     if (first !== name) Reflect.deleteProperty(this.objects, name);
     this.#names.set(type, first);
     return first;

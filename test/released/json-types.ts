@@ -93,9 +93,9 @@ function declarationOf(checker: ts.TypeChecker, symbol: ts.Symbol | undefined): 
   return origin?.declarations?.[0];
 }
 
-function visit(node: ts.Node, look: (node: ts.Node) => void): void {
-  look(node);
-  ts.forEachChild(node, (child) => visit(child, look));
+function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
+  visitor(node);
+  ts.forEachChild(node, (child) => visit(child, visitor));
 }
 
 /** The calls that write documents other than the result of `run()`. A new kind of call must be added here. */
@@ -104,12 +104,12 @@ const WRITES = /^(JSON\.stringify|formatJson)$|\.(logJson|writePart)$/;
 /** Returns the types of the objects that these nodes serialize as JSON. */
 function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly ts.Type[] {
   const types: ts.Type[] = [];
-  const look = (node: ts.Node): void => {
+  const visitor = (node: ts.Node): void => {
     if (!ts.isCallExpression(node) || !WRITES.test(node.expression.getText())) return;
     const [document] = node.arguments;
     if (document) types.push(typeOfDocument(checker, document));
   };
-  for (const node of nodes) visit(node, look);
+  for (const node of nodes) visit(node, visitor);
   return types.filter((type) => includes(type, ts.TypeFlags.Object));
 }
 
@@ -117,13 +117,13 @@ function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly
 function typeOfDocument(checker: ts.TypeChecker, document: ts.Expression): ts.Type {
   const type = checker.getTypeAtLocation(document);
   if (!(type.flags & ts.TypeFlags.NonPrimitive) || !ts.isCallExpression(document)) return type;
-  const made = declarationOf(checker, checker.getSymbolAtLocation(document.expression));
+  const declared = declarationOf(checker, checker.getSymbolAtLocation(document.expression));
   const body =
-    made &&
-    ts.isVariableDeclaration(made) &&
-    made.initializer &&
-    ts.isArrowFunction(made.initializer) &&
-    made.initializer.body;
+    declared &&
+    ts.isVariableDeclaration(declared) &&
+    declared.initializer &&
+    ts.isArrowFunction(declared.initializer) &&
+    declared.initializer.body;
   return body ? checker.getTypeAtLocation(body) : type;
 }
 
@@ -150,7 +150,7 @@ function readDetails(
   writer: TypeWriter,
 ): Record<string, Fields> {
   const found = new Map<string, Map<string, readonly string[]>>();
-  const look = (node: ts.Node): void => {
+  const visitor = (node: ts.Node): void => {
     if (!ts.isNewExpression(node) || node.expression.getText() !== 'ZkdError') return;
     const [code, , options] = node.arguments ?? [];
     if (!code || !options) return;
@@ -167,7 +167,7 @@ function readDetails(
       }
     }
   };
-  for (const source of sources) visit(source, look);
+  for (const source of sources) visit(source, visitor);
   const sorted = <T>(entries: Iterable<[string, T]>): [string, T][] =>
     [...entries].sort(([a], [b]) => a.localeCompare(b));
   const texts = (code: string, fields: Iterable<[string, readonly string[]]>): Fields =>

@@ -14,7 +14,7 @@ import { joinPath, openSession, parentPath, type AclEntry, type ZooKeeperSession
 import { IMAGE } from '../support/images.js';
 
 /** Maps strings in the samples to their replacements in a test. */
-type Words = Readonly<Record<string, string>>;
+type Replacements = Readonly<Record<string, string>>;
 
 /** The super-user credential of the sample ensembles, and that of the owner of their protected znodes. */
 export const SUPER = 'super:not-a-secret';
@@ -66,10 +66,10 @@ interface SampleEnsemble {
 }
 
 /** Returns the text of a sample, such as `v1/znodes.jsonl`, with the replacements applied. */
-export function readSample(file: string, words: Words = {}): string {
+export function readSample(file: string, replacements: Replacements = {}): string {
   const bytes = readFileSync(new URL(file, import.meta.url));
   const text = (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
-  return Object.entries(words).reduce((all, [word, own]) => all.replaceAll(word, own), text);
+  return Object.entries(replacements).reduce((all, [word, own]) => all.replaceAll(word, own), text);
 }
 
 export const samplePath = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
@@ -83,13 +83,13 @@ export async function recreateFolder(folder: string, sample: string): Promise<vo
 }
 
 /** Returns the replacements that turn the image of a sample into the image under test. */
-export async function imageWords(engine: Engine): Promise<Words> {
+export async function imageWords(engine: Engine): Promise<Replacements> {
   const image = await engine.findImage(IMAGE);
   return { [SAMPLE_IMAGE]: IMAGE, [`sha256:${'0'.repeat(64)}`]: image?.id ?? '' };
 }
 
 /** Returns the replacements that make the owner in a sample a process of this machine that has exited. */
-export async function ownerWords(engine: Engine): Promise<Words> {
+export async function ownerWords(engine: Engine): Promise<Replacements> {
   const { host, boot, namespace } = await describeCurrentProcess(engine);
   return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
 }
@@ -185,7 +185,7 @@ export async function recreateZnodes(
     .filter((line) => line.startsWith('{"path":') && !line.startsWith('{"path":"/",'))
     .map((line) => JSON.parse(line) as SampleNode);
   const options = { servers, auth: [{ scheme: 'digest', credential }], sessionTimeoutMs: 40_000, timeoutMs: 40_000 };
-  const everything = await openSession(options);
+  const superSession = await openSession(options);
   const dataOf = ({ data, base64 }: SampleNode): Buffer =>
     Buffer.from(data ?? base64 ?? '', base64 === undefined ? 'utf8' : 'base64');
 
@@ -193,10 +193,10 @@ export async function recreateZnodes(
     const { path, acl, stat } = node;
     if (stat.ephemeralOwner !== null) return [];
     const create = async (): Promise<void> => {
-      await everything.create(path, stat.version === 0 ? dataOf(node) : Buffer.alloc(0), { acl });
-      for (let version = 1; version < stat.version; version += 1) await everything.set(path, Buffer.alloc(0));
+      await superSession.create(path, stat.version === 0 ? dataOf(node) : Buffer.alloc(0), { acl });
+      for (let version = 1; version < stat.version; version += 1) await superSession.set(path, Buffer.alloc(0));
     };
-    const set = (): Promise<unknown> => everything.set(path, dataOf(node));
+    const set = (): Promise<unknown> => superSession.set(path, dataOf(node));
     return [
       { zxid: BigInt(stat.czxid), run: create },
       ...(stat.version > 0 ? [{ zxid: BigInt(stat.mzxid), run: set }] : []),
@@ -205,18 +205,18 @@ export async function recreateZnodes(
   for (const { run } of steps.sort((a, b) => Number(a.zxid - b.zxid))) await run();
 
   const sessions = new Map<string, ZooKeeperSession>();
-  const held = nodes.filter(({ stat }) => stat.ephemeralOwner !== null);
+  const ephemerals = nodes.filter(({ stat }) => stat.ephemeralOwner !== null);
   await Promise.all(
-    [...new Set(held.map(({ stat }) => stat.ephemeralOwner ?? ''))].map(async (owner) =>
+    [...new Set(ephemerals.map(({ stat }) => stat.ephemeralOwner ?? ''))].map(async (owner) =>
       sessions.set(owner, await openSession(options)),
     ),
   );
-  for (const node of held) {
+  for (const node of ephemerals) {
     const { path, acl, stat } = node;
     await sessions.get(stat.ephemeralOwner ?? '')?.create(path, dataOf(node), { acl, mode: 'ephemeral' });
   }
-  for (const place of new Set(held.map(({ path }) => parentPath(path) ?? '/'))) await countOn(everything, place);
-  await everything.close();
+  for (const parent of new Set(ephemerals.map(({ path }) => parentPath(path) ?? '/'))) await advanceSequence(superSession, parent);
+  await superSession.close();
   const close = async (): Promise<void> => {
     await Promise.all(Array.from(sessions.values(), (session) => session.close()));
   };
@@ -229,10 +229,10 @@ const numberOf = (name: string): number => Number(/\d{10}$/.exec(name)?.[0] ?? -
  * Advances the parent's sequence counter past the highest number in use. The original counter was that high, because it
  * also counted znodes that were deleted since.
  */
-async function countOn(session: ZooKeeperSession, place: string): Promise<void> {
-  const last = Math.max(...(await session.children(place)).children.map(numberOf));
+async function advanceSequence(session: ZooKeeperSession, parent: string): Promise<void> {
+  const last = Math.max(...(await session.children(parent)).children.map(numberOf));
   for (let number = -1; number <= last;) {
-    const path = await session.create(joinPath(place, 'count-'), Buffer.alloc(0), { mode: 'ephemeral-sequential' });
+    const path = await session.create(joinPath(parent, 'count-'), Buffer.alloc(0), { mode: 'ephemeral-sequential' });
     number = numberOf(path);
     await session.delete(path);
   }

@@ -1,7 +1,7 @@
 /** Finds the changes of the command-line interface that break scripts. Pure. */
 import type { CommandWords, Surface, Word } from './surface.js';
 
-const found = <T extends { readonly aliases?: readonly string[] }>(
+const findByName = <T extends { readonly aliases?: readonly string[] }>(
   all: Readonly<Record<string, T>>,
   name: string,
 ): T | undefined => all[name] ?? Object.values(all).find(({ aliases = [] }) => aliases.includes(name));
@@ -27,11 +27,11 @@ function wordBreaks(released: Word, current: Word): readonly string[] {
 type Flags = CommandWords['flags'];
 
 function flagBreaks(name: string, released: Flags, flags: Flags): readonly string[] {
-  const current = found(flags, name);
+  const current = findByName(flags, name);
   if (!current) return ['is gone'];
   const before = released[name] ?? {};
   const { short, variable, aliases = [] } = before;
-  const isCalled = (word: string): boolean => found(flags, word) === current || current.short === word;
+  const isCalled = (word: string): boolean => findByName(flags, word) === current || current.short === word;
   const lost = [...(short === undefined ? [] : [short]), ...aliases].filter((word) => !isCalled(word));
   // Either of the two flags may declare that they exclude each other.
   const excluded = missing(current.excludes, before.excludes).filter(
@@ -56,7 +56,7 @@ function commandBreaks(released: CommandWords, current: CommandWords): readonly 
   const places = released.arguments.flatMap((word, index) => {
     const now = current.arguments[index];
     return (now ? wordBreaks(word, now) : ['is gone']).map(
-      (what) => `argument ${(word.name ?? '').toUpperCase()} ${what}`,
+      (change) => `argument ${(word.name ?? '').toUpperCase()} ${change}`,
     );
   });
   const newlyRequired = [
@@ -64,13 +64,13 @@ function commandBreaks(released: CommandWords, current: CommandWords): readonly 
       .slice(released.arguments.length)
       .flatMap(({ name, required }) => (required && name ? [name.toUpperCase()] : [])),
     ...Object.entries(current.flags).flatMap(([name, word]) =>
-      word.required && !known.some((one) => found({ [name]: word }, one)) ? [`--${name}`] : [],
+      word.required && !known.some((one) => findByName({ [name]: word }, one)) ? [`--${name}`] : [],
     ),
   ];
   const exits = missing(released.exits, current.exits);
   return [
     ...places,
-    ...known.flatMap((name) => flagBreaks(name, released.flags, current.flags).map((what) => `--${name} ${what}`)),
+    ...known.flatMap((name) => flagBreaks(name, released.flags, current.flags).map((change) => `--${name} ${change}`)),
     ...newlyRequired.map((name) => `${name} is new and has to be given`),
     ...(exits.length > 0 ? [`does not say any more that it can end with ${quoted(exits)}`] : []),
     ...(released.runsCommand && !current.runsCommand ? ['runs no command after "--" any more'] : []),
@@ -83,7 +83,7 @@ export function findSurfaceBreaks(released: Surface, current: Surface): readonly
     const now =
       current.commands[words] ??
       Object.values(current.commands).find(({ aliases }) => aliases.includes(words.replaceAll(' ', ':')));
-    return (now ? commandBreaks(command, now) : ['is gone']).map((what) => `zkd ${words}: ${what}`);
+    return (now ? commandBreaks(command, now) : ['is gone']).map((change) => `zkd ${words}: ${change}`);
   });
   const exitCodes = Object.entries(released.exitCodes).flatMap(([name, number]) => {
     const now = current.exitCodes[name];

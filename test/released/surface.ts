@@ -73,20 +73,20 @@ interface CommandDefinition {
 
 const isScalar = (value: unknown): value is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof value);
-const filled = (list: readonly unknown[] = []): readonly string[] | undefined =>
+const nonEmpty = (list: readonly unknown[] = []): readonly string[] | undefined =>
   list.length > 0 ? list.map(String) : undefined;
 
 /** Returns the default value. Some defaults are applied where the flag is used, and appear only in its summary. */
 async function defaultOf(definition: Definition): Promise<Word['default']> {
-  const { default: given, summary = '', parse } = definition;
+  const { default: declared, summary = '', parse } = definition;
   const value: unknown =
-    typeof given === 'function'
-      ? await (given as (context: object) => unknown)({ options: definition, flags: {} })
-      : given;
+    typeof declared === 'function'
+      ? await (declared as (context: object) => unknown)({ options: definition, flags: {} })
+      : declared;
   if (isScalar(value)) return value === false ? undefined : value;
-  const told = /\[default: (\S+)\]/.exec(summary)?.[1];
-  if (told === undefined || !parse) return undefined;
-  const parsed = await parse(told, {}, definition).catch(() => undefined);
+  const documented = /\[default: (\S+)\]/.exec(summary)?.[1];
+  if (documented === undefined || !parse) return undefined;
+  const parsed = await parse(documented, {}, definition).catch(() => undefined);
   return isScalar(parsed) ? parsed : undefined;
 }
 
@@ -109,14 +109,14 @@ async function wordOf(definition: Definition, isFlag: boolean): Promise<Word> {
     takesValue: (isFlag && type === 'option') || undefined,
     short: char,
     variable: env,
-    values: filled(options),
+    values: nonEmpty(options),
     default: await defaultOf(definition),
     repeated: multiple || undefined,
     required: required || undefined,
     canBeNo: allowNo || undefined,
-    aliases: filled([...(aliases ?? []), ...charAliases]),
-    excludes: filled(exclusive),
-    needs: filled(dependsOn),
+    aliases: nonEmpty([...(aliases ?? []), ...charAliases]),
+    excludes: nonEmpty(exclusive),
+    needs: nonEmpty(dependsOn),
   };
   return Object.fromEntries(Object.entries(word).filter(([, value]) => value !== undefined));
 }
@@ -178,7 +178,7 @@ export function variablesIn(sources: string): {
 }
 
 /** The stored form of a surface. Shared flags are listed once; a different flag of the same name becomes `name#2`. */
-interface Kept extends Omit<Surface, 'commands'> {
+interface StoredSurface extends Omit<Surface, 'commands'> {
   readonly flags: Readonly<Record<string, Word>>;
   /** The commands. Their `flags` are lines of flag names, separated by spaces. */
   readonly commands: Readonly<
@@ -189,11 +189,11 @@ interface Kept extends Omit<Surface, 'commands'> {
 /** Reads the frozen copy of a release. */
 export function readReleasedSurface(release: string): Surface {
   const file = new URL(`${release}/surface.json`, import.meta.url);
-  const { flags, commands, ...rest } = JSON.parse(readFileSync(file, 'utf8')) as Kept;
+  const { flags, commands, ...rest } = JSON.parse(readFileSync(file, 'utf8')) as StoredSurface;
   const flagOf = (reference: string): readonly [string, Word] => [reference.replace(/#.*/, ''), flags[reference] ?? {}];
-  const whole = Object.entries(commands).map(([words, command]) => {
+  const expanded = Object.entries(commands).map(([words, command]) => {
     const own = Object.fromEntries(command.flags.flatMap((line) => line.split(' ').map(flagOf)));
     return [words, { arguments: [], exits: [], runsCommand: false, aliases: [], ...command, flags: own }] as const;
   });
-  return { ...rest, commands: Object.fromEntries(whole) };
+  return { ...rest, commands: Object.fromEntries(expanded) };
 }

@@ -27,13 +27,13 @@ export async function recreateOnSwarm(dockerHost: string, file: string): Promise
   const engine = await openEngine({ dockerHost });
   const docker = new Docker({ socketPath: dockerHost.slice('unix://'.length) });
   const [host] = await engine.swarm.listHosts();
-  const words: Record<string, string> = { ...(await imageWords(engine)), 'id-of-the-host': host?.id ?? '' };
-  const read = (): SwarmSample => JSON.parse(readSample(file, words)) as SwarmSample;
+  const replacements: Record<string, string> = { ...(await imageWords(engine)), 'id-of-the-host': host?.id ?? '' };
+  const read = (): SwarmSample => JSON.parse(readSample(file, replacements)) as SwarmSample;
   const { network, secret, secrets = [], configs, service, files } = read();
-  words['id-of-the-network'] = await idOf(docker.createNetwork(network));
-  for (const one of secret ? [secret] : secrets)
-    words[`id-of(${one.Name})`] = await idOf(docker.createSecret(encoded(one)));
-  for (const config of configs) words[`id-of(${config.Name})`] = await idOf(docker.createConfig(encoded(config)));
+  replacements['id-of-the-network'] = await idOf(docker.createNetwork(network));
+  for (const stored of secret ? [secret] : secrets)
+    replacements[`id-of(${stored.Name})`] = await idOf(docker.createSecret(encoded(stored)));
+  for (const config of configs) replacements[`id-of(${config.Name})`] = await idOf(docker.createConfig(encoded(config)));
 
   const { Image, Mounts } = service.TaskTemplate.ContainerSpec;
   const filler = await docker.createContainer({ Image, HostConfig: { Mounts } });

@@ -41,34 +41,34 @@ async function start(flags: readonly string[] = [], kind: 'plain' | 'checked' = 
   return { container, port, state: (of) => docker('inspect', '--format', `{{.State.${of}}}`, container) };
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number | undefined;
   readonly connection: string | undefined;
   readonly body: string;
 }
 
-async function ask(port: number, path: string, agent: Agent, body?: string): Promise<Answer> {
-  const asked = request({ port, path, agent, host: '127.0.0.1', method: body === undefined ? 'GET' : 'POST' });
-  asked.end(body);
-  const [response] = (await once(asked, 'response')) as [IncomingMessage];
+async function send(port: number, path: string, agent: Agent, body?: string): Promise<HttpResponse> {
+  const outgoing = request({ port, path, agent, host: '127.0.0.1', method: body === undefined ? 'GET' : 'POST' });
+  outgoing.end(body);
+  const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
   return { status: response.statusCode, connection: response.headers.connection, body: await text(response) };
 }
 
 const agent = (): Agent => {
-  const made = new Agent({ keepAlive: true, maxSockets: 1 });
-  onTestFinished(() => made.destroy());
-  return made;
+  const created = new Agent({ keepAlive: true, maxSockets: 1 });
+  onTestFinished(() => created.destroy());
+  return created;
 };
 
 describe('the HTTP server', () => {
   it('responds with its name, echoes a body, and keeps the connection open', async () => {
     const { port, container } = await start(['--hostname', 'somebody']);
-    const one = agent();
-    expect(await ask(port, '/', one)).toEqual({ status: 200, connection: 'keep-alive', body: 'somebody\n' });
+    const client = agent();
+    expect(await send(port, '/', client)).toEqual({ status: 200, connection: 'keep-alive', body: 'somebody\n' });
     const sent = randomBytes(100_000).toString('hex');
-    expect(await ask(port, '/echo', one, sent)).toEqual({ status: 200, connection: 'keep-alive', body: sent });
-    expect(await ask(port, '/nowhere', one)).toMatchObject({ status: 404 });
-    expect(Object.values(one.freeSockets).flat()).toHaveLength(1);
+    expect(await send(port, '/echo', client, sent)).toEqual({ status: 200, connection: 'keep-alive', body: sent });
+    expect(await send(port, '/nowhere', client)).toMatchObject({ status: 404 });
+    expect(Object.values(client.freeSockets).flat()).toHaveLength(1);
     expect(await docker('logs', container)).toBe('serving port 80');
   });
 
@@ -79,14 +79,14 @@ describe('the HTTP server', () => {
       8080,
     );
     const second = Number((await docker('port', first.container, '8081')).split(':').at(-1));
-    for (const port of [first.port, second]) expect((await ask(port, '/', agent())).body).toBe('me\n');
+    for (const port of [first.port, second]) expect((await send(port, '/', agent())).body).toBe('me\n');
     const many = new Agent({ keepAlive: true });
     onTestFinished(() => many.destroy());
-    const began = Date.now();
-    const answers = await Promise.all(Array.from({ length: 300 }, () => ask(first.port, '/slow?ms=500', many)));
-    expect(new Set(answers.map(({ body }) => body))).toEqual(new Set(['me\n']));
+    const startedAt = Date.now();
+    const responses = await Promise.all(Array.from({ length: 300 }, () => send(first.port, '/slow?ms=500', many)));
+    expect(new Set(responses.map(({ body }) => body))).toEqual(new Set(['me\n']));
     // Serving them sequentially would take 150 s.
-    expect(Date.now() - began).toBeLessThan(60_000);
+    expect(Date.now() - startedAt).toBeLessThan(60_000);
   });
 
   it('keeps serving during the grace period after SIGTERM, closes each connection after a response, and exits with 0', async () => {
@@ -94,15 +94,15 @@ describe('the HTTP server', () => {
     const { port, container } = server;
     const old = agent();
     const silent = connect(port, '127.0.0.1');
-    await ask(port, '/', old);
-    const slow = ask(port, '/slow?ms=2000', agent());
+    await send(port, '/', old);
+    const slow = send(port, '/slow?ms=2000', agent());
     await docker('kill', '--signal', 'TERM', container);
     await retryUntil(async () => ((await docker('logs', container)).includes('told to stop') ? true : undefined), {
       timeoutMs: 10_000,
       intervalMs: 20,
     });
-    expect(await ask(port, '/', old)).toMatchObject({ status: 200, connection: 'close' });
-    expect(await ask(port, '/', agent())).toMatchObject({ status: 200, connection: 'close' });
+    expect(await send(port, '/', old)).toMatchObject({ status: 200, connection: 'close' });
+    expect(await send(port, '/', agent())).toMatchObject({ status: 200, connection: 'close' });
     await docker('kill', '--signal', 'USR1', container);
     // A request in flight is finished even after the grace period, but an idle connection does not delay the exit.
     expect(await slow).toMatchObject({ status: 200, connection: 'close' });
@@ -113,8 +113,8 @@ describe('the HTTP server', () => {
 
   it('passes its health check until "server unwell" is run', async () => {
     const server = await start([], 'checked');
-    const becomes = (wanted: string) =>
-      retryUntil(async () => ((await server.state('Health.Status')) === wanted ? wanted : undefined), {
+    const becomes = (expected: string) =>
+      retryUntil(async () => ((await server.state('Health.Status')) === expected ? expected : undefined), {
         timeoutMs: 20_000,
         intervalMs: 50,
       });

@@ -8,7 +8,7 @@ import { endOf, startZkd, zkd } from '../support/zkd.js';
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
 
-const HOW = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', '--timeout', '5m'];
+const UP_FLAGS = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', '--timeout', '5m'];
 
 /** Creates znodes until the returned function is called. That function returns the names of the acknowledged ones. */
 function startWriter({ connect }: Cluster): () => Promise<string[]> {
@@ -59,7 +59,7 @@ it.each([
   onTestFinished(async () => {
     for (const file of await readdir('.')) if (file.startsWith(`${name}-`)) await rm(file);
   });
-  const { cluster } = await up(name, ...HOW, ...flags);
+  const { cluster } = await up(name, ...UP_FLAGS, ...flags);
   await keep(cluster, '/first', 'precious');
   await keep(cluster, '/orders', '');
   const { stat } = await succeed<{ stat: { czxid: string } }>(['znode', 'stat', '/orders', '--cluster', name]);
@@ -75,7 +75,7 @@ it.each([
 
   await succeed(['cluster', 'restore', saved, name, '--replace']);
   const { children } = await succeed<{ children: string[] }>(['znode', 'ls', '/orders', '--cluster', name]);
-  const back = new Set(children);
+  const restored = new Set(children);
   expect(acknowledged.length).toBeGreaterThan(10);
-  expect(acknowledged.filter((one) => !back.has(one))).toEqual([]);
+  expect(acknowledged.filter((child) => !restored.has(child))).toEqual([]);
 });

@@ -11,8 +11,8 @@ describe('a rolling change that was killed', () => {
     ['the first member is stopped', nth(1, /^POST \/containers\/\w+\/stop$/)],
     ['its old container is removed', nth(1, /^DELETE \/containers\/\w+$/)],
     ['its new container has the name', nth(1, /^POST \/containers\/\w+\/rename$/)],
-  ])('is finished by the same command, killed when %s', async (_, isThePoint) => {
-    await expectRollGoesOn(ensembles.name(), isThePoint);
+  ])('is finished by the same command, killed when %s', async (_, isKillPoint) => {
+    await expectRollGoesOn(ensembles.name(), isKillPoint);
   });
 });
 

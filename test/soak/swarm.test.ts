@@ -27,24 +27,24 @@ const succeed = async (host: string, command: string): Promise<string> => {
 };
 
 /** Waits until the status of the ensemble, as shown on a host, contains the text. */
-async function seeStatus(host: string, words: string): Promise<void> {
+async function waitForStatus(host: string, expected: string): Promise<void> {
   let last = '';
-  const look = async (): Promise<true | undefined> => {
+  const poll = async (): Promise<true | undefined> => {
     last = (await hosts.run(host, 'zkd cluster status zk')).all;
-    return last.includes(words) || undefined;
+    return last.includes(expected) || undefined;
   };
-  expect(await retryUntil(look, { timeoutMs: 120_000, intervalMs: 500 }), `${words}\n${last}`).toBe(true);
+  expect(await retryUntil(poll, { timeoutMs: 120_000, intervalMs: 500 }), `${expected}\n${last}`).toBe(true);
 }
 
 /**
  * Waits until a host has fully recovered. Its member may serve before the host is a manager again, and before the swarm
  * replaces the old container.
  */
-async function seeBack(host: string): Promise<void> {
+async function waitForRecovery(host: string): Promise<void> {
   const tasks = "docker node ps --filter desired-state=running --format '{{.CurrentState}}'";
   const read = async (): Promise<string> => (await hosts.run(host, tasks)).all;
   await expect.poll(read, { timeout: 120_000, interval: 500 }).toMatch(/^Running/);
-  await seeStatus(host, 'zk: healthy');
+  await waitForStatus(host, 'zk: healthy');
 }
 
 const leaderOf = async (host: string): Promise<string> => {
@@ -56,19 +56,19 @@ const leaderOf = async (host: string): Promise<string> => {
 
 it('concurrent ups on two managers create one ensemble', async () => {
   const up = (host: string) => hosts.run(host, 'zkd cluster up zk --swarm --yes');
-  const ends = await Promise.all([up('host1'), up('host2')]);
-  for (const { exitCode, all } of ends) expect([0, 4], all).toContain(exitCode);
+  const results = await Promise.all([up('host1'), up('host2')]);
+  for (const { exitCode, all } of results) expect([0, 4], all).toContain(exitCode);
   await succeed('host2', 'zkd cluster up zk');
-  await seeStatus('host1', 'zk: healthy');
+  await waitForStatus('host1', 'zk: healthy');
   expect((await succeed('host1', 'docker service ls --quiet')).trim().split('\n')).toHaveLength(3);
   await succeed('host1', 'zkd znode create /kept before --cluster zk');
 });
 
 describe('an ensemble that cannot be created leaves nothing behind, and the error names the host', () => {
-  const expectRefused = async (command: string, host: string, words: RegExp): Promise<void> => {
+  const expectRefused = async (command: string, host: string, expected: RegExp): Promise<void> => {
     const { exitCode, all } = await hosts.run(host, command);
     expect(exitCode, all).not.toBe(0);
-    expect(all).toMatch(words);
+    expect(all).toMatch(expected);
     expect(await succeed('host1', 'zkd cluster ls')).not.toContain('other');
   };
 
@@ -96,16 +96,16 @@ describe('an ensemble that cannot be created leaves nothing behind, and the erro
 describe('a host', () => {
   it('that is drained has its member back when it is active again', async () => {
     await succeed('host1', 'docker node update --availability drain host3');
-    await seeStatus('host1', 'its host host3 is drained');
+    await waitForStatus('host1', 'its host host3 is drained');
     await succeed('host1', 'docker node update --availability active host3');
-    await seeStatus('host1', 'zk: healthy');
+    await waitForStatus('host1', 'zk: healthy');
   });
 
   it('that is partitioned comes back with its member', async () => {
     await hosts.plug('host3', false);
-    await seeStatus('host1', 'its host host3 is down');
+    await waitForStatus('host1', 'its host host3 is down');
     await hosts.plug('host3', true);
-    await seeBack('host3');
+    await waitForRecovery('host3');
   });
 
   // test/bench/swarm.js measures how long the outage lasts.
@@ -114,9 +114,9 @@ describe('a host', () => {
     const [first = '', second = ''] = ['host1', 'host2', 'host3'].filter((host) => host !== lost);
     await hosts.cutPower(lost);
     await succeed(first, `zkd znode set /kept after --connect ${first}:2181,${second}:2181 --timeout 60s`);
-    await seeStatus(second, `its host ${lost} is down`);
+    await waitForStatus(second, `its host ${lost} is down`);
     await hosts.start(lost);
-    await seeBack(lost);
+    await waitForRecovery(lost);
     expect(await succeed(lost, `zkd znode get /kept --connect ${lost}:2181`)).toContain('after');
   });
 
@@ -125,8 +125,8 @@ describe('a host', () => {
     const move = (from: string, to: string): string =>
       `docker service update --detach --constraint-rm node.id==${node(from)} --constraint-add node.id==${node(to)} zkd-zk-1`;
     await succeed('host2', move('host1', 'host4'));
-    await seeStatus('host2', 'not on this host');
+    await waitForStatus('host2', 'not on this host');
     await succeed('host2', move('host4', 'host1'));
-    await seeStatus('host2', 'zk: healthy');
+    await waitForStatus('host2', 'zk: healthy');
   });
 });

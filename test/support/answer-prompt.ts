@@ -17,14 +17,14 @@ export async function answerPrompt(
   const child = spawn('script', ['-qec', `stty cols 200; ${command}`, '/dev/null'], { env });
   const closed = once(child, 'close');
   let screen = '';
-  const asked = new Promise<void>((resolve) => {
+  const prompted = new Promise<void>((resolve) => {
     child.stdout.on('data', (chunk: Buffer) => {
       screen += chunk.toString();
       if (screen.includes('y/N')) resolve();
     });
   });
   try {
-    await Promise.race([asked, closed]);
+    await Promise.race([prompted, closed]);
     if (child.exitCode === null) child.stdin.write(`${await answer()}\r`);
     await closed;
     return { exitCode: child.exitCode, screen: stripVTControlCharacters(screen) };

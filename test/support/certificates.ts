@@ -14,8 +14,8 @@ export function makeCertificates(folder: string, hosts: readonly string[]): TlsO
   const names = hosts.map((host) => `${isIP(host) === 0 ? 'DNS' : 'IP'}:${host}`).join(',');
   const [key, cert, ca] = ['key', 'cert', 'ca'].map((file) => join(folder, `${file}.pem`)) as [string, string, string];
   const kind = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'];
-  const what = ['-subj', `/CN=${hosts[0]}`, '-addext', `subjectAltName=${names}`, '-keyout', key, '-out', cert];
-  execFileSync('openssl', [...kind, ...what], { stdio: 'ignore' });
+  const subjectArgs = ['-subj', `/CN=${hosts[0]}`, '-addext', `subjectAltName=${names}`, '-keyout', key, '-out', cert];
+  execFileSync('openssl', [...kind, ...subjectArgs], { stdio: 'ignore' });
   copyFileSync(cert, ca);
   return {
     cert: readFileSync(cert),
@@ -40,7 +40,7 @@ export function makeExpiredCertificate(folder: string, host: string): { readonly
   const run = (...args: string[]): unknown => execFileSync('openssl', args, { cwd: folder, stdio: 'ignore' });
   const ecKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
   run('req', '-new', ...ecKey, '-subj', `/CN=${host}`, '-keyout', key, '-out', request);
-  const long = ['-startdate', '200101000000Z', '-enddate', '200102000000Z'];
+  const validity = ['-startdate', '200101000000Z', '-enddate', '200102000000Z'];
   run(
     'ca',
     '-batch',
@@ -54,7 +54,7 @@ export function makeExpiredCertificate(folder: string, host: string): { readonly
     request,
     '-out',
     cert,
-    ...long,
+    ...validity,
   );
   return { cert, key };
 }

@@ -33,13 +33,13 @@ export async function changeFiles(script: string, ...containers: string[]): Prom
 }
 
 /** Waits until the status shows this cause and this fix, runs the fix, and expects a healthy ensemble. */
-export async function expectCure(name: string, cause: RegExp, cure: string, ...consent: string[]): Promise<void> {
+export async function expectCure(name: string, cause: RegExp, fix: string, ...consent: string[]): Promise<void> {
   let seen: StatusDocument | undefined;
   const read = async (): Promise<string[]> => {
     seen = await look(name);
     return [seen.causes.map((one) => one.cause).join('\n'), seen.suggestions.join('\n')];
   };
-  await expect.poll(read, { timeout: 90_000, interval: 500 }).toEqual([expect.stringMatching(cause), cure]);
+  await expect.poll(read, { timeout: 90_000, interval: 500 }).toEqual([expect.stringMatching(cause), fix]);
   for (const [program, ...args] of seen?.suggestions.map((line) => line.split(' ')) ?? []) {
     if (program === 'docker') await docker(...args);
     else

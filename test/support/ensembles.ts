@@ -23,20 +23,20 @@ export const sharedEnsembleName = (size: number): string =>
   `${PREFIX}${process.ppid}-${process.pid.toString(16).padStart(7, '0')}${size}`;
 
 /** Returns the id of the process that owns a test ensemble, or undefined for other names. */
-function makerOf(name: string): number | undefined {
+function ownerPidOf(name: string): number | undefined {
   const pid = name.startsWith(PREFIX) ? /^(\d+)-[0-9a-f]{8}$/.exec(name.slice(PREFIX.length))?.[1] : undefined;
   return pid === undefined ? undefined : Number(pid);
 }
 
 /** Returns whether the owner of a test ensemble has exited, or is this process, which is cleaning up. */
 function isAbandoned(name: string): boolean {
-  const pid = makerOf(name);
+  const pid = ownerPidOf(name);
   if (pid === undefined) return false;
-  return pid === process.pid || !isTesting(pid);
+  return pid === process.pid || !isVitestProcess(pid);
 }
 
 /** Returns whether a process of any user exists and is vitest. Another program may have reused the id. */
-function isTesting(pid: number): boolean {
+function isVitestProcess(pid: number): boolean {
   try {
     return (
       isAlive(pid) && (!existsSync('/proc/self') || readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('vitest'))
@@ -71,7 +71,7 @@ const removeFreeNetwork = (engine: Engine, id: string): Promise<void> =>
   });
 
 /** Returns whether a resource is named after an abandoned test ensemble, as `zkdtest-7-0a1b2c3d-web-1` is. */
-const isBesideAbandoned = ({ name }: { readonly name: string }): boolean =>
+const belongsToAbandoned = ({ name }: { readonly name: string }): boolean =>
   isAbandoned(/^(zkdtest-\d+-[0-9a-f]{8})[-_]/.exec(name)?.[1] ?? '');
 
 /**
@@ -80,14 +80,14 @@ const isBesideAbandoned = ({ name }: { readonly name: string }): boolean =>
  */
 export async function sweepTestEnsembles(engine: Engine): Promise<void> {
   const containers = await engine.listContainers({});
-  const beside = containers.filter(isBesideAbandoned);
-  await Promise.all(beside.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
-  for (const { id } of (await engine.listNetworks({})).filter(isBesideAbandoned)) await removeFreeNetwork(engine, id);
-  const things = [
+  const leftovers = containers.filter(belongsToAbandoned);
+  await Promise.all(leftovers.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
+  for (const { id } of (await engine.listNetworks({})).filter(belongsToAbandoned)) await removeFreeNetwork(engine, id);
+  const resources = [
     ...containers,
     ...(await engine.listNetworks({ labels: { [CLUSTER]: true } })),
     ...(await engine.listVolumes({ labels: { [CLUSTER]: true } })),
   ];
-  const names = new Set(things.map(({ labels }) => labels[CLUSTER] ?? '').filter(isAbandoned));
+  const names = new Set(resources.map(({ labels }) => labels[CLUSTER] ?? '').filter(isAbandoned));
   for (const name of names) await removeTestEnsemble(engine, name);
 }

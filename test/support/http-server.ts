@@ -21,17 +21,17 @@ export async function httpServerImage(kind: 'plain' | 'checked' = 'plain'): Prom
   const changes = kind === 'plain' ? PLAIN : CHECKED;
   const key = createHash('sha256').update(JSON.stringify([await readFile(SOURCE, 'utf8'), COMPILE, changes]));
   const reference = `zkdtest/http:${key.digest('hex').slice(0, 16)}`;
-  if (await isThere(reference)) return reference;
+  if (await hasImage(reference)) return reference;
   const { stdout: id } = await execa('docker', ['import', ...changes.flatMap((change) => ['--change', change]), '-'], {
     input: await fileSystem(),
   });
   // Two test files may build at the same time. The first image is kept.
-  if (await isThere(reference)) await execa('docker', ['rmi', id]);
+  if (await hasImage(reference)) await execa('docker', ['rmi', id]);
   else await execa('docker', ['tag', id, reference]);
   return reference;
 }
 
-async function isThere(reference: string): Promise<boolean> {
+async function hasImage(reference: string): Promise<boolean> {
   return (await execa('docker', ['image', 'inspect', reference], { reject: false })).exitCode === 0;
 }
 

@@ -20,8 +20,8 @@ const DIST = join(ROOT, 'dist/');
 const RUN = join(ROOT, 'bin/run.js');
 
 /** The parameters of the function that wraps each module. */
-const GIVEN = ['exports', 'require', 'module', '__filename', '__dirname', 'process', 'console'] as const;
-type Run = (...given: unknown[]) => void;
+const WRAPPER_PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', 'process', 'console'] as const;
+type Run = (...wrapperArgs: unknown[]) => void;
 type Load = (file: string) => Record<string, unknown>;
 
 const compiled = new Map<string, Run>();
@@ -29,7 +29,7 @@ const compiled = new Map<string, Run>();
 function compile(file: string): Run {
   const known = compiled.get(file);
   if (known) return known;
-  const source = `(function (${GIVEN.join(', ')}) {${readFileSync(file, 'utf8')}\n})`;
+  const source = `(function (${WRAPPER_PARAMETERS.join(', ')}) {${readFileSync(file, 'utf8')}\n})`;
   const run = new Script(source, { filename: file }).runInThisContext() as Run;
   compiled.set(file, run);
   return run;
@@ -49,7 +49,7 @@ function createLoader(ownProcess: NodeJS.Process, ownConsole: Console): Load {
       const path = id.startsWith('.') ? join(dirname(file), id) : id;
       return path.startsWith(DIST) ? load(path) : requireOther(id);
     };
-    const given = [
+    const wrapperArgs = [
       module.exports,
       Object.assign(require, requireOther),
       module,
@@ -58,7 +58,7 @@ function createLoader(ownProcess: NodeJS.Process, ownConsole: Console): Load {
       ownProcess,
       ownConsole,
     ];
-    compile(file).call(module.exports, ...given);
+    compile(file).call(module.exports, ...wrapperArgs);
     return module.exports;
   };
   return load;

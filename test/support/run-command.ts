@@ -82,7 +82,7 @@ export function stepByStep(...steps: (() => void)[]): Pick<RunOptions, 'onOutput
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const OURS = /^(ZKD_|DOCKER_|GITHUB_ENV$|NO_COLOR$|FORCE_COLOR$|CI$|TERM$)/;
+const ZKD_VARIABLES = /^(ZKD_|DOCKER_|GITHUB_ENV$|NO_COLOR$|FORCE_COLOR$|CI$|TERM$)/;
 let loading: Promise<Config> | undefined;
 
 /** Returns oclif's configuration, which is loaded once per process. */
@@ -92,7 +92,7 @@ export function loadConfig(): Promise<Config> {
 }
 
 let running = 0;
-let own: NodeJS.ProcessEnv = {};
+let originalEnv: NodeJS.ProcessEnv = {};
 
 /**
  * Replaces the variables that zkd reads in `process.env`, because oclif reads it directly. Returns a function that
@@ -100,34 +100,34 @@ let own: NodeJS.ProcessEnv = {};
  * variables of another.
  */
 function useEnvironment(env: Readonly<Record<string, string>>): () => void {
-  if (running === 0) own = { ...process.env };
+  if (running === 0) originalEnv = { ...process.env };
   running += 1;
-  for (const key of Object.keys(process.env)) if (OURS.test(key)) Reflect.deleteProperty(process.env, key);
+  for (const key of Object.keys(process.env)) if (ZKD_VARIABLES.test(key)) Reflect.deleteProperty(process.env, key);
   Object.assign(process.env, { CI: 'true', ...env });
   return () => {
     running -= 1;
     if (running > 0) return;
-    for (const key of Object.keys(process.env)) if (!(key in own)) Reflect.deleteProperty(process.env, key);
-    Object.assign(process.env, own);
+    for (const key of Object.keys(process.env)) if (!(key in originalEnv)) Reflect.deleteProperty(process.env, key);
+    Object.assign(process.env, originalEnv);
   };
 }
 
 /** The options of a fake output stream, which collects what is written to it. */
 interface SinkOptions {
   readonly columns?: number | undefined;
-  readonly tell?: () => void;
+  readonly notify?: () => void;
   readonly leavesAfter?: number | undefined;
   readonly onWrite?: (() => Promise<boolean> | boolean) | undefined;
 }
 
-function sink(isTTY: boolean, { columns = 120, tell, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {}) {
+function sink(isTTY: boolean, { columns = 120, notify, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {}) {
   const chunks: Buffer[] = [];
   type Done = (error?: Error | null) => void;
   const write = (chunk: Uint8Array | string, encoding?: BufferEncoding | Done, callback?: Done): boolean => {
     const done = typeof encoding === 'function' ? encoding : callback;
     const isLeft = chunks.length >= leavesAfter;
     if (!isLeft) chunks.push(Buffer.from(chunk));
-    if (tell) queueMicrotask(tell);
+    if (notify) queueMicrotask(notify);
     void (async () => {
       const isTaken = (await onWrite()) && !isLeft;
       done?.(isTaken ? null : Object.assign(new Error('write EPIPE'), { code: 'EPIPE' }));
@@ -150,9 +150,9 @@ function inputOf({ tty = false, input = '', onRawMode }: RunOptions): CommandCon
 /** Returns the fake ports for a command, and accessors for what the command did with them. */
 export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
   const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite, answer } = options;
-  const tell = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
-  const stdout = sink(tty, { columns, tell, leavesAfter: readerLeavesAfter, onWrite });
-  const stderr = sink(tty, { columns, tell });
+  const notify = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
+  const stdout = sink(tty, { columns, notify, leavesAfter: readerLeavesAfter, onWrite });
+  const stderr = sink(tty, { columns, notify });
   const openings: EndpointOptions[] = [];
   const sessions: SessionOptions[] = [];
   const opened: ZooKeeperSession[] = [];
@@ -173,12 +173,12 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       (world instanceof Error
         ? Object.assign(() => Promise.reject(world), { roundTrip: () => Promise.reject(world) })
         : world.zooKeeper.probe),
-    async openSession(asked) {
-      sessions.push(asked);
+    async openSession(sessionOptions) {
+      sessions.push(sessionOptions);
       if (options.openError) throw options.openError;
       const session = await openFakeSession(
         (world instanceof Error ? undefined : world.znodes) ?? new FakeZooKeeper(),
-        asked,
+        sessionOptions,
       );
       opened.push(session);
       return session;

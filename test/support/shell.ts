@@ -11,7 +11,7 @@ export type ShellName = 'bash' | 'zsh';
 
 const TAB = '\t';
 const ALL_MATCHES = '\u0018a';
-const TELL = '\u0018p';
+const REPORT_LINE = '\u0018p';
 const CLEAR = '\u0015';
 const END_OF_INPUT = '\u0004';
 /** The shell prints this once its line editor runs. Keys sent before that would be handled by the terminal. */
@@ -52,7 +52,7 @@ export class Shell {
   readonly #folder: string;
   readonly #child: ChildProcess;
   readonly #answers: string;
-  #asked = 0;
+  #lineCount = 0;
   #screen = '';
 
   private constructor(folder: string, child: ChildProcess, answers: string) {
@@ -107,14 +107,14 @@ export class Shell {
   }
 
   async #line(keys: string): Promise<string> {
-    const wanted = (this.#asked += 1);
-    this.#child.stdin?.write(`${CLEAR}${keys}${TELL}`);
-    const look = async () => (await readFile(this.#answers, 'utf8')).split('\n').slice(0, -1)[wanted - 1];
-    return this.#until(look, `no answer to ${JSON.stringify(keys)}`);
+    const lineNumber = (this.#lineCount += 1);
+    this.#child.stdin?.write(`${CLEAR}${keys}${REPORT_LINE}`);
+    const poll = async () => (await readFile(this.#answers, 'utf8')).split('\n').slice(0, -1)[lineNumber - 1];
+    return this.#until(poll, `no answer to ${JSON.stringify(keys)}`);
   }
 
-  async #until<T>(look: () => Promise<T | undefined>, failure: string): Promise<T> {
-    const found = await retryUntil(look, { timeoutMs: 10_000, intervalMs: 20 });
+  async #until<T>(poll: () => Promise<T | undefined>, failure: string): Promise<T> {
+    const found = await retryUntil(poll, { timeoutMs: 10_000, intervalMs: 20 });
     if (found === undefined) throw new Error(`${failure}; on the screen: ${JSON.stringify(this.#screen)}`);
     return found;
   }

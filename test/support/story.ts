@@ -103,7 +103,7 @@ export interface Belongings {
 
 const NOTHING: Belongings = { containers: [], networks: [], volumes: [] };
 
-const words = (text: string): string[] => text.split('\n').filter(Boolean).sort();
+const sortedLines = (text: string): string[] => text.split('\n').filter(Boolean).sort();
 
 /** Lists the containers, networks and volumes that have the ensemble's label. */
 export async function belongingsOf(name: string): Promise<Belongings> {
@@ -113,7 +113,7 @@ export async function belongingsOf(name: string): Promise<Belongings> {
     docker('network', 'ls', '--filter', label, '--format', '{{.Name}}'),
     docker('volume', 'ls', '--filter', label, '--format', '{{.Name}}'),
   ]);
-  return { containers: words(containers), networks: words(networks), volumes: words(volumes) };
+  return { containers: sortedLines(containers), networks: sortedLines(networks), volumes: sortedLines(volumes) };
 }
 
 /** Checks that no resource with the ensemble's label is left. */
@@ -244,13 +244,13 @@ const asPattern = (part: string | RegExp): RegExp =>
 /** Runs a command with and without `--json`, checks that both runs fail as expected, and returns the document. */
 export async function expectFailure(
   args: readonly string[],
-  wanted: WantedFailure,
+  expected: WantedFailure,
   options: ZkdOptions = {},
 ): Promise<FailureDocument> {
-  expectHumanFailure(await zkd(args, options), wanted);
+  expectHumanFailure(await zkd(args, options), expected);
   // The arguments after "--" belong to the child command.
   const end = args.includes('--') ? args.indexOf('--') : args.length;
-  return expectJsonFailure(await zkd(args.toSpliced(end, 0, '--json'), options), wanted);
+  return expectJsonFailure(await zkd(args.toSpliced(end, 0, '--json'), options), expected);
 }
 
 /** The ensembles of a test file. They are dumped to `test-results/` when a test fails, and removed after the file. */
@@ -332,18 +332,18 @@ export function useEnsembles(): Ensembles {
 async function dump(test: string, names: readonly string[]): Promise<void> {
   const folder = new URL(`../../test-results/${test.replace(/[^\w.-]+/g, '-').slice(0, 100)}/`, import.meta.url);
   await mkdir(folder, { recursive: true });
-  const tell = async (...args: string[]): Promise<string> =>
+  const dockerOutput = async (...args: string[]): Promise<string> =>
     (await execa('docker', args, { reject: false, all: true })).all;
   for (const name of names) {
     const label = `label=zkd.cluster=${name}`;
-    const ps = await tell('ps', '--all', '--no-trunc', '--filter', label);
+    const ps = await dockerOutput('ps', '--all', '--no-trunc', '--filter', label);
     const containers = (await belongingsOf(name)).containers;
-    const rest = await Promise.all([tell('network', 'ls', '--filter', label), tell('volume', 'ls', '--filter', label)]);
+    const rest = await Promise.all([dockerOutput('network', 'ls', '--filter', label), dockerOutput('volume', 'ls', '--filter', label)]);
     await writeFile(new URL(`${name}.txt`, folder), [ps, ...rest].join('\n\n'));
     for (const container of containers) {
-      const log = await tell('logs', '--timestamps', '--tail', '2000', container);
+      const log = await dockerOutput('logs', '--timestamps', '--tail', '2000', container);
       await writeFile(new URL(`${container}.log`, folder), log);
-      await writeFile(new URL(`${container}.json`, folder), await tell('inspect', container));
+      await writeFile(new URL(`${container}.json`, folder), await dockerOutput('inspect', container));
     }
   }
 }

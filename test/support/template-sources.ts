@@ -32,7 +32,7 @@ export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: S
     });
     return [name, described] as const;
   });
-  const sorted = entries.sort(([one], [other]) => (one < other ? -1 : 1));
+  const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
   const below = (root: string): string[] => denied.filter((path) => path === root || path.startsWith(`${root}/`));
   return {
     configuration: { root: '/config', revision: 1, keys: new Map(sorted), denied: below('/config') },

@@ -29,7 +29,7 @@ export interface TermLog {
 }
 
 const PAUSE_S = 0.02;
-const FEWEST_SIGNS = 5;
+const MIN_HEARTBEATS = 5;
 
 export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<TermLog> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-terms.'));
@@ -49,11 +49,11 @@ export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<
   return {
     file,
     beat: (id, forMs) => {
-      const [signs, isReleased] =
-        forMs === undefined ? [FEWEST_SIGNS, `[[ -e ${file}.released ]]`] : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
+      const [heartbeats, isReleased] =
+        forMs === undefined ? [MIN_HEARTBEATS, `[[ -e ${file}.released ]]`] : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
       // Nothing is ever written to descriptor 9, so `read` acts as a sleep.
-      const sign = `echo "${id} $EPOCHREALTIME" >>${file}; read -t ${PAUSE_S} -u 9`;
-      return `trap '' TERM INT HUP; exec 9<> <(:); i=0; until ((i++ >= ${signs})) && ${isReleased}; do ${sign}; done; :`;
+      const heartbeat = `echo "${id} $EPOCHREALTIME" >>${file}; read -t ${PAUSE_S} -u 9`;
+      return `trap '' TERM INT HUP; exec 9<> <(:); i=0; until ((i++ >= ${heartbeats})) && ${isReleased}; do ${heartbeat}; done; :`;
     },
     release: () => writeFile(`${file}.released`, ''),
     terms,

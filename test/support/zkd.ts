@@ -50,13 +50,13 @@ export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
 /** Starts a zkd that runs until the end of the test. The result can wait for a text on stdout or stderr. */
 export function followZkd(args: readonly string[], options: ZkdOptions = {}): { says(text: string): Promise<void> } {
   const child = startZkd(args, options);
-  let said = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (said += chunk.toString()));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
   onTestFinished(async () => {
     child.kill();
     await child;
   });
-  return { says: async (text) => await expect.poll(() => said, { timeout: 60_000 }).toContain(text) };
+  return { says: async (text) => await expect.poll(() => output, { timeout: 60_000 }).toContain(text) };
 }
 
 interface Ended {
@@ -86,8 +86,8 @@ const STARTS_PROGRAMS = ['lock run', 'leader run', 'config exec', 'config render
  */
 export async function zkd(args: readonly string[], options: ZkdOptions = {}): Promise<ZkdResult> {
   // Another user or another PATH needs a real process, because programs are looked up in the process's own PATH.
-  const hasOwnSurroundings = options.uid !== undefined || options.env?.['PATH'] !== undefined;
-  const isProcess = isZkdElsewhere() || hasOwnSurroundings || STARTS_PROGRAMS.includes(args.slice(0, 2).join(' '));
+  const needsOwnProcess = options.uid !== undefined || options.env?.['PATH'] !== undefined;
+  const isProcess = isZkdElsewhere() || needsOwnProcess || STARTS_PROGRAMS.includes(args.slice(0, 2).join(' '));
   if (isProcess) return endOf(await startZkd(args, options));
   return runInProcess(args, { ...process.env, ...CLEAN, ...options.env }, options.input);
 }

@@ -1,11 +1,11 @@
 // Reads what a writer prints, and prints the longest time without ACK after the first one, in milliseconds.
 import { createInterface } from 'node:readline';
 
-const moments = [];
-const others = [];
+const ackTimes = [];
+const otherLines = [];
 for await (const line of createInterface({ input: process.stdin })) {
-  if (line.startsWith('ACK')) moments.push(performance.now());
-  else others.push(line);
+  if (line.startsWith('ACK')) ackTimes.push(performance.now());
+  else otherLines.push(line);
 }
-if (moments.length === 0) throw new Error(`no write was acknowledged\n${others.join('\n')}`);
-console.log(Math.max(...moments.map((moment, at) => (moments[at + 1] ?? performance.now()) - moment)));
+if (ackTimes.length === 0) throw new Error(`no write was acknowledged\n${otherLines.join('\n')}`);
+console.log(Math.max(...ackTimes.map((ackTime, at) => (ackTimes[at + 1] ?? performance.now()) - ackTime)));

@@ -42,21 +42,21 @@ async function start(file: string, args: readonly string[]): Promise<Contender> 
     buffer: { stdout: false },
     reject: false,
   });
-  const said: string[] = [];
-  createInterface({ input: child.stdout }).on('line', (line) => said.push(line));
-  let isOver = false;
-  void child.finally(() => (isOver = true));
+  const lines: string[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
+  let hasExited = false;
+  void child.finally(() => (hasExited = true));
   /** Waits for a line that matches, and returns it. Throws if the program reports a failure or exits. */
-  const hear = async (pattern: RegExp, withinMs: number): Promise<string> => {
-    const look = async (): Promise<string | undefined> =>
-      said.find((line) => pattern.test(line)) ?? (isOver ? `over ${(await child).stderr}` : undefined);
-    const line = await retryUntil(look, { timeoutMs: withinMs, intervalMs: 10 });
+  const waitForLine = async (pattern: RegExp, withinMs: number): Promise<string> => {
+    const findLine = async (): Promise<string | undefined> =>
+      lines.find((line) => pattern.test(line)) ?? (hasExited ? `over ${(await child).stderr}` : undefined);
+    const line = await retryUntil(findLine, { timeoutMs: withinMs, intervalMs: 10 });
     if (line === undefined || /^(failed|over) /.test(line))
       throw new Error(`${file} ${args.at(-1) ?? ''}: ${line ?? `never ${pattern.source}`}`);
     return line;
   };
   let last = 0;
-  const session = (await hear(/^session /, 60_000)).slice('session '.length);
+  const session = (await waitForLine(/^session /, 60_000)).slice('session '.length);
   return {
     session,
     take({ kind, path, waitMs = WAIT_MS, permits, after }) {
@@ -66,12 +66,12 @@ async function start(file: string, args: readonly string[]): Promise<Contender> 
       const name = number.replaceAll('.', String.raw`\.`);
       return {
         number,
-        had: hear(new RegExp(`^(taken|late|failed) ${name}( |$)`), waitMs + 20_000).then((line) =>
+        had: waitForLine(new RegExp(`^(taken|late|failed) ${name}( |$)`), waitMs + 20_000).then((line) =>
           line.startsWith('taken'),
         ),
         async release() {
           child.stdin.write(`release ${number}\n`);
-          await hear(new RegExp(`^(released|failed) ${name}( |$)`), WAIT_MS);
+          await waitForLine(new RegExp(`^(released|failed) ${name}( |$)`), WAIT_MS);
         },
       };
     },

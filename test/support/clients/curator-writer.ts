@@ -57,8 +57,8 @@ export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'lat
       const closed = once(child, 'close');
       later(async () => child.kill('SIGKILL'));
       const lines: string[] = [];
-      let complaint = '';
-      child.stderr.on('data', (chunk: Buffer) => (complaint = (complaint + chunk.toString()).slice(-4000)));
+      let stderr = '';
+      child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-4000)));
       createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
       return {
         lines,
@@ -71,7 +71,7 @@ export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'lat
         async end() {
           child.stdin.end();
           const [code] = (await closed) as [number | null];
-          expect(code, complaint).toBe(0);
+          expect(code, stderr).toBe(0);
           expect(lines.at(-1)).toBe('END');
           const acknowledged = numbers(lines, 'ACK');
           expect(acknowledged).toEqual(acknowledged.map((_, index) => index + 1));
@@ -86,7 +86,7 @@ const numbers = (lines: readonly string[], word: string): number[] =>
   lines.filter((line) => line.startsWith(`${word} `)).map((line) => Number(line.split(' ')[1]));
 
 /** Waits up to a minute for a condition, and throws with its description otherwise. */
-export async function until(what: string, holds: () => boolean): Promise<void> {
+export async function until(description: string, holds: () => boolean): Promise<void> {
   const held = await retryUntil(async () => (holds() ? true : undefined), { timeoutMs: 60_000, intervalMs: 50 });
-  if (!held) throw new Error(`never: ${what}`);
+  if (!held) throw new Error(`never: ${description}`);
 }

@@ -31,24 +31,24 @@ export async function compileJavaServices({
     const child = spawn('java', args, { stdio: ['pipe', 'pipe', 'ignore'] });
     later(async () => child.kill('SIGKILL'));
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-    const say = async (...words: (string | number)[]): Promise<string[]> => {
+    const sendCommand = async (...words: (string | number)[]): Promise<string[]> => {
       child.stdin.write(`${words.join(' ')}\n`);
-      const said: string[] = [];
+      const results: string[] = [];
       for (;;) {
         const { value, done } = (await lines.next()) as IteratorResult<string, undefined>;
         if (done === true) throw new Error(`the Java program has ended at "${words.join(' ')}"`);
-        if (value === 'END') return said;
-        said.push(value.replace('FOUND ', ''));
+        if (value === 'END') return results;
+        results.push(value.replace('FOUND ', ''));
       }
     };
     return {
-      list: (payload, service) => say('list', payload, service),
-      uris: (service) => say('uris', 'Void', service),
+      list: (payload, service) => sendCommand('list', payload, service),
+      uris: (service) => sendCommand('uris', 'Void', service),
       async register(service, id, address, port) {
-        await say('register', 'Void', service, id, address, port);
+        await sendCommand('register', 'Void', service, id, address, port);
       },
       async end() {
-        await say('end');
+        await sendCommand('end');
       },
     };
   };

@@ -58,29 +58,29 @@ export async function openKazoo(connect: string, ...auth: readonly string[]): Pr
     reject: false,
   });
   const lines: AsyncIterator<string, undefined> = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const answer = async <T>(): Promise<T> => {
+  const readResponse = async <T>(): Promise<T> => {
     const line = await lines.next();
     if (line.done !== true) return JSON.parse(line.value) as T;
     throw new Error(`kazoo has ended; bin/setup --yes --with-tests brings what it needs\n${(await child).stderr}`);
   };
-  const ask = <T>(what: string, argument: unknown): Promise<T> => {
-    child.stdin.write(`${JSON.stringify([what, argument])}\n`);
-    return answer<T>();
+  const request = <T>(operation: string, argument: unknown): Promise<T> => {
+    child.stdin.write(`${JSON.stringify([operation, argument])}\n`);
+    return readResponse<T>();
   };
-  const { session } = await answer<{ session: string }>();
+  const { session } = await readResponse<{ session: string }>();
   return {
     session,
     create: (nodes) =>
-      ask(
+      request(
         'create',
         nodes.map(({ data, ...node }) => ({ ...node, base64: data.toString('base64') })),
       ),
     async read(paths) {
-      const nodes = await ask<(Omit<ForeignNode, 'data'> & { readonly base64: string })[]>('read', paths);
+      const nodes = await request<(Omit<ForeignNode, 'data'> & { readonly base64: string })[]>('read', paths);
       return nodes.map(({ base64, ...node }) => ({ ...node, data: Buffer.from(base64, 'base64') }));
     },
-    tree: (root) => ask('tree', root),
-    findNullData: (paths) => ask('nulls', paths),
+    tree: (root) => request('tree', root),
+    findNullData: (paths) => request('nulls', paths),
     async end() {
       child.stdin.end();
       const { exitCode, stderr } = await child;
@@ -120,32 +120,32 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
   let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
-  let typed = 0;
+  let commandCount = 0;
   /** Enters the commands. Returns the stdout of each one, and the stderr lines of all of them. */
   const type = async (
     commands: readonly string[],
   ): Promise<{ readonly printed: string[]; readonly told: string[] }> => {
     // zkCli.sh prints a prompt on stdout after each command. On stderr, the error about a missing node marks the end.
-    const mark = `get /no-such-${typed}`;
-    const complaint = `Node does not exist: ${mark.slice('get '.length)}`;
-    const before = typed;
-    const toldBefore = stderr.length;
-    typed += commands.length + 1;
+    const mark = `get /no-such-${commandCount}`;
+    const endMarker = `Node does not exist: ${mark.slice('get '.length)}`;
+    const before = commandCount;
+    const stderrOffset = stderr.length;
+    commandCount += commands.length + 1;
     child.stdin.write([...commands, mark, ''].join('\n'));
     const isDone = async (): Promise<true | undefined> =>
-      (stdout.split(PROMPT).length > typed + 1 && stderr.includes(complaint)) || undefined;
+      (stdout.split(PROMPT).length > commandCount + 1 && stderr.includes(endMarker)) || undefined;
     if (!(await retryUntil(isDone, { timeoutMs: 60_000, intervalMs: 20 })))
       throw new Error(`zkCli.sh does not answer\n${stdout.slice(-2000)}\n${stderr}`);
-    const said = stdout.replaceAll(/\nWATCHER::\n\nWatchedEvent .*\n/g, '');
-    const sections = said.split(PROMPT).slice(before + 1, typed);
+    const output = stdout.replaceAll(/\nWATCHER::\n\nWatchedEvent .*\n/g, '');
+    const sections = output.split(PROMPT).slice(before + 1, commandCount);
     // JLine 2 repeats the command after the prompt. JLine 3, which ZooKeeper uses since 3.9.5, does not.
-    const isEchoed = said.includes(`] ${mark}`);
+    const isEchoed = output.includes(`] ${mark}`);
     return {
       printed: sections.map((section) => (isEchoed ? section.slice(section.indexOf('\n') + 1) : section)),
       told: stderr
-        .slice(toldBefore)
+        .slice(stderrOffset)
         .split('\n')
-        .filter((line) => line !== '' && line !== complaint),
+        .filter((line) => line !== '' && line !== endMarker),
     };
   };
   // The client logs its session id on stdout once it is connected.

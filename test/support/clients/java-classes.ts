@@ -14,7 +14,7 @@ export async function javaClasses(source: string): Promise<string> {
     .update(await readFile(source))
     .digest('hex');
   const classes = join(CACHE, 'classes', key.slice(0, 16));
-  if (await isThere(classes)) return classes;
+  if (await exists(classes)) return classes;
   await mkdir(join(CACHE, 'classes'), { recursive: true });
   const fresh = await mkdtemp(`${classes}.`);
   const { exitCode, all } = await execa('javac', ['-cp', JARS, '-d', fresh, source], { reject: false, all: true });
@@ -27,7 +27,7 @@ export async function javaClasses(source: string): Promise<string> {
   return classes;
 }
 
-const isThere = (path: string): Promise<boolean> =>
+const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     () => false,

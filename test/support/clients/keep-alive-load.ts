@@ -42,12 +42,12 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
     trusted ? new https.Agent({ ...options, ca: [...trusted] }) : new Agent(options);
   const failures: string[] = [];
   const answers = new Map<string, number>();
-  const asked = Array.from({ length: CLIENTS }, () => 0);
-  let isOver = false;
-  const ask = (agent: Agent, method: 'GET' | 'POST'): Promise<void> =>
+  const requestCounts = Array.from({ length: CLIENTS }, () => 0);
+  let isStopped = false;
+  const sendRequest = (agent: Agent, method: 'GET' | 'POST'): Promise<void> =>
     new Promise((resolve) => {
-      const failed = (why: string): void => {
-        failures.push(`${method} ${why}`);
+      const failed = (reason: string): void => {
+        failures.push(`${method} ${reason}`);
         resolve();
       };
       const sent = send({ host: '127.0.0.1', port, path: '/', method, agent, timeout: TIMEOUT_MS }, (response) => {
@@ -68,31 +68,31 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
     });
   const client = async (number: number): Promise<void> => {
     const agent = connect({ keepAlive: true, maxSockets: 1 });
-    for (let count = number; !isOver; count += 1) {
-      await ask(agent, count % POST_EVERY === 0 ? 'POST' : 'GET');
-      asked[number] = (asked[number] ?? 0) + 1;
+    for (let count = number; !isStopped; count += 1) {
+      await sendRequest(agent, count % POST_EVERY === 0 ? 'POST' : 'GET');
+      requestCounts[number] = (requestCounts[number] ?? 0) + 1;
       await sleep(Math.random() * PAUSE_MS);
     }
     agent.destroy();
   };
   // A failed test does not reach `stop`, and other files run in the same process.
   onTestFinished(() => {
-    isOver = true;
+    isStopped = true;
   });
-  const clients = asked.map((_, number) => client(number));
-  const until = async (what: string, holds: () => boolean): Promise<void> => {
+  const clients = requestCounts.map((_, number) => client(number));
+  const until = async (description: string, holds: () => boolean): Promise<void> => {
     if (await retryUntil(async () => holds() || undefined, { timeoutMs: 60_000, intervalMs: 20 })) return;
-    throw new Error(`never: ${what}; answers: ${JSON.stringify([...answers])}; failures: ${failures.join(', ')}`);
+    throw new Error(`never: ${description}; answers: ${JSON.stringify([...answers])}; failures: ${failures.join(', ')}`);
   };
   return {
     async round() {
       // One request may already be in flight, so two have to finish.
-      const wanted = asked.map((count) => count + 2);
-      await until('every client has asked', () => wanted.every((count, number) => (asked[number] ?? 0) >= count));
+      const targets = requestCounts.map((count) => count + 2);
+      await until('every client has asked', () => targets.every((count, number) => (requestCounts[number] ?? 0) >= count));
     },
     hears: (names) => until(`answers of ${names.join(', ')}`, () => names.every((name) => answers.has(name))),
     async stop() {
-      isOver = true;
+      isStopped = true;
       await Promise.all(clients);
       return { answered: [...answers.values()].reduce((sum, count) => sum + count, 0), failures, answers };
     },

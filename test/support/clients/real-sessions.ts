@@ -32,7 +32,7 @@ const CLIENTS = {
 } satisfies Record<string, Client>;
 
 /** Disconnected sessions expire quickly. The other timeout is long, because servers are slow on a busy machine. */
-const PATIENCE = { sessionTimeoutMs: 4000, timeoutMs: 60_000 };
+const TIMEOUTS = { sessionTimeoutMs: 4000, timeoutMs: 60_000 };
 
 export interface RealSessions {
   /** The release of ZooKeeper. */
@@ -68,7 +68,7 @@ export function describeRealSessions({ release, size, clients }: RealSessions): 
         const { open, watchesTrees }: Client = CLIENTS[name];
         describeSession(name, async () => {
           const proxies = new Map<ZooKeeperSession, ServerProxy>();
-          const wireOf = (session: ZooKeeperSession): ServerProxy => {
+          const proxyOf = (session: ZooKeeperSession): ServerProxy => {
             const proxy = proxies.get(session);
             if (!proxy) throw new Error('a session of somebody else');
             return proxy;
@@ -83,25 +83,25 @@ export function describeRealSessions({ release, size, clients }: RealSessions): 
           return {
             watchesTrees,
             async open({ isBreakable, ...options } = {}) {
-              if (!isBreakable) return await open({ servers, ...PATIENCE, ...options });
+              if (!isBreakable) return await open({ servers, ...TIMEOUTS, ...options });
               const proxy = await openServerProxy(servers);
-              const session = await open({ servers: [proxy.address], ...PATIENCE, ...options });
+              const session = await open({ servers: [proxy.address], ...TIMEOUTS, ...options });
               proxies.set(session, proxy);
               return session;
             },
             async disconnect(session) {
-              wireOf(session).become('cut');
+              proxyOf(session).become('cut');
               await until(session, 'disconnected');
             },
             async reconnect(session) {
-              wireOf(session).become('open');
+              proxyOf(session).become('open');
               await until(session, 'connected');
             },
             async expire(session) {
               const witness = await openSession({ servers });
               const path = await witness.create('/expiry-', Buffer.alloc(0), { mode: 'persistent-sequential' });
               await session.create(`${path}/e`, Buffer.alloc(0), { mode: 'ephemeral' });
-              wireOf(session).become('cut');
+              proxyOf(session).become('cut');
               const isGone = async (): Promise<true | undefined> => {
                 await witness.sync(path);
                 return (await witness.exists(`${path}/e`)) === null ? true : undefined;
@@ -109,7 +109,7 @@ export function describeRealSessions({ release, size, clients }: RealSessions): 
               if (!(await retryUntil(isGone, { timeoutMs: 20_000, intervalMs: 50 })))
                 throw new Error('the session does not expire');
               await witness.close();
-              wireOf(session).become('open');
+              proxyOf(session).become('open');
               await until(session, 'expired');
             },
             async close() {

@@ -5,8 +5,8 @@
 import { execFileSync } from 'node:child_process';
 
 export function bridgeAddress(): string {
-  const said = execFileSync('ip', ['-4', '-oneline', 'address', 'show', 'docker0'], { encoding: 'utf8' });
-  const [, address] = /\binet ([\d.]+)\//.exec(said) ?? [];
+  const output = execFileSync('ip', ['-4', '-oneline', 'address', 'show', 'docker0'], { encoding: 'utf8' });
+  const [, address] = /\binet ([\d.]+)\//.exec(output) ?? [];
   if (address === undefined) throw new Error('The engine has no bridge "docker0" on this machine');
   return address;
 }

@@ -79,7 +79,7 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
     await makeRoot(release, join(folder, 'root.tar'), `${packages},mount`, join(folder, 'apt.conf'));
     await execa('docker', ['import', join(folder, 'root.tar'), name]);
     const socket = join(shared, 'engine.sock');
-    const places = [
+    const mounts = [
       '--network',
       'none',
       '--device',
@@ -90,7 +90,7 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
       `${shared}:${shared}`,
     ];
     const command = [name, 'sh', '-c', script(`${serve} unix://${socket}`)];
-    await execa('docker', ['run', '--detach', '--name', name, ...PRIVILEGES, ...places, ...command]);
+    await execa('docker', ['run', '--detach', '--name', name, ...PRIVILEGES, ...mounts, ...command]);
     // The engine's process id would not do: podman's main thread sometimes stays in the namespace of a new container.
     const { stdout: namespace } = await execa('docker', [
       'inspect',
@@ -102,9 +102,9 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
     await execa('docker', ['save', '--output', join(folder, 'images.tar'), ...images]);
     process.env['DOCKER_HOST'] = `unix://${socket}`;
     startZkdThrough(network);
-    const answers = async (): Promise<true | undefined> =>
+    const responds = async (): Promise<true | undefined> =>
       (await execa('docker', ['version'], { reject: false })).exitCode === 0 ? true : undefined;
-    await retryUntil(answers, { timeoutMs: 30_000, intervalMs: 100 });
+    await retryUntil(responds, { timeoutMs: 30_000, intervalMs: 100 });
     await execa('docker', ['load', '--input', join(folder, 'images.tar')]);
     return {
       beside: async (...words) => (await execa('nsenter', [...network.slice(1), ...words])).stdout,

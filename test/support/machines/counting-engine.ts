@@ -53,32 +53,32 @@ export async function openCountingEngine(
   const handle = async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
     const { method, url = '/', headers } = incoming;
     // The body is sent in one piece, because the engine rejects some requests unread and closes the connection.
-    const asked = await bodyOf(incoming);
+    const requestBody = await bodyOf(incoming);
     const what = `${method} ${withoutVersion(url)}`;
-    const refusal = await proxy.onCall?.(what);
-    if (refusal !== undefined) {
-      outgoing.writeHead(500, { 'content-type': 'application/json' }).end(JSON.stringify({ message: refusal }));
+    const rejection = await proxy.onCall?.(what);
+    if (rejection !== undefined) {
+      outgoing.writeHead(500, { 'content-type': 'application/json' }).end(JSON.stringify({ message: rejection }));
       return;
     }
     const forwarded = request({
       socketPath: engineSocket,
       method,
       path: url,
-      headers: { ...withoutFraming(headers), 'content-length': asked.length },
+      headers: { ...withoutFraming(headers), 'content-length': requestBody.length },
     });
-    const gone = new Promise<never>((_, reject) => forwarded.on('error', reject));
-    forwarded.end(asked);
-    const answer = await Promise.race([
+    const failed = new Promise<never>((_, reject) => forwarded.on('error', reject));
+    forwarded.end(requestBody);
+    const response = await Promise.race([
       new Promise<IncomingMessage>((resolve) => forwarded.on('response', resolve)),
-      gone,
+      failed,
     ]);
-    const body = await bodyOf(answer);
-    const call = { number: calls.length + 1, what, status: answer.statusCode ?? 0 };
+    const body = await bodyOf(response);
+    const call = { number: calls.length + 1, what, status: response.statusCode ?? 0 };
     calls.push(call);
     await proxy.onAnswer?.(call);
     const isBodiless = method === 'HEAD' || call.status === 204 || call.status === 304;
     const length = isBodiless ? {} : { 'content-length': body.length };
-    outgoing.writeHead(call.status, { ...withoutFraming(answer.headers), ...length });
+    outgoing.writeHead(call.status, { ...withoutFraming(response.headers), ...length });
     outgoing.end(body);
   };
   const server = createServer((incoming, outgoing) => {

@@ -51,7 +51,7 @@ export async function openImageRegistry({
   isRateLimited = false,
   onHalfLayer,
 }: ImageRegistryOptions = {}): Promise<ImageRegistry> {
-  const wanted = login === undefined ? undefined : `Basic ${Buffer.from(login).toString('base64')}`;
+  const expectedAuthorization = login === undefined ? undefined : `Basic ${Buffer.from(login).toString('base64')}`;
   const blobs = new Map<string, Buffer>();
   const layerDigests = new Set<string>();
   const manifests = new Map<string, Buffer>();
@@ -66,7 +66,7 @@ export async function openImageRegistry({
       await onHalfLayer?.();
       response.end(body.subarray(half));
     };
-    const refuse = (status: number, code: string, message: string): void => {
+    const sendError = (status: number, code: string, message: string): void => {
       response
         .writeHead(status, { 'content-type': 'application/json', 'www-authenticate': 'Basic realm="test"' })
         .end(JSON.stringify({ errors: [{ code, message }] }));
@@ -74,15 +74,15 @@ export async function openImageRegistry({
     const [, name = '', kind, reference = ''] = /^\/v2\/(.+)\/(manifests|blobs)\/(.+)$/.exec(request.url ?? '') ?? [];
     const manifest = manifests.get(`${name}:${reference}`) ?? manifests.get(reference);
     const blob = blobs.get(reference);
-    if (wanted !== undefined && request.headers.authorization !== wanted)
-      refuse(401, 'UNAUTHORIZED', 'authentication required');
+    if (expectedAuthorization !== undefined && request.headers.authorization !== expectedAuthorization)
+      sendError(401, 'UNAUTHORIZED', 'authentication required');
     else if (request.url === '/v2/') send(Buffer.from('{}'));
-    else if (isRateLimited) refuse(429, 'TOOMANYREQUESTS', 'You have reached your pull rate limit.');
+    else if (isRateLimited) sendError(429, 'TOOMANYREQUESTS', 'You have reached your pull rate limit.');
     else if (kind === 'manifests' && manifest)
       send(manifest, { 'content-type': MANIFEST, 'docker-content-digest': digest(manifest) });
     else if (blob && layerDigests.has(reference)) void sendInHalves(blob);
     else if (blob) send(blob);
-    else refuse(404, 'MANIFEST_UNKNOWN', 'manifest unknown');
+    else sendError(404, 'MANIFEST_UNKNOWN', 'manifest unknown');
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -11,7 +11,7 @@ import { zkd } from '../zkd.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The top-level folders that a fresh clone does not need. */
-const MADE = ['.git', 'node_modules', 'dist', '.cache', 'test-results'];
+const UNTRACKED = ['.git', 'node_modules', 'dist', '.cache', 'test-results'];
 
 /** The supported releases of Node. `bin/setup --with-tests` installs them. */
 export const NODE_RELEASES = [20, 22, 24, 26] as const;
@@ -29,7 +29,7 @@ export async function copySources(folder: string): Promise<string> {
   const copy = join(folder, 'my Entwürfe');
   await cp(root, copy, {
     recursive: true,
-    filter: (path) => !(MADE.includes(basename(path)) && join(root, basename(path)) === path),
+    filter: (path) => !(UNTRACKED.includes(basename(path)) && join(root, basename(path)) === path),
   });
   return copy;
 }
@@ -73,7 +73,7 @@ export async function commitSources(folder: string): Promise<string> {
 }
 
 /** Returns the variables that npm needs to reach its registry, and nothing else of the caller's configuration. */
-async function readReach(): Promise<Record<string, string>> {
+async function readRegistryEnv(): Promise<Record<string, string>> {
   const kept = Object.entries(process.env).filter(([name]) => /^(https?_proxy|no_proxy|DOCKER_\w+)$/i.test(name));
   const certificates = process.env['CERTIFICATES_FOR_NPM'] ?? '';
   const { stdout } = await execa('npm', ['config', 'get', 'registry', 'cafile', 'cache']);
@@ -83,28 +83,28 @@ async function readReach(): Promise<Record<string, string>> {
   );
   return { ...Object.fromEntries([...kept, ...set]), NODE_EXTRA_CA_CERTS: certificates } as Record<string, string>;
 }
-let reach: Promise<Record<string, string>> | undefined;
+let registryEnv: Promise<Record<string, string>> | undefined;
 
 /** An empty home folder with a release of Node and its npm. */
 export class Home {
-  readonly #reach: Readonly<Record<string, string>>;
+  readonly #registryEnv: Readonly<Record<string, string>>;
 
   private constructor(
     readonly folder: string,
-    reach: Readonly<Record<string, string>>,
+    registryEnv: Readonly<Record<string, string>>,
     readonly release: number,
   ) {
-    this.#reach = reach;
+    this.#registryEnv = registryEnv;
   }
 
   static async create(release: number): Promise<Home> {
     const folder = await mkdtemp(join(tmpdir(), `zkd-home-${release}-`));
-    return new Home(folder, await (reach ??= readReach()), release);
+    return new Home(folder, await (registryEnv ??= readRegistryEnv()), release);
   }
 
   /** Returns the same home folder and installations, with another release of Node. */
   with(release: number): Home {
-    return new Home(this.folder, this.#reach, release);
+    return new Home(this.folder, this.#registryEnv, release);
   }
 
   /** The folder of the globally installed package. */
@@ -125,15 +125,15 @@ export class Home {
   }
 
   /** Runs `npm install --global`. */
-  install(what: string, ...flags: string[]) {
-    return this.run(['npm', 'install', '--global', ...flags, what]);
+  install(spec: string, ...flags: string[]) {
+    return this.run(['npm', 'install', '--global', ...flags, spec]);
   }
 
   /** Runs a command with the `PATH` and the environment of this home folder. */
   async run(words: readonly string[], env: Readonly<Record<string, string>> = {}) {
     const prefix = join(this.folder, 'prefix');
     const all = {
-      ...this.#reach,
+      ...this.#registryEnv,
       HOME: this.folder,
       PATH: `${join(prefix, 'bin')}:${join(CACHE, 'node', String(this.release), 'bin')}:${process.env['PATH'] ?? ''}`,
       npm_config_prefix: prefix,

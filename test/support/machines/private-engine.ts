@@ -255,7 +255,7 @@ export class NamespacedEngine {
   /** Runs a command on the machine. */
   inside(command: readonly string[], options: Options = {}) {
     if (!this.#machine) throw new Error('the machine of the private engine is off');
-    return execa('nsenter', ['--target', String(this.#machine.init), ...SPACES, '--', ...command], {
+    return execa('nsenter', ['--target', String(this.#machine.init), ...NAMESPACES, '--', ...command], {
       stdin: 'ignore',
       env: { PATH: withSbin() },
       ...options,
@@ -263,7 +263,7 @@ export class NamespacedEngine {
   }
 }
 
-const SPACES = ['--net', '--pid', '--mount', '--uts'];
+const NAMESPACES = ['--net', '--pid', '--mount', '--uts'];
 
 export const newFolder = (): Promise<string> => mkdtemp(join(tmpdir(), `${PREFIX}${process.pid}-`));
 const copySparse = (from: string, to: string): Promise<unknown> =>

@@ -49,14 +49,14 @@ export async function startSshd(folder: string, address = '127.0.0.1'): Promise<
   // The package creates this folder only when its service starts, which never happens here.
   if (process.getuid?.() === 0 && !existsSync('/run/sshd')) mkdirSync('/run/sshd', { mode: 0o755 });
   const child = spawn(SSHD, ['-D', '-e', '-f', file('sshd_config')], { stdio: ['ignore', 'ignore', 'pipe'] });
-  let words = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (words += text));
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const listens = await retryUntil(async () => ((await isOpen(address, port)) ? true : undefined), {
     timeoutMs: 10_000,
     intervalMs: 50,
   });
-  if (!listens) throw new Error(`sshd does not listen: ${words}`);
+  if (!listens) throw new Error(`sshd does not listen: ${stderr}`);
   let clients = 0;
   return {
     address,

@@ -42,25 +42,25 @@ export function useSwarmHosts(names: readonly string[]): SwarmHosts {
 /** @public For load-swarm-hosts.js. */
 export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot' | 'destroy', () => Promise<void>> {
   const hosts = new Map<string, NamespacedEngine>();
-  let wires: { readonly pid: number | undefined; end(): Promise<unknown> } | undefined;
+  let bridgeProcess: { readonly pid: number | undefined; end(): Promise<unknown> } | undefined;
   const hostOf = (name: string): NamespacedEngine => {
     const host = hosts.get(name);
     if (!host) throw new Error(`there is no host ${name}`);
     return host;
   };
-  const onWires = (...command: string[]) =>
-    execa('nsenter', ['--target', String(wires?.pid), '--net', '--', ...command], { env: { PATH: withSbin() } });
+  const runOnBridge = (...command: string[]) =>
+    execa('nsenter', ['--target', String(bridgeProcess?.pid), '--net', '--', ...command], { env: { PATH: withSbin() } });
 
   const plug = async (name: string, isIn: boolean): Promise<void> => {
-    await onWires('ip', 'link', 'set', `to-${name}`, isIn ? 'up' : 'down');
+    await runOnBridge('ip', 'link', 'set', `to-${name}`, isIn ? 'up' : 'down');
   };
   const connect = async (name: string, init: number): Promise<void> => {
     const host = hostOf(name);
     const port = `to-${name}`;
     // The kernel may not have removed the link of a lost host yet.
-    await onWires('ip', 'link', 'delete', port).catch(() => undefined);
-    await onWires('ip', 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(init));
-    await onWires('ip', 'link', 'set', port, 'master', 'wires', 'up');
+    await runOnBridge('ip', 'link', 'delete', port).catch(() => undefined);
+    await runOnBridge('ip', 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(init));
+    await runOnBridge('ip', 'link', 'set', port, 'master', 'wires', 'up');
     await host.inside(['ip', 'addr', 'add', `${addressOf(names.indexOf(name))}/24`, 'dev', 'eth0']);
     await host.inside(['ip', 'link', 'set', 'eth0', 'up']);
   };
@@ -72,7 +72,7 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
     const bridge = execa('unshare', ['--net', 'bash', '-c', script], { stdin: 'pipe', env: { PATH: withSbin() } });
     bridge.catch(() => undefined);
     await once(bridge.stdout, 'data');
-    wires = { pid: bridge.pid, end: () => (bridge.stdin.end(), bridge.catch(() => undefined)) };
+    bridgeProcess = { pid: bridge.pid, end: () => (bridge.stdin.end(), bridge.catch(() => undefined)) };
     const table = names.map((name, index) => `${addressOf(index)} ${name}\n`).join('');
     await Promise.all(
       names.map(async (name) => {
@@ -97,7 +97,7 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
   };
   const destroy = async (): Promise<void> => {
     await Promise.all(Array.from(hosts.values(), (host) => host.destroy()));
-    await wires?.end();
+    await bridgeProcess?.end();
   };
 
   return {

@@ -11,7 +11,7 @@ const hide = (path) => (typeof path === 'string' ? path.replace(/^\/proc(?=\/|$)
 
 const READERS = ['readFile', 'readdir', 'readlink', 'stat', 'exists', 'open', 'access'];
 for (const calls of [fs, fs.promises]) {
-  for (const name of READERS.flatMap((one) => [one, `${one}Sync`])) {
+  for (const name of READERS.flatMap((reader) => [reader, `${reader}Sync`])) {
     const real = Reflect.get(calls, name);
     if (real) Reflect.set(calls, name, (path, ...rest) => real(hide(path), ...rest));
   }

@@ -11,11 +11,11 @@ const ALL =
 /** Matches imports, and the URLs by which zkd refers to the helper programs that it starts. */
 const IMPORT = /(?:from|import\(|URL\() ?'(\.[^']+)'/g;
 
-const filesIn = (place) =>
-  place.endsWith('.ts')
-    ? [place]
-    : readdirSync(join(root, place), { recursive: true })
-        .map((name) => join(place, name))
+const filesIn = (path) =>
+  path.endsWith('.ts')
+    ? [path]
+    : readdirSync(join(root, path), { recursive: true })
+        .map((name) => join(path, name))
         .filter((file) => file.endsWith('.ts'));
 
 /** Returns all source files that these files load, directly or indirectly. */
@@ -66,11 +66,11 @@ export function affectedBy(changed) {
       : SUBJECTS.map(({ tests, sources }) => ({ tests, loaded: closureOf(sources.flatMap(filesIn)) }));
   // A file that nothing imports is loaded by name, so any test may need it.
   if (sources.some((file) => !subjects.some(({ loaded }) => loaded.has(file)))) return undefined;
-  const concerned = subjects.filter(({ loaded }) => sources.some((file) => loaded.has(file)));
+  const affected = subjects.filter(({ loaded }) => sources.some((file) => loaded.has(file)));
   const setup = changed.some((file) => /^bin\//.test(file))
     ? ['test/e2e/setup', 'test/e2e/installed', 'test/e2e/completion', 'test/e2e/dev']
     : [];
   const manual = changed.some((file) => file.endsWith('.md')) ? ['test/commands/manual'] : [];
-  const ofSubjects = concerned.flatMap((subject) => subject.tests);
+  const ofSubjects = affected.flatMap((subject) => subject.tests);
   return [...new Set([...(isFast ? FAST : []), ...ofSubjects, ...setup, ...manual, ...tests])];
 }

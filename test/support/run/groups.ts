@@ -8,8 +8,8 @@ import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js'
 import { CACHE, COMPOSE, DEFAULT_SOCKET, ENGINE_SOCKET, isRoot } from '../machines/machine.js';
 
 const IMAGES = 'zkd/zookeeper:3.8 zkd/zookeeper:3.9 zkd/zookeeper:3.9.3 zkd/haproxy:2.6';
-const brought = (...folders: string[]): string =>
-  folders.map((one) => `test -e "$CACHE/${one}/.zkd-setup"`).join(' && ');
+const isInstalled = (...folders: string[]): string =>
+  folders.map((folder) => `test -e "$CACHE/${folder}/.zkd-setup"`).join(' && ');
 
 /** For each group: what its tests cover, what they need, and a shell command that succeeds if that is available. */
 const GROUPS = {
@@ -36,14 +36,14 @@ const GROUPS = {
     'gcc for Linux with a static C library',
     'test "$(uname)" = Linux && test -e "$(gcc -print-file-name=libc.a)"',
   ],
-  curator: ['clients in Java', 'a JDK, and Curator from apt', `${brought('curator')} && command -v javac`],
-  kazoo: ['clients in Python', 'python3, and kazoo from apt', `${brought('kazoo')} && command -v python3`],
+  curator: ['clients in Java', 'a JDK, and Curator from apt', `${isInstalled('curator')} && command -v javac`],
+  kazoo: ['clients in Python', 'python3, and kazoo from apt', `${isInstalled('kazoo')} && command -v python3`],
   compose: ['compose files of the manual, .env files', 'docker compose', '"$COMPOSE" version'],
-  'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', brought('npm-client')],
+  'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', isInstalled('npm-client')],
   'node-releases': [
     'the installed package',
     'Node 20 to 26 from bin/setup',
-    brought('node/20', 'node/22', 'node/24', 'node/26'),
+    isInstalled('node/20', 'node/22', 'node/24', 'node/26'),
   ],
   sshd: ['engines behind ssh', 'ssh and sshd', 'command -v ssh && test -x /usr/sbin/sshd'],
   openssl: ['TLS', 'OpenSSL, not the LibreSSL of macOS', 'openssl version | grep -q ^OpenSSL'],

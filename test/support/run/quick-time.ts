@@ -13,7 +13,7 @@ import { afterAll, beforeAll, vi } from 'vitest';
 const TURNS = 5;
 
 /** How long the clock waits for pending I/O before it advances anyway, in polls of at least 1 ms. */
-const LONGEST_STAND = 1000;
+const MAX_PAUSED_POLLS = 1000;
 
 const { setImmediate: nextTurn, setTimeout: pause } = promises;
 
@@ -33,7 +33,7 @@ function sleep<T>(ms?: number, value?: T, { signal }: { readonly signal?: AbortS
   });
 }
 
-function leap(): void {
+function jumpToNextTimer(): void {
   const before = performance.now();
   vi.advanceTimersToNextTimer();
   // A real timer takes at least a millisecond; a fake one of 0.5 ms would never let time pass.
@@ -44,7 +44,7 @@ const isReadingFiles = (): boolean => process.getActiveResourcesInfo().some((kin
 
 /** The prototype that all zlib streams share. */
 const zlibStream = Object.getPrototypeOf(Object.getPrototypeOf(Gunzip.prototype)) as {
-  _transform: (this: Transform, ...given: Parameters<Transform['_transform']>) => void;
+  _transform: (this: Transform, ...args: Parameters<Transform['_transform']>) => void;
 };
 const { _transform: transform } = zlibStream;
 /** Streams that wait for a thread which compresses or decompresses. Node does not list them as active. */
@@ -71,10 +71,10 @@ function countKeyJobs(): () => void {
   const { subtle } = webcrypto;
   const names = ['generateKey', 'exportKey', 'sign', 'digest'] as const;
   for (const name of names) {
-    const job = subtle[name].bind(subtle) as (...given: unknown[]) => Promise<unknown>;
-    Reflect.set(subtle, name, (...given: unknown[]) => {
+    const job = subtle[name].bind(subtle) as (...args: unknown[]) => Promise<unknown>;
+    Reflect.set(subtle, name, (...args: unknown[]) => {
       keyJobs += 1;
-      return job(...given).finally(() => (keyJobs -= 1));
+      return job(...args).finally(() => (keyJobs -= 1));
     });
   }
   return () => names.forEach((name) => Reflect.deleteProperty(subtle, name));
@@ -86,18 +86,18 @@ function countKeyJobs(): () => void {
  * timeout.
  */
 export function useQuickTime(): void {
-  let isOver = false;
+  let isStopped = false;
   let endCounting: () => void;
-  let leaping: Promise<void> | undefined;
+  let advancing: Promise<void> | undefined;
   const run = async (): Promise<void> => {
-    let standing = 0;
-    while (!isOver) {
+    let pausedPolls = 0;
+    while (!isStopped) {
       for (let turn = 0; turn < TURNS; turn += 1) await nextTurn();
       await vi.dynamicImportSettled();
       // A read that does not end, such as one that an earlier test file left, must not stop the clock for ever.
-      standing = isReadingFiles() || isCompressing() || keyJobs > 0 ? standing + 1 : 0;
-      if (vi.getTimerCount() === 0 || (standing > 0 && standing < LONGEST_STAND)) await pause(1);
-      else leap();
+      pausedPolls = isReadingFiles() || isCompressing() || keyJobs > 0 ? pausedPolls + 1 : 0;
+      if (vi.getTimerCount() === 0 || (pausedPolls > 0 && pausedPolls < MAX_PAUSED_POLLS)) await pause(1);
+      else jumpToNextTimer();
     }
   };
   beforeAll(() => {
@@ -108,11 +108,11 @@ export function useQuickTime(): void {
     endCounting = countKeyJobs();
     zlibStream._transform = watchedTransform;
     syncBuiltinESMExports();
-    leaping = run();
+    advancing = run();
   });
   afterAll(async () => {
-    isOver = true;
-    await leaping;
+    isStopped = true;
+    await advancing;
     vi.useRealTimers();
     promises.setTimeout = pause;
     endCounting();

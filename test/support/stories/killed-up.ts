@@ -21,7 +21,7 @@ export const nth = (number: number, pattern: RegExp): ((call: EngineCall) => boo
  */
 export async function killUp(
   name: string,
-  isThePoint: (call: EngineCall) => boolean,
+  isTargetCall: (call: EngineCall) => boolean,
   args: readonly string[] = UP,
 ): Promise<EngineCall | undefined> {
   const engine = await openCountingEngine();
@@ -29,7 +29,7 @@ export async function killUp(
     const child = startZkd(['cluster', 'up', name, ...args], { env: { DOCKER_HOST: engine.url } });
     let point: EngineCall | undefined;
     engine.onAnswer = async (call) => {
-      if (!point && isThePoint(call)) {
+      if (!point && isTargetCall(call)) {
         point = call;
         child.kill('SIGKILL');
       }
@@ -59,9 +59,9 @@ export async function expectUpMakesWhole(name: string): Promise<void> {
  * Kills a change of the heap after the engine call that satisfies the predicate, and checks that the same command
  * finishes the change.
  */
-export async function expectRollGoesOn(name: string, isThePoint: (call: EngineCall) => boolean): Promise<void> {
+export async function expectRollGoesOn(name: string, isTargetCall: (call: EngineCall) => boolean): Promise<void> {
   await up(name, '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms');
-  expect(await killUp(name, isThePoint, ['--heap', '80m', '--timeout', '120s'])).toBeDefined();
+  expect(await killUp(name, isTargetCall, ['--heap', '80m', '--timeout', '120s'])).toBeDefined();
   await up(name, '--heap', '80m');
   expect(await look(name)).toMatchObject({ healthy: true });
   const { containers, networks, volumes } = wholeEnsemble(name, 3);
@@ -115,14 +115,14 @@ export async function expectWhole(name: string): Promise<void> {
  */
 export async function expectSlowAndQuickUpMakeOne(
   name: string,
-  isThePoint: (call: EngineCall) => boolean,
+  isTargetCall: (call: EngineCall) => boolean,
 ): Promise<EngineCall | undefined> {
   const engine = await openCountingEngine();
   try {
     let point: EngineCall | undefined;
     let quick: Promise<ZkdResult> | undefined;
     engine.onAnswer = async (call) => {
-      if (!point && isThePoint(call)) {
+      if (!point && isTargetCall(call)) {
         point = call;
         quick = zkd(['cluster', 'up', name, ...UP]);
       }
@@ -143,16 +143,16 @@ export async function expectTwoUpsMakeOne(name: string): Promise<void> {
 }
 
 async function expectOneEnsemble(name: string, both: readonly ZkdResult[]): Promise<void> {
-  const said = both
+  const output = both
     .map(({ exitCode, stdout, stderr }) => `exit ${exitCode}\n${stdout}\n${stderr}`)
     .join('\n=== the other\n');
   expect(
     both.every(({ exitCode }) => exitCode === 0 || exitCode === 4),
-    said,
+    output,
   ).toBe(true);
   expect(
     both.some(({ exitCode }) => exitCode === 0),
-    said,
+    output,
   ).toBe(true);
   await expectWhole(name);
   await succeed(['cluster', 'down', name, '--volumes']);
@@ -165,7 +165,7 @@ async function expectOneEnsemble(name: string, both: readonly ZkdResult[]): Prom
 export async function upUntilEngineDies(
   engine: PrivateEngine,
   name: string,
-  isThePoint: (call: EngineCall) => boolean,
+  isTargetCall: (call: EngineCall) => boolean,
   args: readonly string[] = UP,
 ): Promise<void> {
   const proxy = await openCountingEngine(engine.socket);
@@ -173,7 +173,7 @@ export async function upUntilEngineDies(
     let point: EngineCall | undefined;
     let killed: Promise<void> | undefined;
     proxy.onAnswer = async (call) => {
-      if (!point && isThePoint(call)) {
+      if (!point && isTargetCall(call)) {
         point = call;
         killed = engine.kill().then(() => proxy.close());
       }

@@ -38,26 +38,26 @@ export async function readSwarmManual(): Promise<SwarmManual> {
 
 /** Runs each block on its hosts. The first block of the manual creates the swarm. */
 export async function typeManual(hosts: SwarmHosts, blocks: readonly Block[]): Promise<void> {
-  const said: string[] = [];
+  const outputs: string[] = [];
   for (const { on, without, commands } of blocks) {
-    if (without !== undefined) await lose(hosts, without);
+    if (without !== undefined) await loseHost(hosts, without);
     for (const host of on) {
       // The last token is that for managers, because `init` prints the token for workers first.
       const token =
-        said
+        outputs
           .join('\n')
           .match(/SWMTKN\S+/g)
           ?.at(-1) ?? '';
       const { exitCode, all } = await hosts.run(host, `set -e\n${commands.replaceAll('TOKEN', token)}`);
       // `status` exits with 10 for an ensemble that has lost a member.
       expect(exitCode, `${host}: ${commands}\n${all}`).toBe(without === undefined ? 0 : 10);
-      said.push(all);
+      outputs.push(all);
     }
   }
 }
 
 /** Cuts the power of a host, and checks that the others keep serving and report the lost host. */
-async function lose(hosts: SwarmHosts, lost: string): Promise<void> {
+async function loseHost(hosts: SwarmHosts, lost: string): Promise<void> {
   await hosts.cutPower(lost);
   const written = await hosts.run('host2', 'zkd znode set /hello again --cluster zk --timeout 30s');
   expect(written.exitCode, written.all).toBe(0);

@@ -60,8 +60,8 @@ describe('the state of a configuration', () => {
   it('is rejected in a later version by readers and writers, and nothing is changed', async () => {
     const { session, change, server } = await createConfigurationWorld();
     await change({ 'app/a': '1' });
-    const later = JSON.stringify({ ...json(server.text(STATE)), version: 2 });
-    server.put(STATE, { data: later });
+    const newer = JSON.stringify({ ...json(server.text(STATE)), version: 2 });
+    server.put(STATE, { data: newer });
     for (const work of [() => changeText(session, { 'app/a': '2' }), () => readText(session)]) {
       const failure = await failureOf(work);
       expect(failure).toMatchObject({
@@ -69,7 +69,7 @@ describe('the state of a configuration', () => {
         message: `Znode "${STATE}" was written by a newer zkd; upgrade zkd to use it`,
       });
     }
-    expect([server.text(STATE), server.text('/config/app/a')]).toEqual([later, '1']);
+    expect([server.text(STATE), server.text('/config/app/a')]).toEqual([newer, '1']);
   });
 
   it.each(['', 'x', '[]', '{"revision":"1"}'])(
@@ -153,25 +153,25 @@ describe('on a container', () => {
   it('a record of a later version is neither changed nor deleted', async () => {
     await once();
     withOwn({ version: 2 });
-    const later = server.text(path());
+    const newer = server.text(path());
     const message = `Field "zkd" of "${path()}" was written by a newer zkd; upgrade zkd to use it`;
     expect((await once()).problems).toEqual([{ container: 'web-1', problem: message }]);
     expect(await failureOf(byHand())).toMatchObject({ ...NEWER, message });
-    expect(server.text(path())).toBe(later);
+    expect(server.text(path())).toBe(newer);
     await engine.removeContainer(id, { force: true });
     expect((await once()).changes).toEqual([]);
-    expect(server.text(path())).toBe(later);
+    expect(server.text(path())).toBe(newer);
   });
 
   it('the backup of a delivered file keeps the fields of a newer zkd, and is rejected in a later version', async () => {
     const file = { path: '/app.env', mode: 0o644, uid: 0, gid: 0 };
-    const beside = '/.app.env.zkd-before';
+    const backupPath = '/.app.env.zkd-before';
     await engine.writeFiles(id, [{ ...file, content: 'new' }]);
     const kept = { unproven: [versionOf(Buffer.from('new'))], file: null, reason: 'newer' };
-    await engine.writeFiles(id, [{ ...file, path: beside, content: JSON.stringify(kept) }]);
+    await engine.writeFiles(id, [{ ...file, path: backupPath, content: JSON.stringify(kept) }]);
     const again = createBackupEntry(await readWithBackup(engine, id, file.path), 'next');
     expect(json(again.content?.toString())).toEqual({ ...kept, version: 1, unproven: [...kept.unproven, 'next'] });
-    await engine.writeFiles(id, [{ ...file, path: beside, content: JSON.stringify({ version: 2 }) }]);
+    await engine.writeFiles(id, [{ ...file, path: backupPath, content: JSON.stringify({ version: 2 }) }]);
     expect(await failureOf(readWithBackup(engine, id, file.path))).toMatchObject(NEWER);
   });
 });
