@@ -41,7 +41,8 @@ function vitest(paths) {
  */
 async function check() {
   const idle = hasProgram('chrt') ? ['chrt', '--idle', '0'] : [];
-  const [command, ...args] = [...idle, 'npm', 'run', '--silent', 'check'];
+  const commandLine = [...idle, 'npm', 'run', '--silent', 'check'];
+  const [command, ...args] = commandLine;
   const { child, end } = run(command, args, ['ignore', 'pipe', 'pipe']);
   setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const output = [];

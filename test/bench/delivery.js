@@ -25,7 +25,9 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
   return {
     async delivery() {
       const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
-      let [session, watch, log] = [];
+      let session;
+      let watch;
+      let log;
       try {
         await ensemble.up();
         execFileSync('docker', ['run', '--detach', '--name', CONTAINER, '--entrypoint', 'bash', image, '-c', PROGRAM]);

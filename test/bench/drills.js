@@ -45,7 +45,9 @@ export function drillBenches({ ensemble: { up, remove, name, containers }, zkd, 
     const { scenarios } = JSON.parse(
       execFileSync(process.execPath, [zkdScript, ...drill, '--', ...findKazoo().command('outage.py'), folder]),
     );
-    return Math.max(...scenarios.map((scenario) => Math.abs(scenario.outageMs - Number(readFileSync(join(folder, scenario.name))))));
+    return Math.max(
+      ...scenarios.map((scenario) => Math.abs(scenario.outageMs - Number(readFileSync(join(folder, scenario.name))))),
+    );
   }
   const repeat = (text, bytes) => text.repeat(Math.floor(bytes / text.length));
   return {

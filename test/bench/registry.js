@@ -69,7 +69,11 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
               { id, action: 'start', act: 'start' },
               waitForNode(session, path, true),
             );
-            const killed = await timeBoth(events, { id, action: 'kill', act: 'kill' }, waitForNode(session, path, false));
+            const killed = await timeBoth(
+              events,
+              { id, action: 'kill', act: 'kill' },
+              waitForNode(session, path, false),
+            );
             if (count < 0) continue;
             times.start.push(started);
             times.kill.push(killed);

@@ -21,8 +21,10 @@ async function measureLongestPause(work, tls) {
   let last = performance.now();
   while (!state.isOver) {
     // A write whose response was lost is not counted.
-    if (await session.set('/', Buffer.from(String(last))).catch(() => undefined))
-      [longest, last] = [Math.max(longest, performance.now() - last), performance.now()];
+    if (await session.set('/', Buffer.from(String(last))).catch(() => undefined)) {
+      longest = Math.max(longest, performance.now() - last);
+      last = performance.now();
+    }
     await sleep(20);
   }
   await Promise.all([working, session.close()]);

@@ -61,7 +61,8 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       };
       // zkd does the preparation and the cleanup, because it is the fastest.
       const clear = () => runs.zkd('rm', COPY);
-      for (const client of needsExports ? ['asynchronous', 'zkd'] : []) await runs[client]('export', TREE, join(folder, client));
+      for (const client of needsExports ? ['asynchronous', 'zkd'] : [])
+        await runs[client]('export', TREE, join(folder, client));
       const measure = async (client) => {
         const given = join(folder, client === 'zkd' ? 'zkd' : 'asynchronous');
         const step = {

@@ -45,7 +45,13 @@ describe('bin/setup', { tags: ['root'] }, () => {
     const cacheWithout = async (...missing: string[]): Promise<string> => {
       const cache = await mkdtemp(join(sandbox.folder, 'cache-'));
       await mkdir(join(cache, 'node'));
-      for (const part of ['npm-client', 'curator', 'kazoo', 'compose', ...[20, 22, 24, 26].map((major) => `node/${major}`)])
+      for (const part of [
+        'npm-client',
+        'curator',
+        'kazoo',
+        'compose',
+        ...[20, 22, 24, 26].map((major) => `node/${major}`),
+      ])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
       return cache;
     };
@@ -60,7 +66,11 @@ describe('bin/setup', { tags: ['root'] }, () => {
     it('lists each missing package once', async () => {
       const path = await sandbox.pathWithout(['python3', 'make', 'javac', 'apt-get']);
       await rm(join(sandbox.folder, 'shims/apt-get'), { force: true });
-      const { exitCode, stderr } = await sandbox.setup(['--with-tests'], { ...machineEngine, PATH: path, ZKD_ALL_TESTS: '1' });
+      const { exitCode, stderr } = await sandbox.setup(['--with-tests'], {
+        ...machineEngine,
+        PATH: path,
+        ZKD_ALL_TESTS: '1',
+      });
       expect(exitCode).toBe(5);
       expect(stderr).toContain('missing: make default-jdk-headless python3 (');
     });
@@ -192,7 +202,9 @@ describe('bin/setup', { tags: ['root'] }, () => {
       const cache = await cacheWithout('compose');
       await failInstallers();
       await sandbox.shim('docker', 'echo "the plugin got $*"');
-      expect(await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache })).toMatchObject({ exitCode: 0 });
+      expect(await sandbox.setup(['--with-tests'], { ...machineEngine, ZKD_CACHE_DIR: cache })).toMatchObject({
+        exitCode: 0,
+      });
       expect(
         (await execa(join(cache, 'compose/docker-compose'), ['up'], { env: { PATH: join(sandbox.folder, 'shims') } }))
           .stdout,

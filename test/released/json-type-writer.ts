@@ -71,7 +71,9 @@ export class TypeWriter {
     const values = [...new Set(parts.filter((part) => part.startsWith("'")))].map((part) => part.slice(1, -1)).sort();
     const others = new Set(parts.filter((part) => !part.startsWith("'") && part !== 'null'));
     const named =
-      values.length > MAX_INLINE_VALUES ? [this.#nameValues(values, asName(hint))] : values.map((value) => `'${value}'`);
+      values.length > MAX_INLINE_VALUES
+        ? [this.#nameValues(values, asName(hint))]
+        : values.map((value) => `'${value}'`);
     return [...named, ...others, ...(parts.includes('null') ? ['null'] : [])].join(' | ');
   }
 

@@ -215,7 +215,8 @@ export async function recreateZnodes(
     const { path, acl, stat } = node;
     await sessions.get(stat.ephemeralOwner ?? '')?.create(path, dataOf(node), { acl, mode: 'ephemeral' });
   }
-  for (const parent of new Set(ephemerals.map(({ path }) => parentPath(path) ?? '/'))) await advanceSequence(superSession, parent);
+  for (const parent of new Set(ephemerals.map(({ path }) => parentPath(path) ?? '/')))
+    await advanceSequence(superSession, parent);
   await superSession.close();
   const close = async (): Promise<void> => {
     await Promise.all(Array.from(sessions.values(), (session) => session.close()));

@@ -33,7 +33,8 @@ export async function recreateOnSwarm(dockerHost: string, file: string): Promise
   replacements['id-of-the-network'] = await idOf(docker.createNetwork(network));
   for (const stored of secret ? [secret] : secrets)
     replacements[`id-of(${stored.Name})`] = await idOf(docker.createSecret(encoded(stored)));
-  for (const config of configs) replacements[`id-of(${config.Name})`] = await idOf(docker.createConfig(encoded(config)));
+  for (const config of configs)
+    replacements[`id-of(${config.Name})`] = await idOf(docker.createConfig(encoded(config)));
 
   const { Image, Mounts } = service.TaskTemplate.ContainerSpec;
   const filler = await docker.createContainer({ Image, HostConfig: { Mounts } });

@@ -120,7 +120,10 @@ interface SinkOptions {
   readonly onWrite?: (() => Promise<boolean> | boolean) | undefined;
 }
 
-function sink(isTTY: boolean, { columns = 120, notify, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {}) {
+function sink(
+  isTTY: boolean,
+  { columns = 120, notify, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {},
+) {
   const chunks: Buffer[] = [];
   type Done = (error?: Error | null) => void;
   const write = (chunk: Uint8Array | string, encoding?: BufferEncoding | Done, callback?: Done): boolean => {

@@ -338,7 +338,10 @@ async function dump(test: string, names: readonly string[]): Promise<void> {
     const label = `label=zkd.cluster=${name}`;
     const ps = await dockerOutput('ps', '--all', '--no-trunc', '--filter', label);
     const containers = (await belongingsOf(name)).containers;
-    const rest = await Promise.all([dockerOutput('network', 'ls', '--filter', label), dockerOutput('volume', 'ls', '--filter', label)]);
+    const rest = await Promise.all([
+      dockerOutput('network', 'ls', '--filter', label),
+      dockerOutput('volume', 'ls', '--filter', label),
+    ]);
     await writeFile(new URL(`${name}.txt`, folder), [ps, ...rest].join('\n\n'));
     for (const container of containers) {
       const log = await dockerOutput('logs', '--timestamps', '--tail', '2000', container);

@@ -50,7 +50,9 @@ export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<
     file,
     beat: (id, forMs) => {
       const [heartbeats, isReleased] =
-        forMs === undefined ? [MIN_HEARTBEATS, `[[ -e ${file}.released ]]`] : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
+        forMs === undefined
+          ? [MIN_HEARTBEATS, `[[ -e ${file}.released ]]`]
+          : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
       // Nothing is ever written to descriptor 9, so `read` acts as a sleep.
       const heartbeat = `echo "${id} $EPOCHREALTIME" >>${file}; read -t ${PAUSE_S} -u 9`;
       return `trap '' TERM INT HUP; exec 9<> <(:); i=0; until ((i++ >= ${heartbeats})) && ${isReleased}; do ${heartbeat}; done; :`;

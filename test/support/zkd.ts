@@ -37,8 +37,9 @@ export const isZkdElsewhere = (): boolean => launcher.length > 0;
 
 /** Starts zkd and leaves it running. */
 export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
-  const [file = process.execPath, ...words] = [...launcher, process.execPath, RUN, ...args];
-  return execa(file, words, {
+  const commandLine = [...launcher, process.execPath, RUN, ...args];
+  const [file = process.execPath, ...fileArgs] = commandLine;
+  return execa(file, fileArgs, {
     reject: false,
     env: { ...CLEAN, ...options.env },
     stdin: options.input === undefined ? 'ignore' : 'pipe',

@@ -82,13 +82,17 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
   const clients = requestCounts.map((_, number) => client(number));
   const until = async (description: string, holds: () => boolean): Promise<void> => {
     if (await retryUntil(async () => holds() || undefined, { timeoutMs: 60_000, intervalMs: 20 })) return;
-    throw new Error(`never: ${description}; answers: ${JSON.stringify([...answers])}; failures: ${failures.join(', ')}`);
+    throw new Error(
+      `never: ${description}; answers: ${JSON.stringify([...answers])}; failures: ${failures.join(', ')}`,
+    );
   };
   return {
     async round() {
       // One request may already be in flight, so two have to finish.
       const targets = requestCounts.map((count) => count + 2);
-      await until('every client has asked', () => targets.every((count, number) => (requestCounts[number] ?? 0) >= count));
+      await until('every client has asked', () =>
+        targets.every((count, number) => (requestCounts[number] ?? 0) >= count),
+      );
     },
     hears: (names) => until(`answers of ${names.join(', ')}`, () => names.every((name) => answers.has(name))),
     async stop() {

@@ -49,7 +49,9 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
     return host;
   };
   const runOnBridge = (...command: string[]) =>
-    execa('nsenter', ['--target', String(bridgeProcess?.pid), '--net', '--', ...command], { env: { PATH: withSbin() } });
+    execa('nsenter', ['--target', String(bridgeProcess?.pid), '--net', '--', ...command], {
+      env: { PATH: withSbin() },
+    });
 
   const plug = async (name: string, isIn: boolean): Promise<void> => {
     await runOnBridge('ip', 'link', 'set', `to-${name}`, isIn ? 'up' : 'down');

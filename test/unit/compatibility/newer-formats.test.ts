@@ -98,7 +98,8 @@ describe('on a container', () => {
   let server: FakeZooKeeper;
   let id: string;
   beforeEach(async () => {
-    [engine, server] = [new FakeEngine(), new FakeZooKeeper()];
+    engine = new FakeEngine();
+    server = new FakeZooKeeper();
     engine.addImage('web:1', { exposes: [80] });
     await engine.createNetwork({ name: 'app' });
     id = await engine.createContainer({
