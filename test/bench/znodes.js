@@ -102,12 +102,17 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
         await seed(TREE, 1000);
         const path = `${TREE}/app-00/service-000/instance-000000`;
         const zkCli = openZkCli(ensemble.containers[0], 24181);
-        const one = { name: 'zkd znode get', rounds: rounds(10), measureSubject: () => zkd('get', path) };
+        const common = { name: 'zkd znode get', rounds: rounds(10), measureSubject: () => zkd('get', path) };
         try {
           return [
-            await compare({ ...one, baseline: zkCli.name, limit: 0.35, measureBaseline: () => zkCli.get(path, HOSTS) }),
             await compare({
-              ...one,
+              ...common,
+              baseline: zkCli.name,
+              limit: 0.35,
+              measureBaseline: () => zkCli.get(path, HOSTS),
+            }),
+            await compare({
+              ...common,
               baseline: 'a kazoo script',
               limit: 1.4,
               startMs: 50,

@@ -124,7 +124,7 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
   /** Enters the commands. Returns the stdout of each one, and the stderr lines of all of them. */
   const type = async (
     commands: readonly string[],
-  ): Promise<{ readonly printed: string[]; readonly told: string[] }> => {
+  ): Promise<{ readonly printed: string[]; readonly stderrLines: string[] }> => {
     // zkCli.sh prints a prompt on stdout after each command. On stderr, the error about a missing node marks the end.
     const mark = `get /no-such-${commandCount}`;
     const endMarker = `Node does not exist: ${mark.slice('get '.length)}`;
@@ -142,7 +142,7 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
     const isEchoed = output.includes(`] ${mark}`);
     return {
       printed: sections.map((section) => (isEchoed ? section.slice(section.indexOf('\n') + 1) : section)),
-      told: stderr
+      stderrLines: stderr
         .slice(stderrOffset)
         .split('\n')
         .filter((line) => line !== '' && line !== endMarker),
@@ -152,7 +152,7 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
   const isConnected = async (): Promise<string | undefined> => /session id = (0x[0-9a-f]+)/.exec(stdout)?.[1];
   const session = await retryUntil(isConnected, { timeoutMs: 60_000, intervalMs: 20 });
   if (session === undefined) throw new Error(`zkCli.sh does not connect\n${stdout}\n${stderr}`);
-  const { told: help } = await type([`addauth ${auth.replace(':', ' ')}`, 'help']);
+  const { stderrLines: help } = await type([`addauth ${auth.replace(':', ' ')}`, 'help']);
   // `get -b` exists since ZooKeeper 3.9.
   const base64 = help.some((line) => /^\s*get .*\[-b\]/.test(line)) ? ' -b' : '';
   return {
@@ -161,17 +161,17 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
       const lines = nodes.map(({ path, data, acl, mode }) =>
         ['create', ...FLAGS[mode], quoted(path), quoted(data.toString()), acl.join(',')].join(' '),
       );
-      const { told } = await type(lines);
-      return told.map((line) => {
+      const { stderrLines } = await type(lines);
+      return stderrLines.map((line) => {
         if (!line.startsWith('Created ')) throw new Error(`zkCli.sh: ${line}`);
         return line.slice('Created '.length);
       });
     },
     async read(paths) {
-      const { printed, told } = await type(
+      const { printed, stderrLines } = await type(
         paths.flatMap((path) => [`get -s${base64} ${quoted(path)}`, `getAcl ${quoted(path)}`]),
       );
-      if (told.length > 0) throw new Error(`zkCli.sh: ${told.join('\n')}`);
+      if (stderrLines.length > 0) throw new Error(`zkCli.sh: ${stderrLines.join('\n')}`);
       return paths.map((path, index) => {
         const [node = '', acl = ''] = printed.slice(2 * index, 2 * index + 2);
         const end = node.lastIndexOf('\ncZxid = ');
