@@ -12,7 +12,7 @@ import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
 import { digest, sortedPairs } from './run-plan.js';
 
-/** Limits the search in {@link guessExplicitPairs}. */
+/** Limits the search in {@link findSubset}. */
 const MAX_GUESSES = 20_000;
 
 /**
@@ -76,27 +76,28 @@ function withoutInherited(merged: Labels, fromImage: Labels, flag: StoredFlag): 
   const pairs = Object.entries(merged);
   const differing = pairs.filter(([name, value]) => fromImage[name] !== value);
   const matching = pairs.filter(([name, value]) => fromImage[name] === value);
-  const explicit = names
-    ? matching.filter(([name]) => names.includes(name))
-    : guessExplicitPairs(differing, matching, flag);
-  return Object.fromEntries([...differing, ...explicit]);
+  const knownPairs = differing.filter(([name]) => !flag.isAddedByZkd(name));
+  const matchesDigest = (subset: Pairs): boolean => {
+    const explicitPairs = sortedPairs(Object.fromEntries([...knownPairs, ...subset]));
+    return digest(explicitPairs ?? null) === flag.digest;
+  };
+  // Without a digest, the flag is not in use, whatever names are stored.
+  const named = matching.filter(([name]) => flag.digest !== undefined && names?.includes(name));
+  // A release before 0.3.0 stores no names. Its rollouts update the digest, but copy the names of a newer release.
+  const needsGuess = flag.digest !== undefined && !matchesDigest(named);
+  const guessed = needsGuess ? findSubset(matching, matchesDigest) : undefined;
+  return Object.fromEntries([...differing, ...(guessed ?? named)]);
 }
 
-/**
- * Searches for the candidates that produce the flag's digest together with the pairs that differ from the image.
- * Returns none if the search fails. Only containers of releases before 0.3.0 need this, because they store no names.
- */
-function guessExplicitPairs(differing: Pairs, candidates: Pairs, flag: StoredFlag): Pairs {
-  if (flag.digest === undefined) return [];
-  const knownPairs = differing.filter(([name]) => !flag.isAddedByZkd(name));
+/** Returns the smallest subset of `candidates` that matches, or undefined if none is found within the limit. */
+function findSubset(candidates: Pairs, matches: (subset: Pairs) => boolean): Pairs | undefined {
   // The queue grows during the loop, so that smaller subsets are tried first.
   const queue: { readonly subset: Pairs; readonly nextIndex: number }[] = [{ subset: [], nextIndex: 0 }];
   for (const { subset, nextIndex } of queue) {
-    const guess = sortedPairs(Object.fromEntries([...knownPairs, ...subset]));
-    if (digest(guess ?? null) === flag.digest) return subset;
+    if (matches(subset)) return subset;
     if (queue.length >= MAX_GUESSES) continue;
     for (const [offset, pair] of candidates.slice(nextIndex).entries())
       queue.push({ subset: [...subset, pair], nextIndex: nextIndex + offset + 1 });
   }
-  return [];
+  return undefined;
 }

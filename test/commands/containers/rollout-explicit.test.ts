@@ -87,6 +87,16 @@ describe.each([
   });
 });
 
+it('a rollout does not trust names that an earlier release has left outdated', async () => {
+  await run(`${FLAGS} api:1`);
+  await replaceLabel('{"--env":["PASSWORD","VERSION"],"--label":[]}');
+  await rollout('--image api:2');
+  const { env, labels } = currentSpec();
+  expect(env).toMatchObject({ MODE: 'live' });
+  expect(env).not.toHaveProperty('VERSION');
+  expect(labels).toMatchObject({ team: 'shop' });
+});
+
 it('a rollout keeps more explicit variables than a search could find', async () => {
   const names = Array.from({ length: 30 }, (_, index) => `V${index}`);
   world.engine.addImage('large:1', { env: Object.fromEntries(names.map((name) => [name, 'same'])) });
