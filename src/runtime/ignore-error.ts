@@ -1,5 +1,5 @@
 /** Ignores errors that do not prevent a command from continuing, and logs them on stderr if `ZKD_DEBUG` is set. */
-import { ZkdError } from '../errors.js';
+import { hasCode, ZkdError } from '../errors.js';
 import { escapeLine } from './text/encode-text.js';
 
 interface IgnoreOptions {
@@ -49,6 +49,7 @@ export function markHandled<T>(promise: Promise<T>): Promise<T> {
  */
 function describeWithoutData(error: unknown): string {
   if (!(error instanceof Error)) return typeof error;
+  if (hasCode(error, 'usage')) return 'invalid input';
   if (error instanceof ZkdError || 'syscall' in error) return error.message;
   return 'code' in error && typeof error.code === 'string' ? `${error.name} ${error.code}` : error.name;
 }

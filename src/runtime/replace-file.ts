@@ -29,7 +29,9 @@ export async function replaceFile<T>(
   const temporaryPath = isDirect ? path : temporaryPathOf(target);
   const discard = async (): Promise<void> => {
     if (isDirect) return;
-    await rm(temporaryPath, { force: true }).catch(ignoreError('A leftover temporary file does no harm'));
+    await rm(temporaryPath, { force: true }).catch(
+      ignoreError('The error of opening or writing the file is reported instead'),
+    );
   };
   await discard();
   const handle = await open(temporaryPath, isDirect ? 'w' : 'wx', 0o600).catch(rejectAt('open'));

@@ -95,7 +95,7 @@ export class ExportFolder {
     for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
     // Other processes may have put files into a parent folder by now.
     for (const created of this.#createdFolders)
-      await rmdir(created).catch(ignoreError('A folder that is not empty is kept'));
+      await rmdir(created).catch(ignoreError('The folder is kept, because it may contain other files'));
   }
 
   async #attempt<T>(name: string, work: () => Promise<T>): Promise<T> {

@@ -9,7 +9,7 @@ import type { Clock } from '../../runtime/async/retry-until.js';
 import { LogPosition } from './log-merge.js';
 import type { LogQueue } from './log-queue.js';
 import { LABEL } from '../model/names.js';
-import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface FollowOptions {
   readonly engine: Engine;
@@ -39,7 +39,8 @@ const MAX_FAILURES = 10;
 
 const LIFECYCLE_ACTIONS = /^(?:create|start|die|destroy|rename)$/;
 
-const ignoreWakeUp = ignoreError('The pause was ended early on purpose');
+/** A pause rejects when it is ended early on purpose, which is not an error to log. */
+const ignoreWakeUp = (): void => undefined;
 
 export class LogFollower {
   readonly #options: FollowOptions;
@@ -74,7 +75,8 @@ export class LogFollower {
     this.#stop.abort();
     this.#options.queue.close();
     this.#wake();
-    await this.#running?.catch(ignoreError('The caller of `run` receives this error'));
+    // The caller of `run` handles its error.
+    await Promise.allSettled([this.#running]);
   }
 
   async #run(): Promise<void> {

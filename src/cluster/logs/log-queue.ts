@@ -5,7 +5,6 @@
  */
 import type { Clock } from '../../runtime/async/retry-until.js';
 import { byTime, type MemberLine } from './log-merge.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface QueueOptions {
   readonly clock: Clock;
@@ -68,9 +67,8 @@ export class LogQueue {
   async #waitForWindow(): Promise<void> {
     const whenFull = new AbortController();
     this.#onFull = () => whenFull.abort();
-    await this.#options.clock
-      .sleep(this.#options.windowMs, whenFull.signal)
-      .catch(ignoreError('A full queue ends the time window early'));
+    // The sleep rejects when a full queue ends the window early, which is not an error to log.
+    await this.#options.clock.sleep(this.#options.windowMs, whenFull.signal).catch(() => undefined);
     this.#onFull = () => undefined;
   }
 }

@@ -178,7 +178,7 @@ function trackContainer(
     // If the lock is lost, the watchdog kills the container sooner.
     signal(name) {
       const request = isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3));
-      request.catch(ignoreError('The container may have stopped already'));
+      request.catch(ignoreError('The end of the container is awaited separately'));
       return true;
     },
     kill: () => killLeaderWork(engine, id, tree),

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { afterEach, expect, it, vi } from 'vitest';
-import { hasCode, ZkdError } from '../../../src/errors.js';
+import { hasCode, invalidValue, ZkdError } from '../../../src/errors.js';
 import { ignoreError } from '../../../src/runtime/ignore-error.js';
 
 const missing = new ZkdError('not-found', 'Container "a" does not exist');
@@ -36,7 +36,8 @@ it('ZKD_DEBUG logs an ignored error with the reason', async () => {
 it('the log does not repeat the input of a parser', async () => {
   const lines = captureLog('1');
   await Promise.resolve('hunter2').then(JSON.parse).catch(ignoreError('It is not JSON'));
-  expect(lines).toEqual(['ignored: SyntaxError (It is not JSON)\n']);
+  ignoreError('It is not a port')(invalidValue('Port', 'hunter2', 'a number'));
+  expect(lines).toEqual(['ignored: SyntaxError (It is not JSON)\n', 'ignored: invalid input (It is not a port)\n']);
 });
 
 it('an unexpected error is not ignored', async () => {

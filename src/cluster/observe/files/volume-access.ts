@@ -54,7 +54,9 @@ export async function withVolumeAccess<T>(
       const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
       // The removal fails if a member has started to use the volume in the meantime.
       const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name));
-      await Promise.all(removals.map((removal) => removal.catch(ignoreError('A volume that a member uses is kept'))));
+      await Promise.all(
+        removals.map((removal) => removal.catch(ignoreError('The volume is kept, because a member may be using it'))),
+      );
     },
     suggestions: [cmd`docker rm --volumes ${name}`],
   });

@@ -104,7 +104,10 @@ export async function probeMember(
   const response = await queryStatus(probe, address, options);
   const queryOptional = async (word: (typeof words)[number]): Promise<string> => {
     if (response.probeFailure === 'silent' || !words.includes(word)) return '';
-    const ignoreFailure = ignoreError('The result of srvr is enough', { fallback: '', only: isProbeFailure });
+    const ignoreFailure = ignoreError('The member is reported without this response', {
+      fallback: '',
+      only: isProbeFailure,
+    });
     return probe(address, word, options).catch(ignoreFailure);
   };
   // The queries are sequential, because each connection counts in `srvr` and against `maxClientCnxns`.
