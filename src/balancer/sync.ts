@@ -221,7 +221,7 @@ function noResponseError(name: string): ZkdError {
 function changeFailedError(name: string, { kind, output }: Extract<ChangeOutcome, { output: string }>): ZkdError {
   const description = {
     refused: 'rejected its new configuration, and continues with the current one',
-    failed: 'did not start with its new configuration, and continues with the previous one',
+    failed: 'did not start with its new configuration, and is still running with the previous one',
     unproven:
       'did not start with its new configuration, and zkd cannot confirm that it continues with the previous one',
   }[kind];

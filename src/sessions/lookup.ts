@@ -96,7 +96,7 @@ export async function completeReport(
   for (const { server, cause, isRejected } of view.failures)
     if (!isRejected) warn(`${server} did not list its connections: ${cause}`);
   if (!view.isComplete && view.failures.length === 0 && !view.balancers)
-    warn('The connection string does not list all members, so the connections of the others are unknown');
+    warn('The connection string does not list all members, so the connections of the unlisted members are unknown');
   if (withWatches && view.watches === null) warn(`The watches are unknown: ${explainUnknownWatches(view)}`);
   if (!view.isComplete) onPartial();
   const declared = session.chroot === null ? await readDeclarations(session, view.ephemerals ?? new Map()) : new Map();

@@ -3,9 +3,9 @@ import { STATUSES, type CheckResult, type ServerFacts } from '../../doctor/index
 
 /** The metrics of `mntr` that dashboards and alerts use, with their descriptions. They keep ZooKeeper's names. */
 const SERVER_METRICS: Readonly<Record<string, string>> = {
-  avg_latency: 'Average latency of requests since the start, in milliseconds.',
-  min_latency: 'Lowest latency of a request since the start, in milliseconds.',
-  max_latency: 'Highest latency of a request since the start, in milliseconds.',
+  avg_latency: 'Average latency of requests since the server started, in milliseconds.',
+  min_latency: 'Lowest latency of a request since the server started, in milliseconds.',
+  max_latency: 'Highest latency of a request since the server started, in milliseconds.',
   packets_received: 'Packets received from clients.',
   packets_sent: 'Packets sent to clients.',
   num_alive_connections: 'Open client connections.',
@@ -24,7 +24,7 @@ const SERVER_METRICS: Readonly<Record<string, string>> = {
   synced_followers: 'Followers that are in sync with the leader.',
   synced_observers: 'Observers that are in sync with the leader.',
   pending_syncs: 'Sync requests that wait on the leader.',
-  uptime: 'Time since the server began to serve, in milliseconds.',
+  uptime: 'Time since the server started serving requests, in milliseconds.',
   leader_uptime: 'Time since the leader was elected, in milliseconds.',
   global_sessions: 'Sessions of the ensemble.',
   connection_rejected: 'Client connections that were rejected.',

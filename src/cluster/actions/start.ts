@@ -78,7 +78,7 @@ export async function awaitStarted(
   const running = voters.filter(willRun).length;
   if (running < quorumOf(voters.length)) {
     observer.warn(
-      `${running} of ${voters.length} voting members are running and a quorum needs ${quorumOf(voters.length)}, so zkd does not wait for one`,
+      `${running} of ${voters.length} voting members are running and a quorum needs ${quorumOf(voters.length)}, so zkd does not wait for a quorum`,
     );
     return;
   }

@@ -133,9 +133,9 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${SECURE_V2_SCHEMA}`;
+  const message = `Ensemble "${labels[LABEL.cluster]}" uses label format ${schema ?? 'unknown'}, but this version of zkd reads format ${SECURE_V2_SCHEMA}`;
   const details = { schema: schema ?? null, known: SECURE_V2_SCHEMA };
-  const newer = newerFormatError(`${message}: it`, { version: schema, known: SECURE_V2_SCHEMA }, details);
+  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: SECURE_V2_SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })

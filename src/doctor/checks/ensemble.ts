@@ -98,7 +98,7 @@ function checkVoterCount({ servers, voters }: Facts): Finding {
     .map((followers) => followers + 1);
   const committing = servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted);
   const serving = Math.max(committing.length, ...synced);
-  const message = `${serving} of ${voters} voting members are known to serve`;
+  const message = `${serving} of ${voters} voting members are confirmed to be serving requests`;
   if (serving < voters) {
     const report = synced.length > 0 ? warn : unknown;
     return report(message, LIST_ALL_MEMBERS);
@@ -154,7 +154,7 @@ const NO_RECENT_ELECTION = pass('no election in the last five minutes, apart fro
 export const checkElections = checkEachServer((server, { servers }) => {
   if (server.status?.mode === 'standalone') return pass('a single server has no elections');
   const fixes = [
-    'Unless members were restarted, look at "slow-disk" and "load", or allow more time:',
+    'If no member was restarted, see the checks "slow-disk" and "load", or increase syncLimit:',
     suggestSetting(server, 'syncLimit', 2 * (numericSetting(server, 'syncLimit') ?? 5), 'ZOO_SYNC_LIMIT'),
   ];
   const epochs = new Set(server.samples.map(({ zxid }) => epochOf(zxid ?? 0n)));

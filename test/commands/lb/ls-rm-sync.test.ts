@@ -164,7 +164,7 @@ describe('lb sync', () => {
     const { stdout, stderr, exitCode } = await world.run('sync', []);
     expect([exitCode, stdout]).toEqual([9, `zkd-lb-web: added ${await server('web-3')} (on ${CONNECT})\n`]);
     expect(stderr).toContain(
-      'second: HAProxy of balancer "second" did not start with its new configuration, and continues with the previous one',
+      'second: HAProxy of balancer "second" did not start with its new configuration, and is still running with the previous one',
     );
     expect(world.servers('second')).toEqual(before);
     world.haproxy.onCheck = () => '[ALERT] (1) : config : broken';

@@ -117,7 +117,7 @@ it('one of three members can be stopped; stopping a second exits with code 12 un
 
 it('members start one by one: start does not wait for the first, and waits until the second is in sync', async () => {
   const first = await zkd(['cluster', 'start', name, '--member', '3']);
-  expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('does not wait for one') as string });
+  expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('does not wait for a quorum') as string });
   const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
   expect(second, second.stderr).toMatchObject({ exitCode: 0, stdout: `${name}: started ${container(1)}` });
   expect((await look(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);

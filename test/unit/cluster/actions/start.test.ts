@@ -312,7 +312,7 @@ describe('the readiness wait of start', () => {
     expect(await world.start({ members: [2], timeoutMs: 60_000 })).toMatchObject({ changed: true });
     expect(performance.now() - startedAt).toBeLessThan(5000);
     expect(world.progressLines).toContain(
-      'warning: 1 of 3 voting members are running and a quorum needs 2, so zkd does not wait for one',
+      'warning: 1 of 3 voting members are running and a quorum needs 2, so zkd does not wait for a quorum',
     );
   });
 
