@@ -1,4 +1,4 @@
-/** Networks and configuration are changed by hand. `up` repairs what it may, warns about the rest, and keeps the data. */
+/** Networks and configuration are changed by hand. `up` repairs what it may, warns about the rest, and keeps data. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   belongingsOf,

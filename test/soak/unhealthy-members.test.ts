@@ -1,4 +1,4 @@
-/** Members are killed, disconnected or removed by hand. `status` reports them, the others continue, and `up` repairs. */
+/** Members are killed, disconnected or removed by hand. `status` reports them, and `up` repairs them. */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   belongingsOf,

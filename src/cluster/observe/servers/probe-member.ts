@@ -1,7 +1,7 @@
 /**
  * Queries the members' state over their client ports, without using the container's health check. Does not evaluate it.
  */
-import { hasReason, ZkdError } from '../../../errors.js';
+import { hasReason, type ZkdError } from '../../../errors.js';
 import type { ProbeFailure } from '../../../reasons.js';
 import {
   epochOf,

@@ -31,7 +31,7 @@ interface Overrides {
   readonly view?: Partial<MemberView>;
 }
 
-/** Returns a member of a healthy ensemble with leader 3, in epoch 2 after 5 transactions, with the overrides applied. */
+/** Returns a member of a healthy ensemble with leader 3, in epoch 2 after 5 transactions, plus the overrides. */
 function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view }: Overrides = {}): MemberView {
   const role = id === 4 ? 'observer' : 'participant';
   const nonLeaderMode = role === 'observer' ? 'observer' : 'follower';
