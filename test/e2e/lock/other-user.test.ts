@@ -41,7 +41,7 @@ it.each([
     const running = execa('docker', ['exec', '--interactive', '--user', USER, job.name, ...command], { reject: false });
     let stderr = '';
     running.stderr.on('data', (text: Buffer) => (stderr += text.toString()));
-    await expect.poll(() => stderr).toContain('start zkd as root');
+    await expect.poll(() => stderr).toContain('zkd as root');
     for (let count = 1; count <= 3; count += 1) {
       await kill('TERM', /zkd is (\d+)/.exec(stderr)?.[1]);
       await expect.poll(() => stderr.split('SIGTERM cannot be forwarded').length).toBeGreaterThan(count);
