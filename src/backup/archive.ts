@@ -50,8 +50,8 @@ export class DataCopy {
 
   /**
    * Yields the files as parts of a tar archive. The server may be running: the copy has the newest snapshot that was
-   * complete when the files were listed, and all logs since its start. With `since`, it also has the older files back
-   * to that zxid.
+   * complete when the files were listed, and all logs since the start of that snapshot. With `since`, it also has the
+   * older files back to that zxid.
    */
   async *parts(since?: bigint): AsyncGenerator<Uint8Array, void, undefined> {
     for (const folder of FOLDERS) {
@@ -63,7 +63,8 @@ export class DataCopy {
     for (const name of snapshotsIn([...data.keys()])) {
       const sealed = isSealed(name, yield* this.#copyFile('data', name));
       if (sealed !== false) completeZxids.push(zxidIn(name));
-      // The newest snapshot may be unfinished. That cannot be seen in a compressed one, so two of those are copied.
+      // The newest snapshot may be unfinished. A compressed snapshot does not show whether it is finished, so two
+      // compressed snapshots are copied.
       const hasCompleteSnapshot = sealed ?? completeZxids.length > 1;
       const isOldEnough = since === undefined || zxidIn(name) <= since;
       if (hasCompleteSnapshot && isOldEnough) break;
@@ -138,7 +139,7 @@ export async function* tapChunks(
   }
 }
 
-/** Yields a last small file, if any, and the end of the archive. */
+/** Yields the entry of the file `last`, if there is one, and then the end of the archive. */
 export async function* endArchive(last?: SmallFile): AsyncGenerator<Uint8Array, void, undefined> {
   if (last) yield* fileEntry(last.name, last.content.length, Readable.from([last.content]));
   yield END_OF_TAR;

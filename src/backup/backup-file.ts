@@ -41,7 +41,10 @@ function resolveLinks(file: string): Promise<string> {
   return realpath(file).catch(ignoreError('The backup file may not exist yet', { fallback: file }));
 }
 
-/** Removes the unfinished files of killed processes, for this backup and those whose names differ only in digits. */
+/**
+ * Removes the unfinished files that killed processes have left. This covers the files of this backup, and of backups
+ * whose names differ from its name only in digits.
+ */
 async function removeAbandonedParts(file: string): Promise<void> {
   const folder = dirname(file);
   const nameWithoutDigits = basename(file).replace(/\d/g, '');

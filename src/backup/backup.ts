@@ -23,7 +23,7 @@ export interface BackupRequest {
   readonly name: string;
   /** Whether a temporary server must load the data before the backup counts as complete. */
   readonly verify: boolean;
-  /** Whether the writer can start over. If so, the next member is copied if the files of one are unusable. */
+  /** Whether the writer can start over. If it can, and one member's files are unusable, the next member is copied. */
   readonly isRepeatable?: boolean;
   /** If set, the backup also includes the older snapshots and logs back to this zxid. */
   readonly since?: bigint | undefined;
@@ -35,8 +35,8 @@ export interface BackupRequest {
 export type BackupWriter = (bytes: Bytes) => Promise<unknown>;
 
 /**
- * Creates a backup with every write that was acknowledged before the call, while the ensemble keeps serving. An
- * incomplete backup has no manifest, and cannot be restored.
+ * Creates a backup with every write that was acknowledged before the call, while the ensemble keeps serving requests.
+ * An incomplete backup has no manifest, and cannot be restored.
  */
 export const backUp = async (
   request: BackupRequest,
@@ -83,7 +83,10 @@ export function previewManifest(member: BackupMember): BackupManifest {
   return parseManifest(content, member.record.cluster);
 }
 
-/** Returns whether another member might not cause this error. Errors of the writer have a `file` in their details. */
+/**
+ * Returns whether copying another member might avoid this error. That is not the case for errors of the writer, which
+ * have a `file` in their details.
+ */
 const isCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError &&
   !['usage', 'engine-unavailable'].includes(error.code) &&
@@ -157,7 +160,9 @@ function formatCopyManifest(
   });
 }
 
-/** Throws if the copy ends before the member's zxid. A member can report a zxid just before it writes it to its log. */
+/**
+ * Throws if the copy ends before the member's zxid. A member can report a zxid just before it logs that transaction.
+ */
 function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (copy.zxid >= member.zxid) return;
   copy.throwIfDamaged();

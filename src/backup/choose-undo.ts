@@ -1,7 +1,7 @@
 /** Decides which deletion a user probably wants to undo, or finds that this is unclear. Pure. */
 import type { Deletion } from './deletions.js';
 
-/** A deletion that ends at most this long before another one may be a first attempt at it. */
+/** A deletion that ends at most this long before another starts may be a first attempt to delete the same znodes. */
 const RETRY_WINDOW_MS = 600_000;
 /** A session with at least this many separate deletions of single znodes is considered a normal application. */
 const MIN_ROUTINE_DELETIONS = 3;
@@ -17,8 +17,8 @@ export interface UndoChoice {
 }
 
 /**
- * Chooses the deletion to undo from a list that is sorted by end. Returns undefined if all of them look like the
- * routine work of an application.
+ * Chooses the deletion to undo from a list that is sorted by the last delete of each. Returns undefined if all
+ * deletions look like the routine work of an application.
  */
 export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefined {
   const unusual = deletions.filter((candidate) => !isRoutine(candidate, deletions));
@@ -58,7 +58,8 @@ function isAlternative(other: Deletion, chosen: Deletion): boolean {
   if (other.isOwn && !other.isTree && other.session !== chosen.session) return false;
   if (other.first.zxid < chosen.first.zxid) {
     const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_WINDOW_MS;
-    // If the chosen deletion removed only newer znodes, the tree was rebuilt between the two.
+    // If the chosen deletion removed only znodes that are newer than the other deletion, the tree was rebuilt between
+    // the two deletions.
     return isRecent && chosen.oldestZxid < other.last.zxid;
   }
   // Undoing the chosen deletion also restores what was deleted while it ran.

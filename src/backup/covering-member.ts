@@ -8,8 +8,8 @@ import type { DataSource, ReadContext } from './sources/data-source.js';
 import { openMembers } from './sources/open-data.js';
 
 /**
- * Returns a member that has a snapshot at or before the zxid `since`, and all changes after it. If there is none, it
- * warns and returns the member with the oldest logs.
+ * Returns a member that has a snapshot at or before the zxid `since`, and all changes after that snapshot. If there is
+ * no such member, warns and returns the member with the oldest logs.
  */
 export async function findCoveringMember(
   members: readonly [BackupMember, ...BackupMember[]],

@@ -8,7 +8,10 @@ import type { TransactionStamp } from './log-point.js';
 
 /** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
 const MAX_PAUSE_MS = 60_000;
-/** At least this many recently created znodes are remembered. Older ones count as older than any deletion. */
+/**
+ * At least this many recently created znodes are remembered. A znode that is no longer remembered counts as created
+ * before any deletion.
+ */
 const MAX_CREATIONS = 50_000;
 const MAX_DELETIONS = 1000;
 
@@ -19,7 +22,7 @@ export interface UndoPoint extends TransactionStamp {
   readonly isRestorable: boolean;
 }
 
-/** The deletes of one session without a long pause between them. Other writes may lie in between. */
+/** A series of deletes that one session made without a long pause. Other writes may lie between them. */
 export interface Deletion {
   readonly session: bigint;
   /** The point just before the first delete. */
@@ -41,7 +44,7 @@ export interface Deletion {
   isListed: boolean;
   /** Whether anything in the tree was created or changed after the first delete. */
   isFollowedByWrites: boolean;
-  /** Whether the first delete is so soon after a gap, or the start of the logs, that earlier ones may be missing. */
+  /** Whether earlier deletes may be missing, because the first one closely follows a gap or the start of the logs. */
   readonly mayStartEarlier: boolean;
 }
 
@@ -53,7 +56,9 @@ interface Creation {
 
 interface OpenDeletion {
   readonly deletion: Deletion;
-  /** The last deletion of a znode that no earlier point would bring back. */
+  /**
+   * The point just before the most recent delete of a znode that was too new for any earlier point to bring it back.
+   */
   latest: UndoPoint;
 }
 

@@ -13,7 +13,7 @@ import type { DataSource } from './sources/data-source.js';
 export interface Cutoff {
   /** The first zxid that is left out. */
   readonly zxid: bigint;
-  /** The highest zxid that a usable snapshot may contain. */
+  /** The highest zxid that a snapshot may contain if the restore is to start from that snapshot. */
   readonly latest: bigint;
 }
 
@@ -47,7 +47,10 @@ interface Range {
   to: TransactionStamp;
 }
 
-/** Returns the ranges that can be restored, each from the end of a snapshot to a gap, and the gaps. */
+/**
+ * Returns the ranges that can be restored, and the gaps in the logs. Each range runs from the end of a snapshot to the
+ * next gap.
+ */
 async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps: string[]; hasRestore: boolean }> {
   const ranges: Range[] = [];
   const gaps = new Set<string>();
@@ -78,7 +81,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
   return { ranges, gaps: [...gaps], hasRestore };
 }
 
-/** Returns the error for a point that cannot be restored, with the ranges that can. */
+/** Returns the error for a point that cannot be restored. The error lists the ranges that can be restored. */
 export async function notCoveredError(source: DataSource, point: LogPoint): Promise<ZkdError> {
   const { ranges, gaps, hasRestore } = await findCoverage(source);
   const rangeList = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');

@@ -57,12 +57,12 @@ export class History {
 
   constructor(private readonly request: HistoryRequest) {}
 
-  /** The deletions that reach into the period, once the logs are read. Empty unless the request is recursive. */
+  /** The deletions that overlap the requested period, once the logs are read. Empty unless the request is recursive. */
   get deletions(): Deletion[] {
     return this.#tracker?.finish() ?? [];
   }
 
-  /** Whether the period starts before the logs, although the ensemble is older than they are. */
+  /** Whether the requested period starts before the logs, and the logs do not reach back to the ensemble's creation. */
   get startsBeforeLogs(): boolean {
     const { first, request } = this;
     if (!first || !request.since || FIRST_ZXIDS.includes(first.zxid)) return false;

@@ -15,7 +15,10 @@ import { withProgress, type DataSource, type ReadContext } from './sources/data-
 import { LogExcerpts } from './sources/log-excerpts.js';
 import { step } from '../runtime/step-observer.js';
 
-/** Receives the znodes of a snapshot, and then all changes since its start. The snapshot may contain some of these. */
+/**
+ * Receives the znodes of a snapshot, and then all changes since the snapshot was started. The snapshot may already
+ * contain some of these changes.
+ */
 export interface DataVisitor {
   visit(change: LoggedChange): void;
 }
@@ -29,7 +32,7 @@ export interface LoadRequest {
 export interface LoadedState<Visitor extends DataVisitor = DataVisitor> {
   /** The uncompressed snapshot and the parts of the logs that make up the state. */
   readonly source: DataSource;
-  /** The last change. Its time is unknown if no log has it. */
+  /** The zxid of the last change. `timeMs` is the time of that change, or undefined if no log contains it. */
   readonly zxid: bigint;
   readonly timeMs: number | undefined;
 

@@ -8,8 +8,9 @@ const TYPES = ['created', 'updated', 'deleted'] as const;
 
 /**
  * A change of one znode. `created` replaces an earlier znode. `updated` sets the data and the ACL unless they are null.
- * It never lowers the sequence counter, because the snapshot may already have a higher one. It has no effect on a
- * missing znode, because a znode that was deleted while the snapshot was written may not be in the snapshot.
+ * An update never lowers the sequence counter, because the snapshot may already have a higher one. An update has no
+ * effect on a missing znode, because a znode that was deleted while the snapshot was written may not be in the
+ * snapshot.
  */
 export interface NodeChange {
   readonly type: (typeof TYPES)[number];
@@ -50,7 +51,7 @@ function partialChange(
 /** The heap size of the objects of one change, without its path and data. */
 const OVERHEAD_BYTES = 600;
 
-/** Sorting by these rules leaves the znodes that exist after the last change. */
+/** The rules for sorting and merging changes. The result has only the znodes that exist after the last change. */
 export const REPLAY_RULES: SortRules<NodeChange> = {
   write(writer, { type, record }) {
     writer.int(TYPES.indexOf(type));

@@ -42,7 +42,9 @@ export interface RestorePlan {
   readonly members: MembersPlan;
 }
 
-/** Returns the request for the `up` that creates the members. The user has already confirmed by then. */
+/**
+ * Returns the request for the `up` that creates the members. The user has confirmed the restore before that `up` runs.
+ */
 export const toUpRequest = (
   { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
   { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
@@ -112,7 +114,7 @@ async function planWithNewestSnapshot(
     : await copyToTemporaryFile(state.source, context);
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
   const manifest = isAsBackedUp ? backup : describeState(ensemble, state, files);
-  // The members of a new ensemble verify a backup as well as a temporary server does, and no data is at risk.
+  // A new ensemble needs no temporary server: its members verify the backup by loading it, and no data is at risk.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
   const { hasDisputedDigests } = manifest;
   const loaded = isTrusted
@@ -222,10 +224,13 @@ async function verifyInServer(
   }
 }
 
-/** Returns the settings that a new ensemble takes from a backup, without those about where the original one ran. */
+/**
+ * Returns the settings that a new ensemble takes from a backup. Settings that describe where the original ensemble ran
+ * are left out.
+ */
 function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
   const localKeys = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
-  // The default image is omitted, because a fallback can replace it only if no image is set explicitly.
+  // The default image is omitted, because zkd can fall back to another image only if no image is set explicitly.
   const omittedKeys: readonly string[] = settings.image === DEFAULT_IMAGE ? [...localKeys, 'image'] : localKeys;
   const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
   // Applications that connect to the original ensemble must not write to this one.

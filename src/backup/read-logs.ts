@@ -61,7 +61,10 @@ function splitAtFaults(transactions: readonly Transaction[], server: DataSource,
   return batches;
 }
 
-/** Yields the committed transactions between two zxids from the first member, and fills its gaps from the others. */
+/**
+ * Yields the committed transactions between two zxids from the first member's logs. Gaps in those logs are filled from
+ * the other members.
+ */
 async function* readMembers(
   [server, ...others]: readonly DataSource[],
   committed: CommittedRange,

@@ -1,4 +1,4 @@
-/** Finds the settings without which servers would reject the data, or drop part of it. Pure. */
+/** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
 import type { ExplicitSettings } from '../cluster/index.js';
 import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';

@@ -1,4 +1,4 @@
-/** Rescues an ensemble. Its data continues as restored data does: in a much higher epoch, and without sessions. */
+/** Rescues an ensemble. As after a restore, the data moves to a much higher epoch, and all sessions are closed. */
 import {
   rescueEnsemble,
   type PlanEpoch,

@@ -38,7 +38,7 @@ import { formatCount } from '../runtime/text/plural.js';
  * `refused` if data is missing, would be lost, or is too new. After a SIGKILL, the same call finishes the work.
  */
 export function restore(request: RestoreRequest, baseContext: UpContext): Promise<RestoreResult> {
-  // The members are planned twice, as a check and when they are created, which would repeat the warnings.
+  // The members are planned twice: once as a check, and once when they are created. Each warning must appear only once.
   const context = { ...baseContext, observer: warnOnce(baseContext.observer) };
   return withCleanUp(async (defer) => executeRestore(await prepareRestore(request, context, defer), context));
 }
@@ -47,7 +47,7 @@ interface PreparedRestore {
   readonly request: NamedRequest;
   readonly plan: WritePlan;
   readonly target: RestoreTarget;
-  /** The mark of an unfinished run of the same restore. */
+  /** The marker that an unfinished run of the same restore has left in the labels of a volume. */
   readonly earlier: RestoreTarget['earlier'];
 }
 
@@ -126,8 +126,8 @@ const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
 const isOwnData = (from: DataOrigin, name: string): boolean => 'cluster' in from && from.cluster === name;
 
 /**
- * Returns the data that the first run chose. A duration now means another time, and the ensemble's own files may be
- * gone.
+ * Returns the source and the point in time that the first run of this restore chose. The request cannot be evaluated
+ * again: a duration such as `10m` would now mean a later time, and the ensemble's own files may be gone.
  */
 function originOfFirstRun(
   { before, saved, source }: RestoreMark,
@@ -182,7 +182,8 @@ async function applyRestore(
   await rejectOlderImage(engine, await prepareRestoreTarget(up, target, context), backup);
   await restartAfterKill(request, context);
 
-  // If the safety backup has the logs since the restored snapshot, the user can still choose a later point in time.
+  // If the backup of the current data includes the logs since the restored snapshot, the user can still restore a later
+  // point in time from that backup.
   const since = sourceFile === undefined ? undefined : zxidIn([...data.files.data.keys()].join());
   const options = { ...saveOptions(request, target), since };
   const hasSource =
@@ -203,7 +204,7 @@ async function applyRestore(
   return { ...result, backup, saved };
 }
 
-/** Returns an epoch that the ensemble from which the data comes cannot have reached. */
+/** Returns an epoch that is higher than any that the data's original ensemble can have reached. */
 function epochAfterData({ state, source, backup }: WritePlan): number {
   const logZxids = [...source.files.datalog.keys()].map(zxidIn);
   const knownZxids = [state.zxid, source.completeUntil?.zxid ?? 0n, ...logZxids];

@@ -32,8 +32,8 @@ export interface SafetyBackup {
 }
 
 /**
- * Backs up the data that is about to be replaced. The ensemble is still serving, so most failures show before there is
- * an outage. Returns null if the backup fails, and the restore may continue without it.
+ * Backs up the data that is about to be replaced. The ensemble is still serving requests, so most failures occur before
+ * the outage starts. Returns null if the backup fails but the restore may continue without it.
  */
 export async function backUpCurrentData(
   name: string,
@@ -66,8 +66,8 @@ export async function backUpCurrentData(
 }
 
 /**
- * Returns whether the member has written a snapshot since the backup. Only then must a temporary server load the data
- * again, during the outage, because zkd checks the logs itself while it copies them.
+ * Returns whether the member has written a snapshot since the backup. Only a new snapshot requires a temporary server
+ * to load the data again during the outage. New logs do not, because zkd checks them while it copies them.
  */
 function hasNewSnapshot(
   { containerId }: BackupMember,
@@ -83,7 +83,7 @@ function hasNewSnapshot(
   });
 }
 
-/** Saves the restored data to a file. Returns false if that fails, and the restore may continue without it. */
+/** Saves the restored data to a file. Returns false if that fails but the restore may continue without the file. */
 export async function saveSource(
   target: { readonly name: string; readonly file: string },
   plan: RestorePlan,

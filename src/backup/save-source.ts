@@ -1,6 +1,6 @@
 /**
  * Saves the restored data to a file while an ensemble is restored to one of its own earlier states. The data may come
- * from several members, so a repeated command could not find it in the backup of a single member.
+ * from several members, so the backup of a single member would not be enough to repeat an interrupted restore.
  */
 import { rm } from 'node:fs/promises';
 import { findRestoreTarget } from '../cluster/index.js';

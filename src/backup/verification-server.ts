@@ -18,8 +18,8 @@ import { ignoreError } from '../runtime/ignore-error.js';
 import { formatCount } from '../runtime/text/plural.js';
 
 /**
- * The parent of both data folders. They are not the image's volumes, because podman cannot unpack one archive into
- * several volumes.
+ * The parent of both data folders. The image's volumes are not used for the data, because podman cannot unpack one
+ * archive into several volumes.
  */
 const DATA_ROOT = '/conf';
 const PORT = 2181;
@@ -130,7 +130,7 @@ export class VerificationServer {
     await this.#engine.startContainer(this.#id);
   }
 
-  /** Waits until the server serves, and compares what it has loaded with the expected data. */
+  /** Waits until the server serves requests, and compares what it has loaded with the expected data. */
   async #inspectData({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
     const options = { timeoutMs: MAX_LIFETIME_MS, intervalMs: 200, signal: this.#signal };
     const status = (await retryUntil(() => this.#probe('srvr'), options)) ?? '';
@@ -157,7 +157,10 @@ export class VerificationServer {
     await this.#engine.removeContainer(this.#id, { force: true, anonymousVolumes: true });
   }
 
-  /** Sends a four-letter word. Returns undefined if the server is not serving yet, and rejects if it has exited. */
+  /**
+   * Sends a four-letter word. Returns undefined if the server is not serving requests yet, and rejects if it has
+   * exited.
+   */
   async #probe(word: string): Promise<string | undefined> {
     try {
       const { stdout } = await this.#engine.exec(this.#id, { command: probeCommand(word) });

@@ -1,6 +1,6 @@
 /**
  * Queries the AdminServer of one server at a URL. The URL may reach a different member than the client port does, or a
- * different one with each connection. So this keeps one connection open, and verifies which server responds on it.
+ * different member with each connection. So zkd keeps one connection open, and verifies which server responds on it.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -19,7 +19,8 @@ export interface AdminTarget {
 }
 
 /**
- * With this many attempts, a balancer that picks one of three members at random misses the right one 1 in 130 times.
+ * With this many attempts, the chance of never reaching the right member is 1 in 130, if a balancer picks one of three
+ * members at random.
  */
 const MAX_CONNECTION_ATTEMPTS = 12;
 const VERIFICATION_ROUNDS = 3;
@@ -67,7 +68,10 @@ export class AdminServer {
     this.#agent.destroy();
   }
 
-  /** Returns whether both addresses reach the same server: each `srvr` must increment the AdminServer's counter. */
+  /**
+   * Returns whether the URL and the client port reach the same server. If they do, each `srvr` on the client port
+   * increments the packet counter that the AdminServer reports.
+   */
   #verify(timeoutMs: number): Promise<boolean> {
     return this.target.verifications.run(async () => {
       let before = await readAdminStatus(this.#commandSender(timeoutMs));
@@ -97,7 +101,8 @@ export class AdminServer {
     const options = {
       agent: this.#agent,
       signal: AbortSignal.timeout(timeoutMs),
-      // The host name may resolve to several servers, so use this one's IP. TLS takes the name from the header.
+      // The host name may resolve to several servers, so use the IP address of this server. TLS takes the name from the
+      // Host header.
       ...(url.hostname === server.name && { hostname: server.host, headers: { host: url.host } }),
     };
     return new Promise((resolve, reject) => {

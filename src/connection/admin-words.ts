@@ -1,4 +1,6 @@
-/** Converts the responses of ZooKeeper's AdminServer to those of four-letter words, so that one parser serves both. */
+/**
+ * Converts the responses of ZooKeeper's AdminServer to the format of four-letter words, so that one parser reads both.
+ */
 import { formatHex } from '../zookeeper/index.js';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -25,7 +25,10 @@ const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha3-256', 
 export const passwordsIn = (credentials: Credentials): string[] =>
   credentials.filter(({ scheme }) => scheme === 'digest').map(({ credential }) => credential);
 
-/** Checks the passwords against the nearest readable ACL that names their user. Returns undefined without evidence. */
+/**
+ * Checks the passwords against the nearest readable ACL that names one of their users. Returns undefined if no ACL
+ * shows whether a password is right.
+ */
 export async function checkPasswords(
   session: ZooKeeperSession,
   passwords: readonly string[],
@@ -64,7 +67,8 @@ function matchesPassword(
     const ids = passwords.flatMap((password) => ALGORITHMS.map((algorithm) => digestId(password, algorithm)));
     return entries.some(({ id }) => ids.includes(id));
   }
-  // The servers hide the hashes only from a session without the admin permission.
+  // The servers hide the hashes only from a session without the admin permission. So the password is wrong if every
+  // entry would have granted that permission or the missing one.
   const isWithheld = (permission: Permission): boolean => permission === 'admin' || permission === missing;
   return entries.every(({ permissions }) => permissions.some(isWithheld)) ? false : undefined;
 }

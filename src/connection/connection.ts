@@ -72,7 +72,10 @@ export class Connection {
     return this.servers.map((server) => ({ ...server, tls: this.#access.tls }));
   }
 
-  /** Returns an address for each IP address of a name, in one address family. Queries no server. */
+  /**
+   * Resolves each host name, and returns one address for each of its IP addresses. IPv6 addresses are used only if the
+   * name has no IPv4 address. Queries no server.
+   */
   async resolveAddresses(): Promise<Address[]> {
     const resolve = async (configured: Address): Promise<Address[]> => {
       const ips = isIP(configured.host) ? [] : await this.#resolveHost(configured.host);
@@ -100,7 +103,7 @@ export class Connection {
 
   /**
    * Calls `work` with a session on one server, without the chroot. Returns undefined if the session or a request fails.
-   * These sessions run one at a time, because concurrent writes can cost an ensemble with slow disks its quorum.
+   * These sessions run one at a time, because concurrent writes can make an ensemble with slow disks lose its quorum.
    */
   withProbeSession<T>(
     address: Address,

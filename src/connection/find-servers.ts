@@ -21,7 +21,7 @@ export interface DistinctServer {
   readonly isBalanced: boolean;
   /** The modes that were reported at the address, including `read-only` and `not-serving`. */
   readonly states: readonly string[];
-  /** Whether this address does not respond, while another one of the same name does. It may then be an unused one. */
+  /** Whether this address may be unused, because it does not respond while another address of the same name does. */
   readonly mayBeUnused: boolean;
 }
 
@@ -43,18 +43,26 @@ interface Endpoint {
 /** The timeout of the first probe. It is short, because the caller probes an unresponsive server once more. */
 const SHORT_PROBE_TIMEOUT_MS = 1000;
 const PROBE_TIMEOUT_MS = 2000;
-/** With this many samples, a balancer that picks one of two similar servers at random is missed 1 in 1000 times. */
+/**
+ * With this many samples, the chance of not detecting a balancer is 1 in 1000, if it picks one of two similar servers
+ * at random.
+ */
 const SAMPLE_COUNT = 14;
 /** The number of samples if sampling takes longer than `SLOW_SAMPLING_MS`. */
 const MIN_SAMPLES = 6;
 const SLOW_SAMPLING_MS = 300;
 const MAX_CLOSED_SAMPLES = 3;
-/** One timeout does not end a series, because a balancer may have picked a server that is down. */
+/**
+ * A single timeout does not end the sampling of an address, because a balancer may have picked a server that is down.
+ */
 const MAX_CONSECUTIVE_TIMEOUTS = 2;
 const MAX_TIMEOUTS = 4;
 /** The number of samples once a response is inconsistent with the previous one. */
 const EXTENDED_SAMPLE_COUNT = 40;
-/** The number of server switches that reveal a balancer. An election explains two: out of a quorum, and back in. */
+/**
+ * How often the responding server must seem to change before an address counts as a balancer. Two changes are not
+ * enough, because an election causes two: the server leaves the quorum, and joins it again.
+ */
 const MIN_BALANCER_SWITCHES = 3;
 /** How many times two addresses are probed alternately before they count as one server. */
 const COMPARISON_ROUNDS = 3;
@@ -92,7 +100,8 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
   const started = await Promise.all(
     addresses.map(async (address) => ({ address, first: await takeSample(address, SHORT_PROBE_TIMEOUT_MS, search) })),
   );
-  // Concurrent series could alternate at a round-robin balancer, so that each would always reach the same server.
+  // The addresses are sampled one after the other. At a round-robin balancer, concurrent series of samples could
+  // alternate, so that each series would always reach the same server.
   const endpoints: Endpoint[] = [];
   for (const { address, first } of started) {
     const socket = formatServer({ host: ips[endpoints.length] ?? configured.host, port: configured.port });
@@ -105,8 +114,9 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
 }
 
 /**
- * Keeps the address family in which more servers respond. Addresses of the other family are kept only if they can be
- * compared with these, because most of them are the same servers again, or are unused.
+ * Keeps the addresses of the family (IPv4 or IPv6) in which more servers respond. Most addresses of the other family
+ * are unused or lead to the same servers. So one of them is kept only if its packet counter can show whether it is a
+ * duplicate.
  */
 function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
   const ipv6 = endpoints.filter(({ address }) => isIPv6(address.host));
@@ -166,7 +176,10 @@ async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: S
   return false;
 }
 
-/** Returns whether two addresses are one server: each request to one must increment the counter of the other. */
+/**
+ * Returns whether two addresses reach the same server. If they do, each request to one address increments the packet
+ * counter that the other reports.
+ */
 async function isSameServer(a: Endpoint, b: Endpoint, search: ServerSearch): Promise<boolean> {
   const areComparable = [a, b].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
   const responsesOf = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);

@@ -1,6 +1,6 @@
 /**
- * Converts a PKCS12 store to PEM, because Node can read neither stores without a key nor those of Java 8. This module
- * is loaded at first use.
+ * Converts a PKCS12 store to PEM, because Node cannot read stores that have no key or that Java 8 wrote. This module is
+ * loaded at first use.
  */
 import forge from 'node-forge';
 import { messageOf } from '../errors.js';

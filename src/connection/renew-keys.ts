@@ -7,9 +7,9 @@ import { ignoreError } from '../runtime/ignore-error.js';
 const MIN_READ_INTERVAL_MS = 1000;
 
 /**
- * Returns an access that reads the keys again whenever a session reconnects. A rotation restarts every member before it
- * rejects the old keys, so the new ones usually arrive in time. Reconnecting never waits for the read, so that a slow
- * engine cannot make the session expire.
+ * Returns connection options that read the TLS keys again whenever a session reconnects. A key rotation restarts every
+ * member before the old keys stop working, so the new keys usually arrive in time. Reconnecting never waits for the
+ * read, so that a slow engine cannot make the session expire.
  */
 export function withRenewedKeys(access: Access, read: () => Promise<Access>): Access {
   let tls: TlsOptions | undefined = access.tls;

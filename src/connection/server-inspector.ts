@@ -47,7 +47,9 @@ export class ServerInspector {
   /** Sends a four-letter word. It falls back to the AdminServer if the word or the connection is rejected. */
   readonly probe: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, false);
 
-  /** Works like `probe`, for a balancer: the response may come from any of its servers. */
+  /**
+   * Works like `probe`, but for the address of a balancer. The response may come from any server behind the balancer.
+   */
   readonly probeAnyServer: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, true);
 
   async #probe(
@@ -60,7 +62,7 @@ export class ServerInspector {
       return await this.connection.probe(server, word, options);
     } catch (error) {
       if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
-      // A client port that rejects connections cannot be compared with the AdminServer.
+      // If the client port rejects connections, zkd cannot verify that the AdminServer belongs to the same server.
       const verifiesServer = !isAnyServer && !hasReason(error, 'closed');
       const response = await this.#queryAdmin(server, word, options.timeoutMs, verifiesServer);
       if (response === undefined) throw error;

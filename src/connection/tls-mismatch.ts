@@ -1,6 +1,7 @@
 /**
- * Detects that only one side uses TLS. The symptoms do not show that: a TLS port waits for more than four letters, and
- * a plaintext port closes the connection when it receives a handshake.
+ * Detects that the client uses TLS and the server does not, or the reverse. The errors alone do not show that. A TLS
+ * port does not respond to a four-letter word, because it waits for more bytes. A plaintext port closes the connection
+ * when it receives a TLS handshake.
  */
 import { hasReason, ZkdError } from '../errors.js';
 import {
@@ -21,7 +22,10 @@ interface Diagnosis {
   readonly expiresAt: number;
 }
 
-/** Returns a probe that tries the other protocol once if an address fails that has never responded. */
+/**
+ * Wraps a probe so that it detects a TLS mismatch. If a request fails at an address that has never responded, the probe
+ * tries the other protocol once.
+ */
 export function withTlsDiagnosis(probe: FourLetterProbe): FourLetterProbe {
   const responsive = new Set<string>();
   const diagnoses = new Map<string, Diagnosis>();

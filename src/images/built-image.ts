@@ -14,8 +14,9 @@ export interface BuiltImage {
 }
 
 /**
- * Returns the built image with the highest version. In a tie, it prefers the shorter tag (`3.9` over `3.9.3`), and
- * then the newer image. Derived images inherit the label, so an image also needs a name that `bin/setup` assigns.
+ * Returns the built image with the highest version. In a tie, it prefers the shorter tag (`3.9` over `3.9.3`), and then
+ * the newer image. Derived images inherit the label, so an image counts only if it also has a name that `bin/setup`
+ * assigns.
  */
 export async function findBuiltImage(engine: Engine, built: BuiltImages): Promise<BuiltImage | undefined> {
   const images = await engine.listImages({ [built.versionLabel]: true });

@@ -45,7 +45,7 @@ export interface ImageRequest {
 }
 
 /**
- * Finds or pulls the image. Without a fallback, it waits for a pull as long as the engine does. Rejects with
+ * Finds or pulls the image. If there is no fallback image, zkd sets no time limit for the pull. Rejects with
  * `engine-unavailable` and the engine's reason if the image is not available.
  */
 export async function chooseImage(engine: Engine, request: ImageRequest): Promise<ImageChoice> {
@@ -80,7 +80,10 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
   });
 }
 
-/** Checks whether `bin/setup` could provide a default image. It pulls too, and builds only on Debian and Ubuntu. */
+/**
+ * Returns whether `bin/setup` could provide a default image. That script tries to pull the image, too, and can build it
+ * only on Debian and Ubuntu.
+ */
 function canSetupProvideImage(engine: Engine, policy: PullPolicy): boolean {
   if (engine.endpoint.kind === 'ssh') return false;
   return policy === 'never' || (process.platform === 'linux' && existsSync('/etc/debian_version'));

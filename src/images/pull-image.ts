@@ -11,9 +11,14 @@ export interface PullRequest {
   readonly onProgress: (note: string) => void;
 }
 
-/** With a fallback, the engine's first message has to arrive within this time after the request. */
+/**
+ * If there is a fallback image, the engine's first progress message has to arrive within this time after the request.
+ */
 const FIRST_MESSAGE_TIMEOUT_MS = 5000;
-/** The timeout for each later message. Docker sends one only every 512 KB, which is rare on a slow connection. */
+/**
+ * The timeout for each later progress message. Docker sends one only every 512 KB, which takes long on a slow
+ * connection.
+ */
 const NEXT_MESSAGE_TIMEOUT_MS = 120_000;
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Counts the watches on children. `wchc` lists only data watches, and `mntr` counts both kinds for the whole server. So
- * the difference can be attributed to a session only if it is zero, or if no other session is connected to that server.
+ * Counts the watches on children. `wchc` lists only data watches, and `mntr` counts both kinds for the whole server.
+ * The difference is the server's number of child watches. It can be attributed to a session only if it is zero, or if
+ * no other session is connected to that server.
  */
 import { loadServerInspector, type DistinctServer } from '../connection/index.js';
 import { adviseWhitelist, Metrics, parseConnections } from '../zookeeper/index.js';
@@ -71,7 +72,10 @@ export async function readServerSessionData(
   return { owners, servers: await Promise.all(servers.map(count)) };
 }
 
-/** Lists the sessions, with their watches if these were read. Warns of child watches whose session is unknown. */
+/**
+ * Lists the sessions, including their watches if those were read. Warns about child watches that cannot be attributed
+ * to a session.
+ */
 export async function buildSessionReport(
   lookup: LookupContext,
   { owners, servers }: ServerSessionData,

@@ -24,8 +24,8 @@ const MAX_CONCURRENT_INSPECTIONS = 16;
 const SERVICE_LABELS = ['zkd.service', 'com.docker.compose.service', 'com.docker.swarm.service.name'] as const;
 
 /**
- * Reads all containers of the engine. Those that `isOfInterest` selects also get their start time, which needs another
- * request.
+ * Reads all containers of the engine. The start time is read only for containers that `isOfInterest` selects, because
+ * it takes another request for each.
  */
 export async function readClients(
   engine: Engine,

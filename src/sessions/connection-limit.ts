@@ -11,7 +11,8 @@ const REQUIRED_CONNECTIONS = 2;
 
 /**
  * Returns whether a server may reject the second connection (`maxClientCnxns`). zkd does not know its own address as
- * the server sees it, so it assumes the host with the most connections. Servers that do not respond are ignored.
+ * the server sees it, so it assumes that it runs on the client host with the most connections. Servers that do not
+ * respond are ignored.
  */
 export async function mayExceedConnectionLimit(lookup: SessionlessLookupContext): Promise<boolean> {
   const { connection, signal } = lookup;
@@ -25,7 +26,8 @@ export async function mayExceedConnectionLimit(lookup: SessionlessLookupContext)
       connections = await query('cons');
     } catch (error) {
       logIgnoredError('The lookup of the sessions reports this server', error);
-      // Without `cons`, the command's own session is not listed anyway, so assuming the worst costs nothing.
+      // If `cons` is not allowed, assume that the limit is reached. That costs nothing, because the command's own
+      // session could not be listed anyway.
       return hasReason(error, 'not-whitelisted');
     }
     const settings = await query('conf').catch(ignoreError('An unknown limit counts as none', { fallback: '' }));

@@ -1,6 +1,7 @@
 /**
- * The information about itself that zkd writes into its own nodes. It identifies the owner regardless of where the
- * connection comes from. The format is JSON with one field `zkd`; readers of other recipes treat it as plain data.
+ * Writes and reads the description of the zkd process that zkd stores in its own znodes. The description identifies the
+ * owner regardless of where the connection comes from. It is JSON with the single field `zkd`. Other implementations of
+ * the recipes treat it as plain data.
  */
 import { hostname } from 'node:os';
 import type { ZkdError } from '../errors.js';
@@ -38,7 +39,10 @@ export function readDeclaration(data: Uint8Array): DeclaredOwner | null {
   return { host: textOrNull(host), pid: numberOrNull(pid), container: textOrNull(container), job: textOrNull(job) };
 }
 
-/** Returns the number of permits that the holder of a lease uses, or null if the data does not contain it. Pure. */
+/**
+ * Returns the number of permits that the holder of a lease assumes its semaphore to have, or null if the data does not
+ * contain that number. Pure.
+ */
 export const readPermits = (data: Uint8Array): number | null => numberOrNull(readSupportedFields(data)?.['permits']);
 
 /** Returns the minimum time for which a lock is held, or null if the data does not contain it. Pure. */

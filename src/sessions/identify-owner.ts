@@ -5,7 +5,10 @@ import type { DeclaredOwner, Owner, OwnerContainer } from './owner.js';
 import type { MemberConnection, SessionsView } from './read-sessions.js';
 import { isLoopback } from '../runtime/loopback.js';
 
-/** The engine records the start of a container slightly late, so its first connection can seem to be older. */
+/**
+ * The engine records the start of a container slightly late, so a container's first connection can seem older than the
+ * container.
+ */
 const START_TOLERANCE_MS = 1000;
 
 /** Returns the owner of a session. `clients` is undefined if no engine was available. */
@@ -19,7 +22,7 @@ export function identifyOwner(
   const details = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
   if (connection) return { ...details, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
   const unidentified = unknownOwner(explainMissingConnection(session, view));
-  // If the session certainly has no connection, the client's own information may be out of date.
+  // If the session certainly has no connection, what the client wrote about itself may be out of date.
   if (view.isComplete) return { ...details, ...unidentified };
   return { ...details, ...withDeclared(unidentified, declared, clients) };
 }
@@ -83,7 +86,8 @@ function explainMissingConnection(session: string | null, view: SessionsView): s
 }
 
 /**
- * Adds the client's own information where nothing was observed. If the two contradict each other, the observation wins.
+ * Uses what the client wrote about itself if its connection does not identify a container. If the client's description
+ * contradicts the connection, the connection wins.
  */
 function withDeclared(
   observed: Identification,

@@ -13,9 +13,9 @@ export interface SessionEntry {
   readonly timeoutMs: number | null;
   /** Number of ephemeral nodes; null if no member reports it. */
   readonly ephemerals: number | null;
-  /** Number of paths whose data or existence it watches; null if it was not requested or not reported. */
+  /** The number of paths whose data or existence the session watches; null if it was not requested or not reported. */
   readonly watches: number | null;
-  /** Number of paths whose children it watches; null if it was not requested or is unknown. */
+  /** The number of paths whose children the session watches; null if it was not requested or is unknown. */
   readonly childWatches: number | null;
   /** Whether the session has a connection, or null if not every member has listed its connections. */
   readonly connected: boolean | null;
@@ -25,7 +25,7 @@ export interface SessionEntry {
   readonly owner: Owner;
 }
 
-/** Returns all sessions, sorted by id. `declared` has the clients' own information, by session. */
+/** Returns all sessions, sorted by id. `declared` has what each client wrote about itself, by session. */
 export function listSessions(
   view: SessionsView,
   clients: Clients | undefined,
@@ -56,7 +56,10 @@ function isConnected(id: string, { connections, isComplete }: SessionsView): boo
   return isComplete ? false : null;
 }
 
-/** Returns the paths that a session watches, or null if unknown. Only the member that it is connected to knows them. */
+/**
+ * Returns the paths that a session watches, or null if they are unknown. Only the member to which the session is
+ * connected knows them.
+ */
 export function watchedPathsOf(
   id: string,
   { watches, connections, isComplete }: SessionsView,

@@ -36,7 +36,10 @@ export interface LookupContext extends ConnectedSession, InspectorOptions {
 /** The part of a lookup context that is available without a session. */
 export type SessionlessLookupContext = Omit<LookupContext, 'session'>;
 
-/** Reads the owners of all sessions. The containers named in `declared`, the clients' own information, are read too. */
+/**
+ * Reads the owners of all sessions. `declared` has what clients wrote about themselves. The containers that they name
+ * are inspected, too.
+ */
 export async function readOwners(
   lookup: SessionlessLookupContext,
   declared: readonly (DeclaredOwner | null)[],
@@ -84,7 +87,7 @@ export async function reportSessions(lookup: LookupContext, withWatches: boolean
   return completeReport(lookup, await readOwners(lookup, [], withWatches), withWatches);
 }
 
-/** Completes the responses of the servers with the information that only a session can read. */
+/** Adds to the servers' responses the information that can only be read through a ZooKeeper session. */
 export async function completeReport(
   lookup: LookupContext,
   owners: Owners,

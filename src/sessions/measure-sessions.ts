@@ -1,4 +1,4 @@
-/** Measures the activity of sessions from two of a server's responses to `cons`. Pure. */
+/** Measures the activity of sessions by comparing two responses of one server to `cons`. Pure. */
 import type { ClientConnection } from '../zookeeper/index.js';
 
 export interface SessionActivity extends ClientConnection {

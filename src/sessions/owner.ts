@@ -39,6 +39,6 @@ export interface Owner {
   readonly certainty: Certainty;
   /** A text that says why the owner is unknown, or which other owners are possible. */
   readonly cause: string | null;
-  /** The client's own information, shown in addition to what was observed. */
+  /** What the client wrote about itself. It is shown in addition to what zkd has observed. */
   readonly declared: DeclaredOwner | null;
 }

@@ -10,7 +10,7 @@ const MAX_CONCURRENT_READS = 64;
 /** A client writes the same information into all of its nodes, so reading a few is enough. */
 const MAX_NODES_PER_SESSION = 2;
 
-/** Returns the information by session. Skips nodes that no longer exist or may not be read. */
+/** Returns what each client wrote about itself, by session. Skips nodes that no longer exist or may not be read. */
 export async function readDeclarations(
   session: ZooKeeperSession,
   ephemerals: ReadonlyMap<string, readonly string[]>,

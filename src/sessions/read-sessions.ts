@@ -54,7 +54,7 @@ interface ServerResponses extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wc
   readonly server: DistinctServer;
 }
 
-/** This many queries reach each of a few servers behind a round-robin balancer. */
+/** The number of queries that is enough to reach every server behind a round-robin balancer with a few servers. */
 const MAX_BALANCER_QUERIES = 7;
 
 /** Queries one server. It sends one word at a time, because each connection counts against `maxClientCnxns`. */
@@ -159,7 +159,9 @@ function listFailures(responses: readonly ServerResponses[]): SessionsView['fail
   });
 }
 
-/** Drops the unresponsive addresses of a name, if all members have responded at the other addresses. */
+/**
+ * Drops the addresses of a host name that did not respond, provided that all members have responded at other addresses.
+ */
 function withoutUnusedAddresses(responses: readonly ServerResponses[]): readonly ServerResponses[] {
   const used = responses.filter(({ server, cons }) => !(server.mayBeUnused && cons instanceof Error));
   return used.length > 0 && coversAllMembers(used.map(({ conf }) => conf)) ? used : responses;

@@ -83,7 +83,10 @@ function readKind(type: number, body: PacketReader): NodeKind {
   return body.bool() ? 'ephemeral' : 'persistent';
 }
 
-/** Decodes a multi transaction. If one operation has failed, the earlier ones are logged too, but were not applied. */
+/**
+ * Decodes a multi transaction. If one operation has failed, the earlier operations are in the log although they were
+ * not applied.
+ */
 function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
   const changes: LoggedChange[] = [];
   for (let remaining = body.int(); remaining > 0; remaining -= 1) {
@@ -101,7 +104,7 @@ function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
 function decodeSessionClose(body: PacketReader): LoggedChange[] {
   const remaining = body.length - body.offset;
   const count = remaining === 0 ? 0 : body.int();
-  // In this case there is no list, but only the tree's digest: the version 2, and 8 bytes.
+  // These 12 bytes are not a list of znodes, but the tree's digest: the version number 2, followed by 8 bytes.
   if (remaining === 12 && count === 2) return [];
   return Array.from({ length: count }, () => ({ type: 'deleted', path: body.string() }));
 }

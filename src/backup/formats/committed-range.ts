@@ -5,11 +5,16 @@ export class CommittedRange {
   constructor(
     /** The last zxid that is known to be committed. A running member also logs proposals beyond it. */
     readonly last: bigint,
-    /** Maps the first zxid of an epoch to the last one committed before it, if the logs of a member show that. */
+    /**
+     * Maps the first zxid of an epoch to the last zxid that was committed before that epoch. An epoch has an entry only
+     * if the logs of a member show this zxid.
+     */
     private readonly predecessors: ReadonlyMap<bigint, bigint>,
   ) {}
 
-  /** Returns whether a zxid was committed. A proposal that was discarded, or may still be in flight, was not. */
+  /**
+   * Returns whether a zxid was committed. Returns false for a proposal that was discarded or may still be in flight.
+   */
   has(zxid: bigint): boolean {
     if (zxid > this.last) return false;
     for (const [first, predecessor] of this.predecessors) {

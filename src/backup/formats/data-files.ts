@@ -42,7 +42,10 @@ export const snapshotsIn = (names: readonly string[]): string[] =>
 export const snapshotZxids = (listing: ReadonlyMap<string, number>): bigint[] =>
   snapshotsIn([...listing.keys()]).map(zxidIn);
 
-/** Returns the logs with the transactions after a zxid: the last that starts at or before it, and all later ones. */
+/**
+ * Returns the logs that contain the transactions after a zxid. These are the last log that starts at or before the
+ * zxid, and all later logs.
+ */
 export function logsSince(names: readonly string[], zxid: bigint): string[] {
   const logs = names.filter((name) => isDataFile('datalog', name)).sort(byZxid);
   const laterCount = logs.filter((name) => zxidIn(name) > zxid).length;

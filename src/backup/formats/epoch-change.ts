@@ -1,6 +1,7 @@
 /**
- * Evaluates the transition to a new epoch in a server's logs. The zxids cannot show a gap there, although a server that
- * received a snapshot is missing the end of the old epoch, or has proposals that were never committed. Pure.
+ * Evaluates the transition to a new epoch in a server's logs. Zxids cannot show a gap at such a transition, because
+ * their counter starts again. Yet a server that received a snapshot may be missing the end of the old epoch, or may
+ * have proposals that were never committed. Pure.
  */
 import { OP, PacketReader } from '../../zookeeper/jute/index.js';
 import { CONFIG_NODE } from './data-files.js';
@@ -32,7 +33,8 @@ export function rateEpochChange(last: Predecessor, next: Transaction, snapshots:
   const between = snapshots.filter((zxid) => zxid > last.zxid && zxid < next.zxid);
   if (counterOf(next.zxid) !== 1n || between.some((zxid) => counterOf(zxid) !== 0n)) return CONFIDENCE.none;
   const isSameTree = compareTrees(last, next);
-  // Snapshots are purged oldest first. So if an older one still exists, a snapshot from the leader would too.
+  // Snapshots are purged oldest first. So if an older snapshot still exists, any snapshot that the server received from
+  // the leader would still exist, too.
   const receivedNoSnapshot = between.length === 0 && snapshots.some((zxid) => zxid <= last.zxid);
   // The trees also differ if the new leader had diverged, or if a log file was deleted.
   if (receivedNoSnapshot) return isSameTree === false ? CONFIDENCE.plausible : CONFIDENCE.certain;
@@ -41,8 +43,8 @@ export function rateEpochChange(last: Predecessor, next: Transaction, snapshots:
 }
 
 /**
- * Returns whether the new leader started from the tree that `last` left. That can be known if its first transaction
- * only opens or closes a session, as most do.
+ * Returns whether the new leader started from the tree as it was after `last`. This is known only if `next` does
+ * nothing but open or close a session, as the first transaction of most epochs does. Otherwise returns undefined.
  */
 function compareTrees(last: Predecessor, next: Transaction): boolean | undefined {
   const isSessionChange = next.type === OP.open || next.type === OP.close;
@@ -52,7 +54,7 @@ function compareTrees(last: Predecessor, next: Transaction): boolean | undefined
   return before === undefined || after === undefined ? undefined : before === after;
 }
 
-/** Returns the digest of the resulting tree, with which a transaction ends since ZooKeeper 3.6. */
+/** Returns the digest of the tree after a transaction. Since ZooKeeper 3.6, each transaction ends with this digest. */
 function digestOf(bytes: Buffer): bigint | undefined {
   const start = bytes.length - DIGEST_BYTES;
   const hasDigest = start >= TRANSACTION_HEADER_BYTES && bytes.readInt32BE(start) === DIGEST_VERSION;

@@ -1,4 +1,4 @@
-/** Follows the transactions of several logs, and finds where some are missing. Pure. */
+/** Follows the transactions through several logs, and finds the places where transactions are missing. Pure. */
 import { epochOf, formatHex } from '../../zookeeper/index.js';
 import type { CommittedRange } from './committed-range.js';
 import { CONFIDENCE, counterOf, isRestoreStart, rateEpochChange } from './epoch-change.js';
@@ -37,7 +37,7 @@ export class LogChain {
 
   /**
    * Adds a new transaction, and returns the fault that precedes it, if any. `snapshots` are the zxids of the snapshots
-   * of the server that logged it. Without them, any epoch may follow any other.
+   * of the server that logged the transaction. If `snapshots` is omitted, any epoch may follow any other.
    */
   add(transaction: Transaction, snapshots?: readonly bigint[]): LogFault | undefined {
     const { zxid: last } = this;
@@ -69,7 +69,8 @@ export class LogChain {
     if (counterOf(next.zxid) !== 1n || skipsKnown || this.committed?.hasPredecessor(next.zxid))
       return `${changes} are missing`;
     if (!snapshots) return undefined;
-    // No member has both transactions, so only a member that started from a snapshot of `last` connects them.
+    // No member's logs contain both `last` and `next`. So `next` is known to follow `last` only if the member that
+    // logged `next` started from a snapshot at `last`.
     const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
     const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
     if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;

@@ -28,7 +28,10 @@ export interface BackupManifest {
   readonly settings: Settings;
   /** The lowest client port of the ensemble. Unknown in backups of earlier versions and for data of other servers. */
   readonly firstPort?: number | undefined;
-  /** Set if the logs may contain digests from a leader with different data, which cannot verify the tree. */
+  /**
+   * Set if the logs may contain digests from a leader with different data. Such digests cannot be used to verify the
+   * tree.
+   */
   readonly hasDisputedDigests?: true | undefined;
   /** The zxid of the last change in the backup. */
   readonly zxid: string;

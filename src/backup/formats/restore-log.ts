@@ -9,12 +9,16 @@ import { formatLog, type NewTransaction } from './transaction-log.js';
  */
 const EPOCHS_AHEAD = 1000;
 /**
- * One more epoch is added for each such period since the last change in the data. Otherwise, if the same backup is
- * restored twice, the second ensemble would reject the clients of the first. No restore takes less time than this.
+ * One more epoch is added each time that this period has passed since the last change in the data. Otherwise, if the
+ * same backup is restored twice, the second ensemble would reject the clients of the first. No restore takes less time
+ * than this.
  */
 const AGE_PER_EPOCH_MS = 5000;
 
-/** Returns an epoch that the ensemble cannot have reached, for data of the epoch `last` that has this age. */
+/**
+ * Returns an epoch that the ensemble cannot have reached. `last` is the last epoch in the data, and `ageMs` is the time
+ * since the last change in the data.
+ */
 export const epochAfter = (last: number, ageMs: number): number =>
   last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / AGE_PER_EPOCH_MS), 0);
 

@@ -1,6 +1,7 @@
 /**
  * Reads a snapshot as a stream: a header, the sessions, the ACLs, the znodes, and a seal with the checksum so far.
- * Since ZooKeeper 3.6 the tree's digest and its zxid follow, and since 3.9 the last zxid, each with a seal of its own.
+ * Since ZooKeeper 3.6, the tree's digest and its zxid follow. Since 3.9, the last zxid follows as well. Each of these
+ * two parts ends with its own seal.
  */
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
@@ -117,7 +118,10 @@ class RecordInput {
 
   constructor(private readonly chunks: AsyncIterator<Uint8Array>) {}
 
-  /** Calls `read` until it returns false. If it reads past the buffered bytes, it is called again with more. */
+  /**
+   * Calls `read` until it returns false. If `read` runs past the buffered bytes, more bytes are buffered and the call
+   * is repeated.
+   */
   async readEach(read: (record: PacketReader, buffered: Buffer) => boolean): Promise<void> {
     while (!this.#readBuffered(read)) {
       const { length } = this.#buffered;

@@ -19,7 +19,10 @@ export interface Transaction extends TransactionHeader {
   readonly file: string;
   /** The offset in the file at which the record ends. */
   readonly end: number;
-  /** The size of the largest transaction in the file so far. A server also reads those that its snapshot contains. */
+  /**
+   * The size of the largest transaction in the file so far. Earlier transactions count because a starting server reads
+   * them even if its snapshot already contains them.
+   */
   readonly largestBytes: number;
   /** The whole transaction, with its header. */
   readonly bytes: Buffer;
@@ -59,7 +62,7 @@ export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.
 export class LogReader {
   /** The offset at which the last complete record ends. */
   usedBytes = 0;
-  /** Set when no more records can follow. Anything but zeros after that point changes it to `damaged`. */
+  /** Set when no more records can follow. It changes to `damaged` if the rest of the file has anything but zeros. */
   end: LogEnd | undefined;
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;

@@ -1,6 +1,8 @@
 /** Computes the digest that ZooKeeper 3.6 and later keep of the tree: the sum of a CRC-32 of each znode. Pure. */
 
-/** The size of a stat in a snapshot. It ends with the `pzxid`, which in the digest follows the other two zxids. */
+/**
+ * The size of a stat in a snapshot. There the `pzxid` comes last, whereas the digest puts it after the other two zxids.
+ */
 export const STAT_BYTES = 60;
 const ZXIDS_BYTES = 16;
 const PZXID_START = STAT_BYTES - 8;
@@ -21,7 +23,7 @@ function crc32(parts: readonly Uint8Array[]): number {
 export class TreeDigest {
   value = 0n;
 
-  /** Adds a znode as a snapshot stores it, where the path of the root is empty. */
+  /** Adds a znode in the form in which a snapshot stores it. In that form, the path of the root is empty. */
   add(path: string, data: Uint8Array, stat: Uint8Array): void {
     if (path.startsWith('/zookeeper/')) return;
     const reordered = [

@@ -14,7 +14,9 @@ interface EpochChange {
   readonly confidence: Confidence;
 }
 
-/** Returns one source for the members that have the ensemble's data. The one with the oldest logs must come first. */
+/**
+ * Returns one source for the members that have the ensemble's data. The member with the oldest logs must come first.
+ */
 export async function combineMembers(
   servers: readonly DataSource[],
   completeUntil: NonNullable<DataSource['completeUntil']>,
@@ -37,7 +39,10 @@ export async function combineMembers(
   };
 }
 
-/** Finds the last committed zxid before each epoch. The other members are read only if the first is not conclusive. */
+/**
+ * Finds the last committed zxid before each epoch. The other members are read only if the logs of the first member
+ * leave doubt.
+ */
 async function findPredecessors(members: readonly DataSource[], until: bigint): Promise<Map<bigint, bigint>> {
   const best = new Map<bigint, EpochChange>();
   for (const member of members) {
@@ -54,7 +59,8 @@ async function findPredecessors(members: readonly DataSource[], until: bigint): 
 }
 
 /**
- * Returns whether `change` is more credible. At equal confidence, the member with fewer changes probably lost a file.
+ * Returns whether `change` is more credible than `other`. At equal confidence the later `last` wins, because the member
+ * whose epoch ends earlier has probably lost a log file.
  */
 function isBetter(change: EpochChange, other: EpochChange | undefined): boolean {
   if (!other) return true;

@@ -22,7 +22,7 @@ export interface DataSource {
 }
 
 export interface EnsembleLogs {
-  /** The files of each member. A member is read only where those before it have a gap. */
+  /** The files of each member. A member's logs are read only to fill the gaps in the logs of the members before it. */
   readonly members: readonly DataSource[];
   readonly committed: CommittedRange;
   /** Names the members whose files cannot be read. It is added to the message about a gap. */

@@ -35,7 +35,8 @@ export async function findData(
   context: SourceContext,
 ): Promise<DataSource> {
   const distinct = [...new Map(named.map((location) => [formatFlag(location), location])).values()];
-  // A leftover reader would block the removal of the volumes. No other restore of this ensemble can be using it.
+  // A leftover container that was reading a volume would block the removal of that volume. No other restore of this
+  // ensemble can be using such a container.
   if (named.some(({ kind }) => kind === 'volume'))
     await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
   const locations: OpenLocation[] = [];

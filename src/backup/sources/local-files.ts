@@ -60,7 +60,8 @@ export async function openSnapshotFile(path: string): Promise<DataSource | undef
   const firstBytes = takeBytes(decompress(read(path)), 4);
   const magic = await buffer(firstBytes).catch(ignoreError('The path may be a folder or a backup instead'));
   if (magic?.toString() !== 'ZKSN') return undefined;
-  // ZooKeeper's own name has the zxid at which the snapshot started, so loading it shows whether it is consistent.
+  // A name that ZooKeeper chose contains the zxid at which the snapshot started. With that zxid, loading the snapshot
+  // shows whether it is consistent.
   const { name, warning } = isDataFile('data', basename(path))
     ? { name: basename(path) }
     : await inspectRenamedSnapshot(path);
@@ -69,7 +70,8 @@ export async function openSnapshotFile(path: string): Promise<DataSource | undef
 }
 
 /**
- * Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is consistent.
+ * Returns the file name that ZooKeeper needs for a snapshot. Also returns a warning, unless the snapshot's digest shows
+ * that the snapshot is consistent.
  */
 async function inspectRenamedSnapshot(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
   const treeDigest = new TreeDigest();

@@ -14,7 +14,8 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
     const reader = new LogReader(name);
     for await (const chunk of server.read('datalog', name)) {
       yield { server, transactions: reader.push(chunk) };
-      // If the last zxid is known, it reveals a log that ends too early, so the 64 MB of zeros need not be read.
+      // If the server's last zxid is known, that zxid reveals a log that ends too early. The 64 MB of preallocated
+      // zeros then need not be read.
       if (reader.end && (server.completeUntil || reader.end.kind === 'damaged')) break;
     }
     const end = reader.finish();
@@ -24,7 +25,10 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
   }
 }
 
-/** Returns whether a log has more records by now. It looks torn or damaged if its server wrote during the read. */
+/**
+ * Returns whether a log now has more records than at the first read. A log looks torn or damaged if its server wrote to
+ * it during that read.
+ */
 async function hasGrown(server: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
   const secondReader = new LogReader(file);
   for await (const chunk of server.read('datalog', file)) {

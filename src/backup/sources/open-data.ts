@@ -68,8 +68,8 @@ async function openEnsemble(name: string, context: SourceContext): Promise<Opene
 }
 
 /**
- * Describes the members that were not read. The logs of a stopped or disputed member cannot be verified, so only the
- * user can decide to read them.
+ * Describes the members that were not read. zkd cannot verify the logs of a member that is stopped or whose data
+ * differs from the others, so only the user can decide to read those logs.
  */
 function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): string | undefined {
   const [{ record }] = members;
@@ -84,7 +84,10 @@ interface OpenedMember {
   readonly source: DataSource;
 }
 
-/** Lists the files of the members, the one with the oldest logs first. A member that joined late has few logs. */
+/**
+ * Lists the files of each member, starting with the member that has the oldest logs. The logs differ because a member
+ * that joined late has only recent ones.
+ */
 export async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],

@@ -16,8 +16,8 @@ const RANDOM_SUFFIX_LENGTH = 8;
 export const temporaryLabels = (cluster: string): Labels => ({ [TEMPORARY_LABEL]: cluster });
 
 /**
- * Removes the containers that killed processes have left behind. A container must be an hour old, because another
- * process may be using it, unless its name is `ownPrefix` with a random suffix.
+ * Removes the containers that killed processes have left behind. A container is removed only after an hour, because
+ * another process may still be using it. A container named `ownPrefix` plus a random suffix is removed at any age.
  */
 export async function removeAbandonedContainers(engine: Engine, ownPrefix?: string): Promise<void> {
   const containers = await engine.listContainers({ [TEMPORARY_LABEL]: true });
@@ -29,7 +29,10 @@ export async function removeAbandonedContainers(engine: Engine, ownPrefix?: stri
   );
 }
 
-/** Returns the id of the image that a new ensemble would get. It does not warn of a fallback, because `up` does. */
+/**
+ * Returns the id of the image that a new ensemble would get. It does not warn if a fallback image is chosen, because
+ * `up` prints that warning.
+ */
 export async function chooseTemporaryImage(
   engine: Engine,
   { image: explicitImage, pull }: { readonly image: string | undefined; readonly pull: PullPolicy },

@@ -42,7 +42,9 @@ interface UserAddition {
   readonly folder: UserFolder;
   /** The new key and certificate, or undefined if the folder already has the key. */
   readonly identity: Identity | undefined;
-  /** Whether the key stays in a second file until the members trust it, because clients use the key in `user.pem`. */
+  /**
+   * Whether the new key is kept in `user.next.pem` until the members trust it, because clients are using `user.pem`.
+   */
   readonly isStaged: boolean;
   /** Whether the folder contains the files of an earlier ensemble with the same name. */
   readonly isReused: boolean;
@@ -93,7 +95,7 @@ async function readEnsemble(cluster: string, { engine }: UpContext): Promise<Sec
   return { cluster, caCertificate: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
 }
 
-/** Returns the users with the new certificates added, and records which of them receive the current `ca.pem`. */
+/** Returns the users with the new certificates added, and records which users receive the current `ca.pem`. */
 function withAdditions(
   currentUsers: readonly UserCertificate[],
   additions: readonly UserAddition[],
@@ -123,7 +125,7 @@ async function planAddition(
   const newest = newestCertificateOf(ensemble.users, name);
   if (renew && !newest) throw userNotFoundError(cluster, name);
   const unchanged = { folder, identity: undefined, isReused };
-  // Only the newest renewal is resumed, because `user rm --old` revokes the keys of all others.
+  // Only the newest renewal is resumed, because `user rm --old` revokes the keys of all other renewals.
   if (next && next === newest) return { ...unchanged, user: next, isStaged: true };
   const isDeliveryUnrecorded = own === newest && own?.pendingIn !== undefined;
   if (own && (!renew || isDeliveryUnrecorded)) return { ...unchanged, user: own, isStaged: false };
@@ -157,8 +159,8 @@ async function writeFiles(
 }
 
 /**
- * Warns after a failure about the users that were already recorded. The error itself suggests `cluster up`, which
- * cannot deliver a key.
+ * Warns, after a failure, about the users that are already in the ensemble's record. The error only suggests `cluster
+ * up`, which cannot move a renewed key into place.
  */
 async function warnAboutRecordedUsers(
   additions: readonly UserAddition[],
@@ -179,7 +181,10 @@ async function warnAboutRecordedUsers(
   }
 }
 
-/** Moves renewed keys into `user.pem`, and then records that. Returns whether there was anything to do. */
+/**
+ * Moves renewed keys into `user.pem`, and then records that the keys were delivered. Returns whether there was anything
+ * to do.
+ */
 async function deliverKeys(
   additions: readonly UserAddition[],
   request: AddUsersRequest,

@@ -29,7 +29,10 @@ export async function findExecTarget(engine: Engine, name: string, member: numbe
   return createTarget(engine, observed, requireRunningMember(observed, member ?? requireSingleMember(observed)));
 }
 
-/** Returns the id of the only member. Otherwise throws `usage`, which is the released code for a missing --member. */
+/**
+ * Returns the id of the only member. Throws `usage` if there is not exactly one member, because released versions of
+ * zkd use that code for a missing --member.
+ */
 function requireSingleMember(observed: ObservedEnsemble): number {
   const { name } = observed;
   if (!observed.record) {

@@ -1,9 +1,10 @@
 /**
- * Stops an ensemble so that one member has every acknowledged write, and lets the caller copy that member.
+ * Stops an ensemble so that one member, the source, has every acknowledged write, and lets the caller copy that member.
  *
  * Any single member, even the leader, may be missing the last writes, and on a swarm zkd can read only one member. So
- * all members beyond a minimal quorum stop first. From then on, no write is acknowledged without the source member, and
- * a write through that member shows that it has all earlier writes. Clients are served until the other members stop.
+ * zkd first stops all members except a minimal quorum that includes the source. From then on, no write is acknowledged
+ * without the source. A test write through the source then shows that it has all earlier writes. Clients are served
+ * until that quorum is stopped, too.
  */
 import { randomBytes } from 'node:crypto';
 import { isUp, type Engine } from '../../engine/index.js';
@@ -40,7 +41,10 @@ interface CopyTarget {
   readonly timeoutMs: number;
 }
 
-/** A signal that never aborts. A stop that is in flight during a rollback would stop the member after its restart. */
+/**
+ * A signal that never aborts. If zkd stopped waiting for a stop request, that request could take effect after a
+ * rollback has restarted the member.
+ */
 const UNINTERRUPTIBLE = new AbortController().signal;
 
 /** Finds the voting members that can be backed up. Observers are left out, because no write waits for them. */
@@ -58,8 +62,8 @@ export async function findVotingSources(
 }
 
 /**
- * Stops the ensemble, copies the source, and leaves the restore mark in place. After a failure that `onFailure` does
- * not accept, the members are started again. If zkd is killed, {@link restartAfterKill} starts them.
+ * Stops the ensemble, copies the source member, and leaves the volume that marks the restore in place. If the copy
+ * fails and `onFailure` throws, the members are started again. If zkd is killed, {@link restartAfterKill} starts them.
  */
 export async function takeFinalCopy(
   target: CopyTarget,
@@ -100,7 +104,8 @@ export async function restartAfterKill({ name, timeoutMs }: CopyTarget, context:
   const { engine, probe, signal } = context;
   const stopped = (await observe(engine, name)).restore?.stopped;
   if (!stopped) return;
-  // The mark is removed even if the members do not start, because it would block the `up` that repairs them.
+  // The volume that marks the restore is removed even if the members do not start, because it would block the `up` that
+  // repairs them.
   try {
     await startStopped(name, stopped.members, context);
   } finally {
@@ -199,8 +204,8 @@ async function settleAll(tasks: readonly Promise<void>[]): Promise<void> {
 }
 
 /**
- * Rejects if members other than the expected ones are running, because they could acknowledge writes without the
- * source. The restore mark blocks zkd, but not `docker start`.
+ * Rejects if members other than the expected ones are running, because they could acknowledge writes without the source
+ * member. The volume that marks the restore keeps zkd from starting members, but does not prevent `docker start`.
  */
 async function refuseUnexpectedStart(engine: Engine, name: string, expected: readonly number[]): Promise<void> {
   const { members } = await observe(engine, name);

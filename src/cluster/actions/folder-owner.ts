@@ -20,9 +20,10 @@ export interface FolderTarget {
 type ProbeContext = Pick<UpContext, 'probe' | 'signal'>;
 
 /**
- * Finds out which ensemble the files in a folder belong to. Returns `earlier` for an ensemble with the same name that
- * seems to have been removed: it was on the same host, and does not respond. That is not certain, so the caller has to
- * archive its keys. Rejects with `conflict` for the keys of any other ensemble or user.
+ * Finds out which ensemble the files in a folder belong to. Returns `earlier` if they belong to an ensemble with the
+ * same name that seems to have been removed, because it was on the same host and does not respond. The removal is not
+ * certain, so the caller has to archive that ensemble's keys. Rejects with `conflict` if the folder has the keys of any
+ * other ensemble or user.
  */
 export async function checkFolderOwner(
   folder: UserFolder,

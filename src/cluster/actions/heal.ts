@@ -59,7 +59,10 @@ async function clearLeftoverRoutes({ members }: ObservedEnsemble, { engine }: Ac
   return cleared.map(({ id }) => `removed routes that a fault had left in member ${id}`);
 }
 
-/** Ends a network fault for `up`, which repairs everything else itself. Also removes the sidecars of past faults. */
+/**
+ * Ends a network fault for `up`, which repairs all other faults in its own plan. Also removes the sidecars of past
+ * faults.
+ */
 export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
   await endPartitions(context.engine, observed.partitionContainers);
   if (!activePartition(observed)) return;

@@ -41,7 +41,9 @@ export interface PreparedLockOut {
   readonly plan: LockOutPlan;
 }
 
-/** Plans the lock-out without changing anything. `security` is the recorded state without the removed users. */
+/**
+ * Plans the lock-out without changing anything. `security` is the recorded security state without the removed users.
+ */
 export async function prepareLockOut(
   observed: ObservedEnsemble,
   currentRecord: EnsembleRecord,
@@ -127,8 +129,8 @@ async function checkRestarts(
 }
 
 /**
- * Tries to start the stopped members whose users were updated. The normal rolling restart may have failed before it
- * reached them, and an interrupted lock-out may have stopped a member that the quorum needs.
+ * Tries to start the stopped members whose users were updated. A member may still be stopped because the normal rolling
+ * restart failed before reaching it. An interrupted lock-out may also have stopped a member that the quorum needs.
  */
 async function startStopped({ observed, plan }: PreparedLockOut, timeoutMs: number, context: UpContext): Promise<void> {
   const lost = unreachableMembers(observed);

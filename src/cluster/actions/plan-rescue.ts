@@ -23,7 +23,10 @@ export interface RescuePlan {
   readonly record: EnsembleRecord;
   /** Whether an earlier rescue has already chosen its member, so that only `up` remains to be run. */
   readonly isResumed: boolean;
-  /** Whether only a key rotation remains. Another command may have started it, so nobody has confirmed an outage. */
+  /**
+   * Whether only a key rotation remains. Another command may have started the rotation, so an outage still has to be
+   * confirmed.
+   */
   readonly onlyRotates?: boolean;
   readonly lost: readonly number[];
   /** The members that may have data, voters first. */
@@ -79,8 +82,8 @@ async function previewSurvivor(
   const { id, role } = member;
   if (observed.members.get(id)?.container.state !== 'running') return unknownSurvivor(id);
   const survivor = await readSurvivor(engine, member, { timeoutMs: 0, signal });
-  // A member that has not noticed the loss yet has logged only the zxid of an earlier election. An observer has logged
-  // only the zxid at its start.
+  // The logged zxid may be out of date. A member that has not yet noticed the loss of the quorum logged it at an
+  // earlier election, and an observer logged it at startup.
   return serving.includes(id) || role === 'observer' ? { ...survivor, zxid: null } : survivor;
 }
 

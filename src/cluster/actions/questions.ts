@@ -21,7 +21,10 @@ function formatUnconfirmed(consequences: readonly Consequence[], confirmed: Conf
   return consequences.filter((consequence) => !isConfirmed(consequence)).map(formatConsequence);
 }
 
-/** Returns the texts of a question. After the first change, they must not claim that nothing has changed. */
+/**
+ * Returns the texts of a question. If `confirmed` is set, the change has already started, so the texts must not claim
+ * that nothing has changed.
+ */
 function buildQuestionTexts(
   name: string,
   consequences: readonly string[],
@@ -62,7 +65,7 @@ export function buildMemberQuestions(
 
 /**
  * Returns the question about a resize, if one is needed. Without a terminal, the exit code is 12 instead of 2, because
- * scripts rely on a different size being rejected with that code.
+ * scripts expect code 12 when `up` rejects a change of size.
  */
 export function buildResizeQuestions(
   resize: Resize,

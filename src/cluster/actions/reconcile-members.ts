@@ -31,7 +31,8 @@ export async function reconcileMembers(
   context: UpContext,
 ): Promise<{ readonly cluster: Cluster; readonly outages: readonly Outage[] }> {
   const { engine, probe, observer, signal, data } = context;
-  // A member that does not start keeps its container, because a lock-out needs the container to change its users.
+  // When users change, a member that does not start keeps its container. `user rm` needs that container to remove a
+  // user from the stopped member.
   const isKept = request.users !== undefined && !plan.isCreation;
   const created: CreatedResources = { containers: [], networks: [], isKept };
   const run = { plan, request, observed, created };
@@ -63,7 +64,10 @@ function createReplacementSteps({ plan, request, observed }: Reconciliation, con
   return createRollingSteps({ name, timeoutMs, verb: 'replaced', order, recoveryCommands, isForced: false }, context);
 }
 
-/** Creates a start gate that keeps the containers if it rejects, so that the user can examine how the data differs. */
+/**
+ * Creates the check that runs before each member starts. If the check rejects, the new containers are kept, so that the
+ * user can examine how the members' data differs.
+ */
 function createKeepingStartGate({ plan, request, observed, created }: Reconciliation, context: UpContext): StartGate {
   const startGate = createStartGate(observed, plan, request.timeoutMs, context);
   return (id) =>
@@ -102,7 +106,10 @@ async function awaitReadyCluster(only: readonly number[], run: Reconciliation, c
   return requireReadyCluster(request, result, engine);
 }
 
-/** Keeps the new containers if the members' data has a problem, which cannot be seen or fixed without them. */
+/**
+ * Keeps the new containers if the members' data has a problem, because the problem cannot be seen or fixed without the
+ * containers.
+ */
 function keepIfDataIsFaulty({ readiness }: AwaitResult, { plan, created }: Reconciliation, { data }: UpContext): void {
   const needsRebuild = readiness.evaluations.some(({ problem }) => problem?.remedy.action === 'rebuild');
   const hasDataProblem = readiness.dispute !== undefined || needsRebuild;

@@ -1,4 +1,7 @@
-/** Records how far the ensemble's data has advanced, before servers are stopped and after they are found healthy. */
+/**
+ * Records how far the ensemble's data has advanced. This happens before servers are stopped, and after they are found
+ * healthy.
+ */
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -34,8 +37,8 @@ export interface ShutdownRequest {
 }
 
 /**
- * Checks that servers can stop safely, and returns the progress to save first. Changes nothing. Rejects with `refused`
- * if they have data in memory that no quorum has on disk.
+ * Checks that servers can stop safely, and returns the data's progress, which the caller saves before the stop. Changes
+ * nothing. Rejects with `refused` if the servers have data in memory that no quorum has on disk.
  */
 export async function checkShutdown(
   observed: ObservedEnsemble,

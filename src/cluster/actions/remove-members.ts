@@ -34,9 +34,9 @@ interface PendingRemoval {
 }
 
 /**
- * Removes members in parallel. A failure of one does not stop the others. The members are disconnected from `networks`
- * (which the caller then removes) while their servers are still stopping, because disconnecting takes half the time of
- * a stop, and the engine disconnects one container at a time.
+ * Removes members in parallel. A failure of one does not stop the others. Each member is disconnected from `networks`,
+ * which the caller then removes, while its server is still stopping. That saves time, because disconnecting takes half
+ * the time of a stop, and the engine disconnects one container at a time.
  */
 export function removeMembers(
   members: readonly ObservedMember[],

@@ -38,7 +38,10 @@ export interface UserRemoval extends UserChange {
 type RemovalOutcome = Pick<UserChange, 'changed' | 'plan' | 'outages'>;
 type UserFilter = (currentUsers: readonly UserCertificate[]) => UserCertificate[];
 
-/** Removes a user. Resolves when no reachable member trusts the removed certificates or has a connection using them. */
+/**
+ * Removes a user. Resolves when no reachable member trusts the removed certificates or has a client that is connected
+ * with one of them.
+ */
 export async function removeUser(request: RemoveUserRequest, context: UpContext): Promise<UserRemoval> {
   const startedAt = performance.now();
   const { cluster, name, onlyOld, dryRun = false } = request;
@@ -80,7 +83,8 @@ async function mayBeUnfinished(
 
 /**
  * Removes the user from all members. Prefers a normal rolling restart, which starts stopped members and therefore keeps
- * the quorum. If that fails or cannot succeed, locks the user out without waiting for the unavailable members.
+ * the quorum. If that fails or cannot succeed, falls back to a lock-out, which restarts the available members without
+ * waiting for the unavailable ones.
  */
 async function removeFromMembers(
   observed: ObservedEnsemble,
@@ -124,8 +128,8 @@ const mayBeCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError && !hasCode(error, 'usage') && !hasReason(error, 'claimed');
 
 /**
- * Returns whether a lock-out can help. If the rolling restart itself broke its last member, nothing is left to lock
- * out, and the failure has to be reported.
+ * Returns whether a lock-out, which skips the unavailable members, can help. It cannot if the rolling restart updated
+ * every member and the last one did not come back. That failure has to be reported.
  */
 function isLockOutNeeded({ plan }: PreparedLockOut, before: ObservedEnsemble): boolean {
   const wasDown = (id: number): boolean => before.members.get(id)?.container.state !== 'running';
@@ -146,7 +150,8 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
     });
   }
   const { hasFileAccess } = topologyOf(record.settings);
-  // Forget the removals that all members have applied. Otherwise the loss of a host would make them look unfinished.
+  // Forget the removals that all members have applied. Otherwise the loss of a host would make those removals look
+  // unfinished.
   if (!hasFileAccess && security.removed && removals.length === 0) {
     const { removed: _, ...confirmed } = security;
     await saveRecord(engine, { ...record, security: confirmed, revision: record.revision + 1 });
@@ -169,7 +174,10 @@ function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest,
   );
 }
 
-/** Warns if the keys need a rotation. Until then, a former member keeps its users and can still follow the leader. */
+/**
+ * Warns if the keys need a rotation. Until the rotation, a server that has left the ensemble still accepts its old
+ * users, and can still follow the leader.
+ */
 function warnAboutOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
   if (!isRotationDue(observed.record?.security)) return;
   const finish = cmd`zkd cluster up ${observed.name} --rotate-keys`;

@@ -52,7 +52,7 @@ const STOP_TIMEOUT_MS = 10_000;
 
 /**
  * Rescues the ensemble, unless it can still regain its quorum. If the rescue is interrupted, the same command finishes
- * it, and in the later steps so does `up`.
+ * it. After an interruption in the later steps, `up` also finishes it.
  */
 export async function rescueEnsemble(request: RescueRequest, context: RescueContext): Promise<RescueResult> {
   const startedAt = performance.now();
@@ -85,7 +85,10 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
   return { ...outcome, changed: true, dryRun, tookMs: Math.round(performance.now() - startedAt) };
 }
 
-/** Compares the survivors' data, and makes the best one the only member. Rejects if it is not the confirmed one. */
+/**
+ * Compares the data of the surviving members, and makes the one with the most recent data the only member. Rejects if
+ * the user has confirmed a different member.
+ */
 async function keepOneMember(
   request: RescueRequest,
   confirmed: RescuePlan,
@@ -120,8 +123,8 @@ const unfinishedRescueError = (error: unknown, name: string): ZkdError =>
   });
 
 /**
- * Starts the members that have data, and restarts the running ones, which may not have noticed yet that the others are
- * gone. They do not form a quorum, so nothing can be written, and each logs its last transaction.
+ * Starts the members that have data. Running members are restarted, because they may not have noticed yet that the
+ * others are gone. The members do not form a quorum, so nothing can be written, and each logs its last transaction.
  */
 async function startSurvivors(
   record: EnsembleRecord,
@@ -162,9 +165,9 @@ async function continueWithSurvivor(
   const placement = placementOf(engine, record.settings);
   const containerId = survivor.container.id;
   const secrets = placement.secrets(record, () => [containerId]);
-  // The other survivors must not start again, because two of them could form a quorum with their old configuration.
-  // Lost members stay until the record is saved: if the command is repeated, only their logs show that their data
-  // cannot be loaded.
+  // The other survivors must not start again, because two of them could form a quorum with their old configuration. The
+  // containers of lost members stay until the record is saved. A repeated command needs their logs to see that their
+  // data cannot be loaded.
   const others = alive.filter(({ id }) => id !== chosen.id).flatMap(({ id }) => members.get(id) ?? []);
   await removeMembers(others, context);
   await stopImmediately(engine, survivor.container, signal);

@@ -131,8 +131,9 @@ function cancelChangeRollback(record: EnsembleRecord, plan: ResizePlan, engine: 
 }
 
 /**
- * Returns the error for a conflict with another zkd process. If that process makes the same change, the error lets this
- * one start over from the new state. Otherwise the later command wins, and this one removes its unstarted containers.
+ * Returns the error for a conflict with another zkd process. If that process makes the same change, the error makes
+ * this process start over from the new state. Otherwise the later command wins, and this process removes the containers
+ * that it created but did not start.
  */
 async function resolveConflict(
   error: unknown,

@@ -1,8 +1,8 @@
 /**
  * Creates an ensemble from the data of a backup, or replaces the data of an existing ensemble. All members get the data
- * before the first one starts. On a swarm, one member gets the data and the others join it. A volume marks the ensemble
- * until it is ready, so that a killed restore cannot be mistaken for an empty ensemble. Only another restore can start
- * the members of a marked ensemble.
+ * before the first one starts. On a swarm, one member gets the data and the others join it. A marker volume exists
+ * until the ensemble is ready, so that the remains of a killed restore cannot be mistaken for an empty ensemble. Only
+ * another restore can start the members of an ensemble that has this volume.
  */
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
@@ -44,8 +44,8 @@ export interface RestoreTarget {
   readonly image: string | undefined;
   readonly settings: Settings | undefined;
   /**
-   * The settings to pass to `up` so that the ensemble keeps them, or undefined for a new ensemble. They are needed
-   * because an ephemeral ensemble loses its record together with its containers.
+   * The settings to pass to `up` so that the ensemble keeps its current settings, or undefined for a new ensemble. They
+   * are needed because an ephemeral ensemble loses its stored settings together with its containers.
    */
   readonly kept: ExplicitSettings | undefined;
   /** Whether there are members or data that a restore would replace. */
@@ -59,7 +59,10 @@ const settingsToKeep = (record: EnsembleRecord): ExplicitSettings =>
     ? { ...record.settings, image: record.image.used, clientPort: firstPort(record) ?? 'auto' }
     : {};
 
-/** Observes the target. A secure ensemble may have lost its record, because a restore must work when `up` cannot. */
+/**
+ * Observes the ensemble that is to be restored. Unlike `up`, this accepts a secure ensemble that has lost its record,
+ * because a restore must work even when `up` cannot.
+ */
 const observeTarget = async (engine: Engine, name: string, networkName?: string): Promise<ObservedEnsemble> =>
   keepSecure(await observe(engine, name, { networkName, readsVolumes: true }));
 
@@ -67,7 +70,8 @@ const observeTarget = async (engine: Engine, name: string, networkName?: string)
 export async function findRestoreTarget(engine: Engine, name: string): Promise<RestoreTarget> {
   const observed = await observeTarget(engine, name);
   const { record, restore, members } = observed;
-  // This rejects an unreachable seed member early, before the backup is read and the current data is saved.
+  // On a swarm, one member receives the data. If that member is unreachable, this call rejects before the backup is
+  // read and the current data is saved.
   if (record && !restore?.isFilled) await placementOf(engine, record.settings).seed?.(record, false);
   const hasOldMembers = [...members.values()].some(({ container }) => container.state !== 'created');
   const exists = record !== undefined && (!restore || restore.stopped !== undefined || hasOldMembers);
@@ -96,8 +100,8 @@ export interface MembersPlan {
 }
 
 /**
- * Plans the members as they will be created after the current ones are removed. Changes nothing, and rejects settings
- * that would otherwise be rejected after the data was removed.
+ * Plans the members as they will be created after the current ones are removed. Changes nothing. Rejects invalid
+ * settings now, so that they do not cause a failure after the data has been removed.
  */
 export async function planRestoredMembers(request: RestoreUpRequest, context: UpContext): Promise<MembersPlan> {
   const { name, explicitSettings } = request;
@@ -119,7 +123,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
   return { lines, questions: buildMemberQuestions(name, seed?.questions ?? []) };
 }
 
-/** Rejects with `conflict` if the name belongs to another ensemble than when the restore was planned. */
+/** Rejects with `conflict` if an ensemble with this name was created or removed after the restore was planned. */
 function refuseOtherEnsemble({ name, record }: ObservedEnsemble, planned: RestoreTarget): void {
   if (record?.ensemble === planned.ensemble) return;
   throw new ZkdError('conflict', `Ensemble "${name}" was created or removed after the restore was planned`, {
@@ -147,7 +151,7 @@ export async function prepareRestoreTarget(
 }
 
 export interface DataReplacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<MemberData, 'id'> {
-  /** The copy that completes the backup in `saved` after writes have stopped. */
+  /** The last copy of the current data. It is taken after writes have stopped, and completes the backup in `saved`. */
   readonly finalCopy: FinalCopy | undefined;
 }
 
@@ -193,13 +197,16 @@ export async function restoreEnsemble(
   }
 }
 
-/** Removes the mark of a restore if nothing else is left of the ensemble. */
+/** Removes the volume that marks a restore, if nothing else is left of the ensemble. */
 async function removeUnusedMark(engine: Engine, name: string): Promise<void> {
   const { record } = await observe(engine, name);
   if (!record) await removeRestoreMark(engine, name);
 }
 
-/** Returns the record in which all members join the one that gets the data, or undefined if all can get it directly. */
+/**
+ * Returns the record for a restore in which one member receives the data and the others join it. Returns undefined if
+ * every member can receive the data directly.
+ */
 async function planSeed(
   request: UpRequest,
   observed: ObservedEnsemble,

@@ -52,8 +52,9 @@ interface GenerationChange {
 }
 
 /**
- * Stores new keys, and only then the record that refers to them, so that they can be found after a kill. Holds the
- * roll reservation the whole time, because otherwise two zkd processes could give the members different keys.
+ * Stores new keys before the record that refers to them, so that the record never names missing keys after a kill.
+ * Throughout, a placeholder container holds the name that reserves a rolling restart. Otherwise two zkd processes could
+ * give the members different keys.
  */
 async function startGeneration(
   observed: ObservedEnsemble,

@@ -23,7 +23,10 @@ export async function issueRunUser(): Promise<RunUser> {
   return issueUser(RUN_USER_NAME, CERTIFICATE_VALIDITY_MS);
 }
 
-/** Returns the user's folder. Its name contains the ensemble's id, so that a later run can clean up a killed one. */
+/**
+ * Returns the user's folder. Its name contains the ensemble's id, so that a later run can remove the folder of a killed
+ * run.
+ */
 const folderOf = (ensemble: string): string => join(tmpdir(), `zkd-run-${encodeURIComponent(ensemble)}`);
 
 export const removeRunFiles = (ensemble: string): Promise<void> =>
@@ -40,7 +43,7 @@ export async function withRunFiles<T>(
   const ensemble = observed.record?.ensemble ?? name;
   const folder = new UserFolder(folderOf(ensemble));
   await folder.checkWritable();
-  // This fails if the folder exists, so it cannot belong to another account.
+  // This fails if the folder already exists, so zkd never uses a folder that another account has created.
   await mkdir(folder.path, { mode: 0o700 });
   try {
     await folder.writeSettings(authority.certificate, connect);

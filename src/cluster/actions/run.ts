@@ -91,7 +91,10 @@ async function tryExportLogs(name: string, directory: string, context: UpContext
   }
 }
 
-/** Removes the ensemble. A failure only warns: the exit code belongs to the command, and the next run retries. */
+/**
+ * Removes the ensemble. A failure causes only a warning, because zkd must exit with the code of the user's command. The
+ * next run tries the removal again.
+ */
 async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void> {
   await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
     context.signal.throwIfAborted();
@@ -154,7 +157,7 @@ async function previewRun(request: UpRequest, abandoned: readonly string[], cont
   return { ...result, plan: [...removals, ...creation] };
 }
 
-/** Returns the request without the name, ports and aliases that become free only when these ensembles are removed. */
+/** Returns the request without the name, ports and aliases that the abandoned ensembles are still using. */
 async function avoidAbandoned(
   request: UpRequest,
   abandoned: readonly string[],

@@ -1,4 +1,7 @@
-/** Contains the steps of `up` that write data from the servers' memory to disk, and record the progress. */
+/**
+ * Contains the steps of `up` that write data from the servers' memory to disk, and record how far the data has
+ * advanced.
+ */
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
 import type { UpContext } from '../gather/up-context.js';
@@ -22,7 +25,7 @@ export interface SaveContext extends UpContext {
 
 /**
  * Saves the data by rebuilding the members, which gives each a snapshot from the leader's memory. That is the quickest
- * way, but needs a quorum of the other members, so they are rebuilt one at a time with the leader last.
+ * way, but it needs a quorum of the other members. So the members are rebuilt one at a time with the leader last.
  */
 export async function saveUnsavedData(
   unsaved: readonly UnsavedMember[],
@@ -41,7 +44,10 @@ export async function saveUnsavedData(
   }
 }
 
-/** Records the progress after a change. Also saves data that could not be saved earlier without a quorum. */
+/**
+ * Records how far the data has advanced after a change. Also saves data that is still only in memory because there was
+ * no quorum earlier.
+ */
 export async function recordAfterUp(request: UpRequest, ready: Cluster | null, context: SaveContext): Promise<void> {
   let check = await checkAndRecord(request, context, ready?.members);
   if (request.wait && check && check.unsaved.length > 0) {

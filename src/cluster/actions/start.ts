@@ -1,4 +1,6 @@
-/** `start`: starts existing containers with `applyPlan`, including the checks before every start, and then waits. */
+/**
+ * `start`: checks that existing containers can start safely, starts them with `applyPlan`, and waits for the members.
+ */
 import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './record-progress.js';

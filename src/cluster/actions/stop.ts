@@ -54,7 +54,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
     container: member.container.name,
     act: isUp(member.container) ? () => stopMember(member, context) : undefined,
   }));
-  // The progress can be saved at the same time, because the engine also writes files into stopped containers.
+  // The data's progress can be saved while the members stop, because the engine can also write into stopped containers.
   const [result] = await Promise.all([
     actOnMembers(tasks, { cluster: name, action: 'stopped', signal, startedAt }),
     saveProgress(engine, check),

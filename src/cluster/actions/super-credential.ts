@@ -45,7 +45,7 @@ async function readCurrentAccess(
   if (running.length === 0) throw unavailableError(name, `No member of ensemble "${name}" is running`);
   const containers = running.map(({ found }) => found.container);
   const memberCredentials = await placementOf(engine, record.settings).readCredentials(record, containers, cache);
-  // The credentials differ during a key rotation. A server ignores those that do not match its own.
+  // The members' credentials differ during a key rotation, so all are sent. Each server ignores all but its own.
   const credentials = [...new Set(memberCredentials.flatMap((credential) => credential ?? []))];
   if (credentials.length === 0)
     throw unavailableError(name, `No member of ensemble "${name}" has the super user's password`);

@@ -1,4 +1,4 @@
-/** Finds out which members of an ensemble without a quorum still have data, and how recent it is. */
+/** Finds out which members of an ensemble without a quorum still have data, and how recent their data is. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
@@ -49,7 +49,7 @@ async function readLoggedState(engine: Engine, container: string): Promise<Logge
   }
   if (proposed === undefined) return undefined;
   if (toSignedZxid(proposed) >= 0n) return { zxid: proposed, damaged };
-  // A server without any data has loaded -1, or 0 at its first start.
+  // A server without any data logs -1 as the loaded zxid, or 0 at its first startup.
   return { zxid: loaded !== undefined && toSignedZxid(loaded) > 0n ? loaded : null, damaged };
 }
 

@@ -2,8 +2,8 @@
 import { hasCode, messageOf, ZkdError, type ZkdErrorOptions } from '../../errors.js';
 
 /**
- * Adds a line to an error that describes the state left behind. A rejection becomes `partial`, because its own exit
- * code would mean that nothing was changed.
+ * Adds a line to an error that describes the state left behind. Codes such as `usage` and `refused` become `partial`,
+ * because they would tell the user that nothing was changed.
  */
 export function unfinishedError(
   error: unknown,

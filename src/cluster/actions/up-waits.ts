@@ -41,7 +41,9 @@ export const formatCauses = (causes: readonly MemberCause[]): string[] =>
 
 const POLL_INTERVAL_MS = 100;
 
-/** Waits until the members respond. Also resolves after a timeout, which the following readiness check reports. */
+/**
+ * Waits until the members respond. Also resolves after a timeout, because the next readiness check reports the failure.
+ */
 export async function awaitResponse(
   members: readonly DesiredMember[],
   observed: ObservedEnsemble,

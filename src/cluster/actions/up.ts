@@ -111,7 +111,10 @@ interface ConfirmedPlan {
   readonly current: ObservedEnsemble;
 }
 
-/** Applies the preparation, and then the other stages. */
+/**
+ * Applies the preparation, which saves data that is only in memory and sets aside unusable data. Then applies the other
+ * stages.
+ */
 async function applyConfirmedPlan(
   { preparation, plan, observed, current }: ConfirmedPlan,
   request: UpRequest,
@@ -154,7 +157,10 @@ async function observeEnsemble(
   return correctMembership(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
 }
 
-/** Plans the stages after the preparation, prints the warnings, and rejects a plan that zkd could not verify. */
+/**
+ * Plans the stages after the preparation, prints the warnings, and rejects a change if zkd could not reach the members
+ * to verify it.
+ */
 async function planStages(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
   const plan = await planUp(request, observed, context);
   for (const warning of plan.warnings) context.observer.warn(warning);
@@ -186,8 +192,9 @@ function questionsOf(
 }
 
 /**
- * Observes the ensemble again after a prompt, which may have been open for a long time. If the settings or the
- * preparation differ, `up` starts over and asks again. The answer is not valid for another ensemble with the same name.
+ * Observes the ensemble again after a prompt, which may have been open for a long time. If the settings or the planned
+ * preparation have changed, `up` starts over and asks again. If another ensemble has taken the name, `up` fails,
+ * because the user's answer does not apply to that ensemble.
  */
 async function observeAfterPrompt(
   before: ObservedEnsemble,
@@ -246,7 +253,8 @@ async function applyStages(
 ): Promise<UpOutcome> {
   let outcome = outcomeOf(plan);
   for (const stage of plan.stages) {
-    // Later stages replace the containers, whose labels are the only sign that the members have the restored data.
+    // The restore must be finished before these stages, because they replace the containers. The labels of those
+    // containers are the only sign that the members have the restored data.
     if (stage.kind === 'rotate-keys' || stage.kind === 'plan-again') await finishRestore(observed, context);
     try {
       const { cluster = null, outages } = await applyStage(stage, request, observed, context);
@@ -262,7 +270,7 @@ async function applyStages(
   return outcome;
 }
 
-/** Removes the mark of a restore. Safe to repeat. */
+/** Removes the volumes that mark an unfinished restore. Safe to repeat. */
 async function finishRestore({ restore }: ObservedEnsemble, { engine }: UpContext): Promise<void> {
   await Promise.all((restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
 }

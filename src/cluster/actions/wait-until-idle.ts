@@ -10,7 +10,9 @@ import type { ActionContext } from '../../action-context.js';
 
 /** An incomplete ensemble counts as abandoned after this time without a change. */
 const IDLE_MS = 2000;
-/** The idle time during a rolling restart, in which stopping a server may take ten seconds with no visible change. */
+/**
+ * The same limit during a rolling restart. It is longer, because stopping a server may show no change for ten seconds.
+ */
 const IDLE_DURING_ROLL_MS = 12_000;
 const POLL_INTERVAL_MS = 200;
 
@@ -28,7 +30,7 @@ const requiredIdleMs = (observed: ObservedEnsemble): number =>
 
 /**
  * Returns whether the ensemble looks incomplete: a container was never started, or a member has neither a container nor
- * data. The latter can also happen if the member was created between the listing of volumes and that of containers.
+ * data. A member also seems to have neither if it was created while zkd was listing the volumes and the containers.
  */
 function isIncomplete(observed: ObservedEnsemble): boolean {
   const hasData = (id: number): boolean =>
@@ -48,8 +50,8 @@ const fingerprintOf = (observed: ObservedEnsemble): string =>
 
 /**
  * Observes the ensemble, and waits until it is complete or nothing has changed for a while. If it is incomplete,
- * another zkd process may be working on it, or may have been killed. A process that is merely slow is treated as dead
- * and locked out; see name-reservation.ts.
+ * another zkd process may be working on it, or may have been killed. A process that is merely slow is treated as dead,
+ * and is prevented from continuing; see name-reservation.ts.
  */
 export async function waitUntilIdle(
   observeEnsemble: () => Promise<ObservedEnsemble>,

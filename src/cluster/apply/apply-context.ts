@@ -20,7 +20,10 @@ export interface CreatedResources {
   isKept?: boolean;
 }
 
-/** Resolves when the member may start. Rejects with `timeout` if it could copy disputed data. */
+/**
+ * Resolves when the member may start. Rejects with `timeout` if the members' data differs, and this member could copy
+ * the wrong data.
+ */
 export type StartGate = (member: number) => Promise<void>;
 
 export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
@@ -28,16 +31,19 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
   readonly observed: ObservedEnsemble;
   /** Created resources are added here, for callers that remove them after a failure. */
   readonly created?: CreatedResources;
-  /** The waits for members whose data others need. Required only for plans that restore members. */
+  /** Waits for the members from which others copy their data. Required only for plans that restore members. */
   readonly waits?: DataWaits;
   readonly startGate?: StartGate;
   /** Required only for plans that add users to running members. */
   readonly probe?: ServerProbe;
   /** Data for the members of a new ensemble, from a backup. */
   readonly data?: MemberData;
-  /** The waits for members that are restarted or replaced. Required only for such plans. Collects the outages. */
+  /**
+   * Waits for members that are restarted or replaced, and collects their outages. Required only for plans that restart
+   * or replace members.
+   */
   readonly rollingSteps?: RollingSteps;
-  /** The waits for members that join or leave. Required only for such plans. */
+  /** Waits for members that join or leave. Required only for plans that add or remove members. */
   readonly resizeWaits?: JoinWaits & ServerListWaits;
 }
 

@@ -41,7 +41,7 @@ export async function forceSnapshots(
   const { observed, check } = await step(context, formatSaving(unsaved), () =>
     triggerSnapshots(unsaved, request, context),
   );
-  // A server does not wait for the disk when it takes a snapshot, because it relies on its logs.
+  // A server does not flush a snapshot to disk, because it normally relies on its logs. So zkd runs `sync`.
   await execInMembers(engine, observed, unsaved, ['sync', '-f', SNAPSHOT_FOLDER]);
   await saveProgress(engine, check);
 }

@@ -1,7 +1,7 @@
 /**
- * Decides which of several zkd processes may work on an ensemble that was never started (docs/adr/0004). The operations
- * here succeed for only one of them. The others get a `conflict` with the reason `claimed`, and start over from the new
- * state.
+ * Decides which of several zkd processes may work on an ensemble that was never started (docs/adr/0004). Each operation
+ * in this file succeeds for only one process. The other processes get a `conflict` with the reason `claimed`, and start
+ * over from the new state.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,8 +38,8 @@ export async function createContainer(
 
 /**
  * Creates the first container of an ensemble on an engine that creates volumes before their container. A container
- * without volumes takes the name first, so that a SIGKILL never leaves only volumes behind. Those would look like the
- * remains of an ensemble whose other members have lost their data.
+ * without volumes takes the name first, so that a SIGKILL never leaves only volumes behind. Such volumes would look
+ * like the remains of an ensemble whose other members have lost their data.
  */
 export async function createBeforeVolumes(spec: ContainerSpec, context: ReservationContext): Promise<string> {
   const { engine, record, created } = context;
@@ -123,8 +123,8 @@ export async function replaceContainer(
 }
 
 /**
- * Returns whether another zkd process has taken over the ensemble, which shows in containers that this run neither
- * found nor created.
+ * Returns whether another zkd process has taken over the ensemble. The sign of that is a container that this run has
+ * neither observed nor created.
  */
 export async function isTakenOver(
   engine: Engine,

@@ -29,7 +29,7 @@ export async function startPartition(
     labels,
     user: '0:0',
     network: `container:${container.id}`,
-    // These replace the image's volumes, which are slow to create.
+    // These tmpfs mounts replace the image's volumes, which are slow to create.
     tmpfs: { '/data': 'size=4k', '/datalog': 'size=4k', '/logs': 'size=4k' },
     dropAllCapabilities: true,
     addedCapabilities: ['NET_ADMIN'],

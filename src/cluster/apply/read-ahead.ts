@@ -1,7 +1,7 @@
 /**
- * Checks in advance whether the members of a roll need configuration changes before they start again. The first member
- * is checked while it waits for its turn, and each later member while the previous one starts. If nothing has to
- * change, no file is read or written while a member is down.
+ * Checks in advance whether the members of a rolling restart need configuration changes before they start again. The
+ * first member is checked while it waits for its turn, and each later member while the previous one starts. If nothing
+ * has to change, no file is read or written while a member is down.
  */
 import type {} from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
@@ -29,8 +29,8 @@ export class ReadAhead {
   }
 
   /**
-   * Returns whether the member needs no configuration changes. The result is cached, because any later change comes
-   * from the member's own server or from a person.
+   * Returns whether the member needs no configuration changes. The result is cached, because zkd itself does not change
+   * the member's files before its turn; only its server or a person could.
    */
   isReady(operation: RollingOperation): Promise<boolean> {
     const { key, member, old } = operation;

@@ -11,8 +11,8 @@ export interface ServerChange {
   /** The expected version of the list, in hex. The servers reject the change if the version differs. */
   readonly version?: string | null;
   /**
-   * The full list at that version. It is set only if the list has no client parts, because servers without a client
-   * part can be added only together with all others.
+   * The full server list at that version. It is set only if the list's entries have no client address. ZooKeeper can
+   * add such an entry only if it is given the full list.
    */
   readonly listed?: ReadonlyMap<number, string> | undefined;
 }

@@ -39,7 +39,7 @@ export async function reloadUsers(
     replaceTrustStore(engine, member.container, { from, to });
   if (!(await replace(trustStore, unverified))) throw concurrentChangeError(cluster);
   if (await waitUntilAccepted(member, probe.identity, unverified, context)) {
-    // If another zkd process has rewritten the file since, it has kept these users and verifies them itself.
+    // If another zkd process has rewritten the file since, that process has kept these users and verifies them itself.
     await replace(unverified, verified);
     return;
   }
@@ -51,7 +51,9 @@ export async function reloadUsers(
   });
 }
 
-/** Returns whether the server accepts the identity in time. Gives up if its trust store is no longer `written`. */
+/**
+ * Returns whether the server accepts the identity in time. Gives up if its trust store is no longer equal to `written`.
+ */
 async function waitUntilAccepted(
   member: DesiredMember,
   { key, certificate }: Identity,

@@ -13,8 +13,8 @@ export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd process is still usi
 type CleanupContext = Required<Pick<ApplyRequest, 'engine' | 'created' | 'observed' | 'plan'>>;
 
 /**
- * Lists the ensemble's volumes that did not exist before. An engine that fails to create a container may leave its
- * volumes.
+ * Lists the ensemble's volumes that did not exist before. This includes volumes that the engine left behind when it
+ * failed to create their container.
  */
 export async function listCreatedVolumes({
   engine,

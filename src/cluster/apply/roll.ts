@@ -1,8 +1,8 @@
 /**
  * Replaces or restarts one member of a running ensemble; its data, identity and name are kept. At most one member is
- * down at a time, even with several zkd processes: each step reserves a container name that exists once per ensemble
- * (docs/adr/0013), and only the process that holds it may stop a member. A healthy member is stopped only while all
- * others are in sync, and the step then waits until it is in sync again.
+ * down at a time, even with several zkd processes: each step creates a container with a name that is fixed for the
+ * ensemble (docs/adr/0013), and only the process that holds this name may stop a member. A healthy member is stopped
+ * only while all others are in sync, and the step then waits until it is in sync again.
  */
 import type { ContainerSpec } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -28,7 +28,10 @@ export interface RollContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly record: EnsembleRecord;
   /** Waits until all members are in sync or the time is up. */
   awaitAll(): Promise<AwaitResult>;
-  /** Rejects if the member may copy disputed data when it starts. Probes the members unless `view` is passed. */
+  /**
+   * Rejects if the members' data differs, and this member could copy the wrong data when it starts. Probes the members
+   * unless `view` is passed.
+   */
   refuseDispute(member: number, view?: EnsembleView): Promise<void>;
   /** Returns whether a member is in sync now, or a working quorum may depend on it. */
   serves(member: number): Promise<boolean>;
@@ -137,7 +140,7 @@ export async function changeInPlace(
   return runThenCleanUp(update, releaseReservation(reservationId, context));
 }
 
-/** Returns the rollback that removes the container that reserves the step. */
+/** Returns a rollback that releases the step's reservation by removing the container that holds the reserved name. */
 export const releaseReservation = (
   reservationId: string,
   { engine, record }: Pick<RollContext, 'engine' | 'record'>,
@@ -178,7 +181,8 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
       engine.findContainer(reservationId),
       engine.findContainer(old.container.id),
     ]);
-    // Another zkd process has taken over because it assumed that this one is dead, or has already replaced the member.
+    // A missing container means that another zkd process has already replaced the member, or has taken over because it
+    // assumed that this process is dead.
     if (!reservation || !oldContainer) throw concurrentChangeError(record.cluster);
   }, [releaseReservation(reservationId, context)]);
   return { reservationId, mustAwaitSync };

@@ -1,4 +1,4 @@
-/** Defines how a roll waits for members and which errors it reports, for both replacing and restarting. */
+/** Defines how a rolling restart waits for members and which errors it reports. It also applies to replaced members. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { quorumOf } from '../model/members.js';
@@ -21,7 +21,7 @@ export interface RollingStepsRequest {
   readonly timeoutMs: number;
   /** What the command does to the members. */
   readonly verb: 'replaced' | 'restarted';
-  /** The ids of the members, in the order of the roll. */
+  /** The ids of the members, in the order in which they are restarted or replaced. */
   readonly order: readonly number[];
   /** Suggested commands to continue or to undo the change. */
   readonly recoveryCommands: readonly Suggestion[];
@@ -84,8 +84,8 @@ function mayQuorumDependOn(memberId: number, members: readonly MemberView[]): bo
 }
 
 /**
- * Creates the error (exit code 7) for a roll that timed out. The quorum is as healthy as before. The error suggests how
- * to continue and, if possible, how to undo the change.
+ * Creates the error (exit code 7) for a rolling restart that timed out. The quorum is as healthy as before. The error
+ * suggests how to continue and, if possible, how to undo the change.
  */
 function rollStoppedError(
   request: RollingStepsRequest,

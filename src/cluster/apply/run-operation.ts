@@ -215,13 +215,13 @@ function createServerListContext(context: ApplyContext, { containers, secrets }:
   };
 }
 
-/** Replaces or restarts one member as a step of a roll, and records its outage. */
+/** Replaces or restarts one member as a step of a rolling restart, and records its outage. */
 async function runRollingStep(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<void> {
   const { secrets } = shared;
   const { engine, plan, placement, signal, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that takes members down needs to know how to wait for them');
-  // From now on the ensemble uses what this run created, so a failed roll removes nothing. This does not apply to a
-  // restart, which keeps the container.
+  // From now on the ensemble uses what this run created, so nothing is removed if the replacement fails. A plain
+  // restart needs no such protection, because it keeps the container.
   if (operation.kind === 'roll-member') context.created.isKept = true;
   // Read the secrets while the containers that hold them still exist.
   await Promise.all([secrets.credential(), secrets.keys()]);

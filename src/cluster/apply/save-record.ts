@@ -23,7 +23,7 @@ const listRecordVolumes = (engine: Engine, { cluster }: EnsembleRecord): Promise
 const hasLaterRevision = ({ labels }: VolumeSummary, { ensemble, revision }: EnsembleRecord): boolean =>
   labels[LABEL.ensemble] === ensemble && Number(labels[LABEL.revision]) > revision;
 
-/** Returns whether another zkd process has saved a later record, which makes a plan for this one out of date. */
+/** Returns whether another zkd process has saved a later revision, so that a plan based on `record` is out of date. */
 export const isOutdated = async (engine: Engine, record: EnsembleRecord): Promise<boolean> =>
   (await listRecordVolumes(engine, record)).some((volume) => hasLaterRevision(volume, record));
 
@@ -34,8 +34,8 @@ export async function refuseOutdated(engine: Engine, record: EnsembleRecord): Pr
 /**
  * Saves the record. Creating a volume also succeeds if it exists, so the labels are read back. If they differ, another
  * zkd process has saved a different change under this revision first. The members get the record only after that check.
- * A mark exists from before the first step until after the last, so that {@link ensureRecordSaved} can finish the work
- * after a kill.
+ * A marker volume exists from before the first step until after the last, so that {@link ensureRecordSaved} can finish
+ * the work after a kill.
  */
 export async function saveRecord(engine: Engine, record: EnsembleRecord): Promise<void> {
   const name = settingsVolumeName(record.cluster, record.revision);
@@ -58,7 +58,10 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
   await finishSaving(engine, record);
 }
 
-/** Copies the record to the members, and removes earlier records. The mark stays if a member did not get its copy. */
+/**
+ * Copies the record to the members, and removes earlier records. The marker of an unfinished save stays if a member did
+ * not get its copy.
+ */
 async function finishSaving(engine: Engine, record: EnsembleRecord): Promise<void> {
   const isCopied = await placementOf(engine, record.settings).copyRecordToMembers(record);
   const saved = volumesOf(record, await listRecordVolumes(engine, record), [SETTINGS_VOLUME]);

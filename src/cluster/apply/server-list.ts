@@ -63,7 +63,10 @@ async function reconfigureThrough(
   return send();
 }
 
-/** Announces a member's new port to all members, if it changes. The member itself still uses its old port. */
+/**
+ * If a member's port changes, announces the new port to all members. The member keeps using its old port until it is
+ * replaced.
+ */
 export async function announcePort(
   member: DesiredMember,
   old: ObservedMember,
@@ -79,8 +82,8 @@ export async function announcePort(
 }
 
 /**
- * Removes the client addresses from the list, before the first member restarts with TLS only or with an alias. Running
- * servers keep their ports. After that, a member's port is only in its own configuration.
+ * Removes the client addresses from the server list, before the first member restarts with TLS only or with an alias.
+ * Running servers keep their ports. From then on, a member's client port is stored only in that member's configuration.
  */
 export async function dropClientParts(
   member: DesiredMember,
@@ -117,8 +120,8 @@ export interface ServerListWaits {
 }
 
 /**
- * How long to wait for the servers to use a change before it is sent again. A removed leader first hands over to
- * another member, and the response is lost although the change is committed.
+ * How long to wait for the servers to use a change before it is sent again. The wait is needed when the leader is
+ * removed: it first hands over to another member, and its response is lost although the change is committed.
  */
 const ACTIVATION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 100;
@@ -172,7 +175,10 @@ async function viewServingMembers({ members }: ServerListContext, waits: ServerL
   return views.filter(({ id, health }) => staying.has(id) && health.status?.mode);
 }
 
-/** Returns whether all serving members use the change and, after a handover, have a new leader. */
+/**
+ * Returns whether all members in `serving` use the changed list. If the leader was removed, they must also have a new
+ * one.
+ */
 function isChangeActive({ action, members, isHandover }: PendingChange, serving: readonly MemberView[]): boolean {
   const usesChange = ({ health }: MemberView): boolean =>
     members.every(({ id }) => (health.servers?.has(id) ?? false) === (action === 'add'));
@@ -181,8 +187,9 @@ function isChangeActive({ action, members, isHandover }: PendingChange, serving:
 }
 
 /**
- * Waits for the response, or until the servers use the change. A removed leader keeps its clients for up to a second
- * and cannot write for them, and zkCli.sh takes just as long to exit. Returning early lets the caller stop that leader.
+ * Waits for the response, or until the servers use the change, whichever comes first. A removed leader keeps its
+ * clients for up to a second but cannot process their writes, and zkCli.sh takes just as long to exit. Returning early
+ * lets the caller stop that leader sooner.
  */
 async function awaitResponseOrActivation(
   response: Promise<ReconfigFailure | undefined>,
@@ -199,7 +206,10 @@ async function awaitResponseOrActivation(
   }
 }
 
-/** Sends the change once, through a different serving member on each attempt. Returns the failure if there is one. */
+/**
+ * Sends the change once. Each attempt goes through the next member that is serving clients. Returns the failure if
+ * there is one.
+ */
 async function sendChange(
   change: ServerChange,
   attempt: number,
@@ -209,7 +219,8 @@ async function sendChange(
 ): Promise<ReconfigFailure | undefined> {
   const serving = await viewServingMembers(context, waits);
   const version = latestVersion(serving);
-  // This check follows the read of the version. If another change is planned later, the servers reject this version.
+  // This check must come after the version is read. If another process changes the list after the check, the version is
+  // out of date, and the servers reject this request.
   await waits.refuseOutdated();
   const targetId = serving[attempt % serving.length]?.id;
   const target = context.members.find(({ id }) => id === targetId);

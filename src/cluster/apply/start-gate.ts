@@ -1,4 +1,6 @@
-/** Delays the members that must start last, until a quorum of the others has shown that its leader can be trusted. */
+/**
+ * Delays the start of some members until a quorum of the other members has shown that its leader has the right data.
+ */
 import { Lazy } from '../../runtime/async/lazy.js';
 import { formatMemberIds } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';

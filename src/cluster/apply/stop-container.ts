@@ -6,8 +6,8 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
- * Stops the container gracefully; safe to repeat. An abort of `signal` ends the wait with its reason, but the engine
- * still stops the container.
+ * Stops the container gracefully; safe to repeat. If `signal` aborts, the call rejects with the signal's reason, but
+ * the engine still stops the container.
  */
 export function stopContainer(engine: Engine, container: ContainerSummary, signal: AbortSignal): Promise<void> {
   return stopWithTimeout(engine, container, STOP_TIMEOUT_MS, signal);

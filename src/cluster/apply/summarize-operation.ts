@@ -4,7 +4,10 @@ import { formatMemberIds } from '../model/members.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyRequest } from './apply-context.js';
 
-/** Summarizes an operation. The members of a new or restored ensemble form one group; otherwise each gets a line. */
+/**
+ * Returns the summary of an operation. For a new or restored ensemble, the operations of all members are grouped into
+ * one line. Otherwise each member gets its own line.
+ */
 export function summarizeOperation(
   operation: Operation,
   { plan, observed }: Pick<ApplyRequest, 'plan' | 'observed'>,
@@ -15,7 +18,7 @@ export function summarizeOperation(
     case 'create-member': {
       const title = `create member ${operation.member.id}`;
       if (isNew) return { title, group: `create ${members}` };
-      // The full text is kept if volumes are removed, because it names them.
+      // If volumes are removed, the full description is kept, because it names those volumes.
       return operation.discards ? {} : { title: `${title} (${operation.cause})` };
     }
     case 'configure-member':

@@ -15,7 +15,9 @@ import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
 import { formatMemberIds } from '../model/members.js';
 
-/** Moves the files as planned. After a failure, restarts the members that it stopped but did not remove. */
+/**
+ * Moves the members' files aside as planned. After a failure, restarts the members that were stopped but not removed.
+ */
 export async function setAsideUnusableData(
   { rebuild, removals, reinstalledHost }: Preparation,
   { name, timeoutMs }: UpRequest,
@@ -34,7 +36,8 @@ export async function setAsideUnusableData(
     // The members stop one at a time, so that no stop is in flight when the rollback starts.
     for (const { container } of running) await stopImmediately(engine, container, signal);
     if (rebuild?.sources) {
-      // If a stopped member was the leader, this is the first time that the others compare digests with each other.
+      // The others must be checked again. If one of the stopped members was the leader, they have not compared their
+      // digests with each other before.
       const stopped = await observe(engine, name, { details: true });
       const { ensemble } = await awaitReady(engine, stopped, { timeoutMs, signal, probe, only: rebuild.sources });
       await requireSources(engine, ensemble, rebuild.ids);
@@ -45,8 +48,8 @@ export async function setAsideUnusableData(
 }
 
 /**
- * Rejects if a member has lost its data. This guards the commands that only start containers, because only `up` keeps
- * such a member out of the election.
+ * Rejects if a member has lost its data. Commands that only start containers need this check, because unlike `up` they
+ * cannot keep such a member out of the election.
  */
 export async function refuseEmptiedMembers(
   observed: ObservedEnsemble,

@@ -111,7 +111,10 @@ export async function cleanUpAfterFailure(
   });
 }
 
-/** Suggests what to do about resources that could not be removed. Only a new ensemble has no data to lose. */
+/**
+ * Suggests what to do about resources that could not be removed. `down --volumes` is suggested only for a new ensemble,
+ * which has no data to lose.
+ */
 function suggestCleanup(name: string, left: readonly string[], isCreation: boolean): Suggestion[] {
   if (left.includes(LEFT_TO_ANOTHER_ZKD)) return [];
   return [

@@ -1,6 +1,6 @@
 /**
  * Updates a member's users to match the record, and changes nothing else. An unfinished change to the settings may be
- * the reason why another member does not start, so a lock-out must not spread that change.
+ * the reason why another member does not start, so removing a user must not apply that change to more members.
  */
 import { isUp, type ContainerSpec } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
@@ -21,7 +21,10 @@ export function withOwnSettings(context: ApplyContext, { container }: ObservedMe
   return { ...context, plan: { ...plan, record: { ...ownRecord, security } } };
 }
 
-/** Updates the users of a member that is not serving, so that they apply however it is started again. */
+/**
+ * Updates the users of a member that is not serving clients. The update takes effect at the member's next startup, no
+ * matter who starts it.
+ */
 export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, context: ApplyContext): Promise<void> {
   const { engine, placement, plan, observer, signal } = context;
   const { id } = old.container;

@@ -11,9 +11,9 @@ import type { ActionContext } from '../../action-context.js';
 const MAX_CONCURRENT_INSPECTIONS = 8;
 
 /**
- * Checks that no other container on the network has the same name as an alias, because clients could reach either one.
- * Rejects with `conflict` if the plan would cause such a conflict. If it already exists, only warns, so that the
- * ensemble can still be repaired.
+ * Checks that no other container on the network has the same name as an alias, because clients could then reach that
+ * container instead of the ensemble. Rejects with `conflict` if the plan would cause such a conflict. If the conflict
+ * already exists, only warns, so that the ensemble can still be repaired.
  */
 export async function checkAliasConflicts(
   plan: OperationPlan,

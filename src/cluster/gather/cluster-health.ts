@@ -1,4 +1,4 @@
-/** Determines which members are healthy and which one leads, in order to plan a roll. */
+/** Determines which members are healthy and which one leads, in order to plan a rolling restart. */
 import { awaitReady, type AwaitOptions } from '../health/await-ready.js';
 import type { Engine } from '../../engine/index.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
@@ -47,8 +47,8 @@ export async function predictHealthAfterFault(
 }
 
 /**
- * Returns the leader and the healthy members. A member that claims to serve but is not in sync counts as unhealthy, so
- * it is replaced early. Its rolling step still protects the quorum.
+ * Returns the leader and the healthy members. A member that claims to serve requests but is not in sync counts as
+ * unhealthy, so it is replaced early. The step that replaces it still checks that the quorum does not depend on it.
  */
 function healthOf({ leader, evaluations }: ReadinessResult): ClusterHealth {
   const healthyMembers = evaluations.filter(({ inSync, problem }) => inSync === true || !problem);

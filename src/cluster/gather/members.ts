@@ -1,5 +1,6 @@
 /**
- * Collects what the plan needs besides the observed state: the image, the ports and, for a roll, the members' health.
+ * Collects what the plan needs besides the observed state: the image, the ports and, for a rolling restart, the
+ * members' health.
  */
 import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
@@ -83,13 +84,13 @@ const withImage = (request: UpRequest, { image }: EnsembleRecord): UpRequest => 
   explicitSettings: { image: image.wanted, ...request.explicitSettings },
 });
 
-/** Returns the newest version that any member runs. Versions may differ if a roll stopped halfway. */
+/** Returns the newest version that any member runs. Versions may differ if a rolling restart stopped halfway. */
 function runningVersion({ members }: EnsembleView): string | null {
   const versions = members.flatMap(({ health }) => health.status?.version ?? []);
   return versions.sort(compareVersions).at(-1) ?? null;
 }
 
-/** Collects the plan's input. Chooses image and ports only if the ensemble is new or they change. */
+/** Collects the plan's input. Chooses an image and ports only for a new ensemble, or if they are to be changed. */
 async function gatherPlanRequest(
   request: UpRequest,
   observed: ObservedEnsemble,

@@ -7,7 +7,7 @@ import { planRebuild } from './rebuild.js';
 import { checkMemberData } from './unusable-data.js';
 import type { UpContext } from './up-context.js';
 
-/** Plans the preparation without changing the ensemble. Rejects if data must not be set aside. */
+/** Plans the preparation without changing the ensemble. Rejects if it would be unsafe to set a member's files aside. */
 export async function planPreparation(
   request: UpRequest,
   observed: ObservedEnsemble,

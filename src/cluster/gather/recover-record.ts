@@ -1,4 +1,4 @@
-/** Decides which record a command continues with if no container of the ensemble is left. */
+/** Decides which stored record of an ensemble a command uses if none of the ensemble's containers is left. */
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ObservedEnsemble } from '../observe/observe.js';

@@ -44,7 +44,10 @@ export async function prepareResize(
   return buildResize({ observed, record, next, locations, listed }, view, replaceHost);
 }
 
-/** Plans the replacement of a lost host, unless it is done. Lists the swarm's hosts only for a new replacement. */
+/**
+ * Plans the replacement of a lost host. Returns undefined if the host has already been replaced. The swarm's hosts are
+ * listed only if the replacement has not started yet.
+ */
 async function gatherReplacement(
   engine: Engine,
   record: EnsembleRecord,

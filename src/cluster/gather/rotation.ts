@@ -10,7 +10,10 @@ import type { UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Keeps `rotateKeys` set only if a new rotation has to start. A repeated command just finishes the one it started. */
+/**
+ * Returns the request, with `rotateKeys` cleared if a rotation is unfinished. A repeated command then finishes that
+ * rotation instead of starting another.
+ */
 export async function checkRotation(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -27,7 +30,10 @@ export async function checkRotation(
   return { ...request, rotateKeys: !(await isRotationUnfinished(engine, observed)) };
 }
 
-/** Returns the plan with the steps of a rotation that is requested or due. Reads the current CA if it is replaced. */
+/**
+ * Adds the steps of a key rotation to the plan, if one is requested or due. If the rotation replaces the CA, reads the
+ * current CA to warn about incompatible clients.
+ */
 export async function withRotation(
   planned: UpPlan,
   request: UpRequest,

@@ -43,7 +43,10 @@ export async function planSecurity(
   return buildSecurityPlan(record, observed, security, { members, outdatedTrust, withOldKeys, questions });
 }
 
-/** Describes closing the plain ports. Lists all sessions, because servers do not report which clients use TLS. */
+/**
+ * Describes what closing the plain ports means for clients. Lists all sessions, because servers do not report which
+ * clients use TLS.
+ */
 async function buildClosingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,

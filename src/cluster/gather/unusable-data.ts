@@ -9,7 +9,10 @@ import { evaluateData, type DataCheck } from '../plan/unusable-data.js';
 import { onlyInMemoryError } from '../plan/unsaved-guards.js';
 import type { UpContext } from './up-context.js';
 
-/** Compares the members' files with the recorded progress. Rejects with `refused` if no quorum has all the data. */
+/**
+ * Compares the members' files with how far the data is recorded to have advanced. Rejects with `refused` if no quorum
+ * has all the data.
+ */
 export async function checkMemberData(
   observed: ObservedEnsemble,
   { engine, probe, signal }: Pick<UpContext, 'engine' | 'probe' | 'signal'>,

@@ -25,13 +25,19 @@ export interface UpContext extends ActionContext {
   readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
   /** The consequences that the user has confirmed. It is set once `up` has started to make changes. */
   readonly confirmed?: readonly Consequence[] | undefined;
-  /** The image of an earlier plan of the same command, so that it stays the same and is not pulled twice. */
+  /**
+   * The image that an earlier plan of the same command chose. It is reused, so that it is not pulled twice and cannot
+   * change.
+   */
   readonly plannedImage?: ImageChoice | undefined;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
   readonly beforeChange?: () => Promise<void>;
-  /** Whether `user add` is writing files, whose addresses the members' certificates must then include. */
+  /**
+   * Whether `user add` is writing a user's files. The members' certificates must then include the addresses in those
+   * files.
+   */
   readonly writesUserFiles?: boolean;
-  /** The data of a restore. The restore has already created its mark. */
+  /** The data of a restore. The restore has already created the volume that marks it as unfinished. */
   readonly data?: MemberData | undefined;
   /** The ports that the engine rejected in earlier attempts. */
   readonly refusedPorts?: RefusedPorts;
@@ -41,7 +47,8 @@ export const changeOptionsOf = ({ dryRun, yes }: UpRequest, { confirm, showPlan 
   dryRun,
   yes,
   confirm,
-  // The plan is shown only before a prompt. A dry run has it in its result, and a confirmed change in its progress.
+  // The plan is shown only before a prompt. A dry run prints the plan as its result, and a change that was confirmed in
+  // advance prints it as progress.
   show: dryRun || yes || !confirm ? undefined : showPlan,
 });
 

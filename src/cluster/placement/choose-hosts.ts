@@ -59,7 +59,7 @@ const hostIds = (ensembles: readonly PlacedEnsemble[]): string[] =>
 
 /**
  * Chooses the port that all members of a new ensemble use on their hosts: the requested port, or the first free one
- * from 2181 upwards. A conflict with a program other than an ensemble is noticed only when the members start.
+ * from 2181 upwards. If a program other than an ensemble uses the port, zkd notices that only when the members start.
  */
 export function chooseHostPort(
   requestedPort: number | 'auto' | undefined,

@@ -8,7 +8,7 @@ import { SECRET_PATH, superSecretName } from './placed-container.js';
 import type { CredentialCache } from './placement.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-/** Reads the credentials of members on one engine, which have them in a file. */
+/** Reads the credential of each member from a file in its container, for an ensemble on one engine. */
 export function readFileCredentials(
   engine: Engine,
   containers: readonly ContainerSummary[],
@@ -16,7 +16,10 @@ export function readFileCredentials(
   return Promise.all(containers.map(({ id }) => readCredentialFile(engine, id, CREDENTIAL_FILE)));
 }
 
-/** Reads the credentials of members on a swarm. Prefers a local member's file, because reading a secret needs a job. */
+/**
+ * Reads the credentials of members on a swarm. Prefers the file in a member on this host, because reading a swarm
+ * secret requires running a job.
+ */
 export async function readSecretCredentials(
   engine: Engine,
   record: EnsembleRecord,

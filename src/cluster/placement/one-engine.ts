@@ -1,4 +1,7 @@
-/** Runs members as containers on one engine, each with its own port. zkd writes their files itself. */
+/**
+ * Runs members as containers on one engine, each with its own port. zkd writes their configuration files, whereas
+ * members on a swarm write their own.
+ */
 import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainerSpec } from '../member/container-spec.js';
@@ -60,7 +63,8 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   copyRecordToMembers: (record) => writeRecordFiles(engine, record),
   preserveData: (data, observed) => copyData(engine, data, observed),
   async releaseVolumes({ mounts }) {
-    // The order matters: `up` removes a log that has no snapshots.
+    // The snapshot volume must be removed before the log volume. After an interruption, `up` can then clean up, because
+    // it removes a log volume that has no snapshots.
     for (const { volume } of mounts) await engine.removeVolume(volume);
   },
 

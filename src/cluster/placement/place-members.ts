@@ -82,7 +82,10 @@ export async function placeAdditionalMembers(
   };
 }
 
-/** Returns a warning for host names that do not resolve, because clients that read the server list need them. */
+/**
+ * Returns a warning for host names that do not resolve, because clients that read the server list connect to these
+ * names.
+ */
 async function checkHostNames(hosts: Hosts): Promise<string[]> {
   const unresolved = await Promise.all(
     Object.values(hosts).map(async ({ name, address }) => ((await resolvesTo(name, address)) ? [] : [name])),

@@ -20,10 +20,13 @@ import START_SCRIPT from './start-member.sh';
 
 export const SECRET_PATH = '/run/secrets/zkd-super';
 
-/** How long a new member may start without data. */
+/** How long after its creation a new member is allowed to start without data. */
 const EMPTY_START_WINDOW_MS = 15 * 60_000;
 
-/** The supported algorithms, by their Node.js names. The secret has a digest for each, as the setting may change. */
+/**
+ * The supported digest algorithms, by their Node.js names. The secret has a digest for each of them, because the user
+ * may change the servers' algorithm later.
+ */
 const DIGEST_ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'md5'];
 
 /** Returns the name of the secret that has the super user's password. */

@@ -1,6 +1,7 @@
 /**
- * Defines the operations that create and change an ensemble, and that differ between one engine and a swarm. Callers
- * need not know which implementation they use. The operations that `observe/` and `health/` need are in `Topology`.
+ * Defines the operations that create and change an ensemble. They work differently on one engine and on a swarm.
+ * Callers need not know which implementation they use. The operations that `observe/` and `health/` need are in
+ * `Topology`.
  */
 import type {
   ContainerSpec,
@@ -73,7 +74,10 @@ export interface DataToSetAside {
 export type CredentialCache = Map<string, string | undefined>;
 
 export interface Placement {
-  /** Whether members get the files in /conf of a later image, and not only of their first one. */
+  /**
+   * Whether members get the files in /conf from the new image when the image changes. If not, they keep the files from
+   * their first image.
+   */
   readonly updatesImageConf: boolean;
 
   /** Adds the settings that this placement requires. Throws `usage` for settings that it does not support. */
@@ -92,14 +96,16 @@ export interface Placement {
   /** Throws `refused` if the members cannot use this external network. */
   checkNetwork?(network: NetworkSummary): void;
   /**
-   * Returns the record in which all members join the one that gets the data. It is defined only if zkd can write data
-   * into just one member. Rejects with `refused` if no member is reachable.
+   * Returns a record in which one member receives the restored data and all others join it. This method is defined only
+   * where zkd cannot write data into more than one member. Rejects with `refused` if no member is reachable.
    */
   readonly seed?: (record: EnsembleRecord, isNew: boolean) => Promise<EnsembleRecord>;
   /** Returns the resources that have to exist before a container is created. */
   prerequisites(): Promise<readonly ('network' | 'volumes')[]>;
   spec(member: DesiredMember, request: SpecRequest): Promise<ContainerSpec>;
-  /** Applies a new spec to a container. It is defined only if that works without a replacement container. */
+  /**
+   * Applies a new spec to an existing container. This method is defined only where that needs no replacement container.
+   */
   readonly changeInPlace?: (containerId: string, spec: ContainerSpec, signal?: AbortSignal) => Promise<void>;
   /** Returns the error for a member whose port is taken, with the owner of the port if that can be found. */
   explainPortConflict(
@@ -114,14 +120,17 @@ export interface Placement {
   createLabelVolume(name: string, labels: Labels): Promise<void>;
   /** Marks the record as not yet copied, so that a later zkd can finish an interrupted `copyRecordToMembers`. */
   markRecordPending(record: EnsembleRecord): Promise<void>;
-  /** Copies a saved record to where a prune cannot remove it. Returns false if a copy is still missing. */
+  /**
+   * Copies a saved record to a place that `docker volume prune` does not remove. Returns false if a copy is still
+   * missing.
+   */
   copyRecordToMembers(record: EnsembleRecord): Promise<boolean>;
   /** Saves the data of a stopped member before `releaseVolumes` removes it. */
   preserveData(data: DataToSetAside, observed: ObservedEnsemble): Promise<void>;
   /** Releases the data volumes of a member that has no container, so that it gets new ones. */
   releaseVolumes(data: DataToSetAside, cluster: string): Promise<void>;
 
-  /** Reads the super user's credential from each running member. Keep `cache` for repeated reads. */
+  /** Reads the super user's credential from each running member. Pass the same `cache` to repeated calls. */
   readCredentials(
     record: EnsembleRecord,
     containers: readonly ContainerSummary[],
@@ -129,20 +138,23 @@ export interface Placement {
   ): Promise<(string | undefined)[]>;
   /** Returns the ensemble's secrets. `containers` lists the containers that may already have them. */
   secrets(record: EnsembleRecord, containers: () => readonly string[]): Secrets;
-  /** Stores the keys of the next generation where `secrets` finds them. `containers` lists those of all members. */
+  /**
+   * Stores the keys of the next generation where `secrets` finds them. `containers` lists the containers of all
+   * members.
+   */
   storeNextKeys(record: EnsembleRecord, keys: Keys, containers: readonly string[]): Promise<void>;
   /** Removes the keys that are stored outside the members' volumes, for these generations or for all. */
   removeKeys?(record: EnsembleRecord, generations?: readonly number[]): Promise<void>;
   /** Makes sure that a stopped member can start. Returns the keys of its configuration that were edited by hand. */
   configure(request: ConfigureRequest): Promise<readonly string[]>;
   /**
-   * Makes a running member keep its port when the server list has no client part. It is defined only if zkd can write
-   * the files of a running member.
+   * Makes a running member keep its client port once the server list no longer has client addresses. This method is
+   * defined only where zkd can write the files of a running member.
    */
   readonly pinClientPort?: (containerId: string, port: number) => Promise<void>;
   /** Returns whether `configure` would have nothing to do. */
   isConfigured(request: ConfigureRequest): Promise<boolean>;
-  /** Writes the files for a first start into a stopped member, and replaces any that it has. */
+  /** Writes the files for a first startup into a stopped member, replacing any existing ones. */
   writeFiles(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
   /** Discards the server list that ZooKeeper has stored in a stopped member. This may remove the member's container. */
   resetServerList(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;

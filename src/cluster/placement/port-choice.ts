@@ -1,6 +1,6 @@
 /**
- * Chooses the host ports of an ensemble. They are consecutive and stay the same; ports chosen by the engine would
- * change at every restart.
+ * Chooses the host ports of an ensemble. The ports are consecutive and fixed. zkd does not let the engine choose them,
+ * because they would then change at every restart.
  */
 import { createHash } from 'node:crypto';
 import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
@@ -41,7 +41,7 @@ async function areFree(first: number, count: number, isFree: PortCheck): Promise
   return results.every(Boolean);
 }
 
-/** Derives a start in the `auto` range from the name, so that the same ensemble usually gets the same ports. */
+/** Derives the first port in the `auto` range from the name, so that the same ensemble usually gets the same ports. */
 function firstPortFor(name: string): number {
   const hash = createHash('sha1').update(name).digest().readUInt32BE(0);
   const blocks = Math.floor((AUTO_RANGE.last - AUTO_RANGE.first) / PORTS_PER_BLOCK);
@@ -178,8 +178,8 @@ export async function choosePorts(
 }
 
 /**
- * Returns the ports of an ensemble that was never started, because its creation was killed. No client uses them
- * yet, so it gets others if they are no longer free.
+ * Returns the ports for an ensemble that was never started because its creation was killed. If its recorded ports are
+ * no longer free, it gets new ones, because no client uses them yet.
  */
 export async function choosePortsForUnstarted(
   engine: Engine,

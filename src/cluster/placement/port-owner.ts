@@ -49,8 +49,8 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
 export const CHOOSE_FREE_PORTS = 'Run the same command with --client-port auto';
 
 /**
- * Creates the error for a port that is taken, with the container or process that uses it. `existing` is the ensemble
- * that needs the port, if it has run with it before.
+ * Creates the error for a port that is taken, with the container or process that uses it. `existing` is the record of
+ * the ensemble that needs the port. It is set only if that ensemble has used the port before.
  */
 export async function explainPortTaken(
   engine: Engine,

@@ -14,9 +14,9 @@ const membersAndJoiners = (record: EnsembleRecord): MemberEntry[] => [
 ];
 
 /**
- * Returns a record in which the seed is the only member, and the others are joining with their current ports and hosts.
- * With `renumber` they get new ids, so that their old data cannot take part. A member whose host has left the swarm
- * gets a free host, or is left out. If the seed is an observer, it swaps roles with a voter.
+ * Returns a record in which the seed is the only member, and the other members are joining with their current ports and
+ * hosts. With `renumber`, the other members get new ids, so that their old data is never used again. A member whose
+ * host has left the swarm gets a free host, or is left out. If the seed is an observer, it swaps roles with a voter.
  */
 export function buildSeedRecord(
   record: EnsembleRecord,
@@ -55,7 +55,10 @@ export function buildSeedRecord(
   };
 }
 
-/** Makes a member a voter. If it was an observer, another voter becomes an observer, so that the counts stay equal. */
+/**
+ * Makes a member a voter. If it was an observer, another voter becomes an observer, so that the numbers of voters and
+ * observers do not change.
+ */
 function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[] {
   const isObserver = members.some(({ id, role }) => id === voter && role === 'observer');
   const replaced = isObserver ? members.findLast(({ role }) => role === 'participant') : undefined;
@@ -93,8 +96,8 @@ export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly Sw
 }
 
 /**
- * Returns a record whose seed is the voter on this engine's host. If no member is on that host, moves a voter there
- * that is new or has lost its host.
+ * Returns a record whose seed is the voter on this engine's host. If no member is on that host, a voter is moved there.
+ * That voter must be new or must have lost its own host.
  */
 export function buildLocalSeedRecord(
   record: EnsembleRecord,

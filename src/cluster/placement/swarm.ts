@@ -17,8 +17,8 @@ import { readSecretCredentials } from './credentials.js';
 import type { EnsembleRecord } from '../model/record.js';
 
 /**
- * Runs zkCli.sh as the super user. The credential goes through stdin, because arguments are visible on the host. It is
- * filtered from the output, because zkCli.sh echoes its input and the engine keeps the output.
+ * Runs zkCli.sh as the super user. The credential goes through stdin, because arguments are visible on the host. The
+ * credential is also filtered from the output, because zkCli.sh echoes its input and the engine keeps the output.
  */
 const ADMIN_SCRIPT = `${TUNE_ZKCLI}
 credential=$(head -n 1 ${SECRET_PATH})
@@ -66,7 +66,8 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
   // The files stay in their volumes, which `releaseVolumes` only renames.
   preserveData: async () => undefined,
   async releaseVolumes({ id, to }, cluster) {
-    // The snapshots are renamed last, because a repeated command continues only while they are still in place.
+    // The snapshot volume is renamed last, because a repeated command continues only while that volume has its old
+    // name.
     for (const kind of ['conf', 'datalog', 'data'] as const) {
       await engine.swarm.renameVolume(volumeName(cluster, id, kind), `${to}-${kind}`, { [OLD_FILES_LABEL]: cluster });
     }
@@ -99,7 +100,8 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
 function createSwarmSecrets(engine: Engine, record: EnsembleRecord, containers: () => readonly string[]): Secrets {
   return createSecrets(engine, record, {
     keyContainers: containers,
-    // The credential cannot be read back, and the swarm keeps the first one that was stored.
+    // The credential is not read from containers, because it cannot be read back on a swarm. A newly generated one does
+    // no harm: the swarm keeps the first credential that was stored.
     credentialContainers: () => [],
     async storeKeys(keys) {
       const isFirst = await engine.swarm.createSecret(keysSecretName(record, keys.generation), formatKeys(keys));
@@ -111,7 +113,8 @@ function createSwarmSecrets(engine: Engine, record: EnsembleRecord, containers: 
 
 async function replaceKeysSecret(engine: Engine, record: EnsembleRecord, keys: Keys): Promise<void> {
   const name = keysSecretName(record, keys.generation);
-  // An existing secret is from a rotation that was killed before it started. A former manager may know its keys.
+  // If the secret exists, it is left from a rotation that was killed before it started. It is not reused, because a
+  // former manager may know its keys.
   await engine.swarm.removeSecret(name);
   await engine.swarm.createSecret(name, formatKeys(keys));
 }

@@ -45,8 +45,8 @@ export function refuseImmutableChanges(name: string, differences: readonly Setti
 }
 
 /**
- * Returns a difference if the requested image has changed although its name has not: its tag was moved, or it can be
- * pulled now while the ensemble runs a fallback.
+ * Returns a difference if the requested image has the same name as before, but is another image. That happens if its
+ * tag was moved, or if the ensemble runs a fallback and the requested image can now be pulled.
  */
 export function imageDifference(
   current: EnsembleRecord,
@@ -88,7 +88,7 @@ export function changedRecord(
   return { ...current, settings, image, ports, ...(security && { security }), revision: current.revision + 1 };
 }
 
-/** Returns warnings for a change whose effects go beyond the servers. */
+/** Returns warnings for a change that also affects clients, and not only the servers. */
 export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRecord): string[] {
   if (digestAlgorithm(current.settings.set) === digestAlgorithm(desired.settings.set)) return [];
   return [
@@ -127,7 +127,10 @@ export const changesServerList = (from: EnsembleRecord, to: EnsembleRecord, id: 
 export interface OutdatedMember {
   readonly member: DesiredMember;
   readonly changes: readonly string[];
-  /** Whether the shared server list changes too, because the port changes and the ensemble has several members. */
+  /**
+   * Whether the shared server list has to change, too. That is the case if the member's port changes and the ensemble
+   * has several members.
+   */
   readonly isMoved: boolean;
   /** Whether the member keeps its container, because only its files have to change. */
   readonly keepsContainer?: boolean;
@@ -135,9 +138,11 @@ export interface OutdatedMember {
 
 /**
  * Lists members whose containers do not match the record. Skips containers that were never started, because they are
- * recreated anyway. Containers of the first release ignore some settings. They are kept as long as all members have
- * such containers, so that updating zkd alone restarts nothing. Next to a newer container they are outdated, because
- * with their smaller `jute.maxbuffer` a single large znode would lock them out.
+ * recreated anyway.
+ *
+ * Containers from the first release of zkd ignore some settings. They are kept as long as all members have such
+ * containers, so that merely updating zkd restarts nothing. They count as outdated once any member has a newer
+ * container. Their `jute.maxbuffer` is smaller, so a single large znode would lock them out of the ensemble.
  */
 export function outdatedMembers(
   record: EnsembleRecord,
@@ -173,7 +178,7 @@ export function outdatedMembers(
 }
 
 /**
- * Suggests how to return to the `previous` settings, for the error of a roll that stopped. Returns nothing if the image
+ * Suggests how to return to the `previous` settings, after a rolling restart has failed. Returns nothing if the image
  * or security was changed too, or if the ensemble gets its first alias.
  */
 export function suggestUndo(

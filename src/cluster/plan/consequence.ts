@@ -1,12 +1,15 @@
 /** Describes what a change means for the user, who has to confirm it. */
 
-/** A consequence with details that vary over time, such as a list of sessions. They are shown, but not confirmed. */
+/**
+ * A consequence with details that vary over time, such as a list of sessions. The details are shown, but a confirmation
+ * stays valid when they change.
+ */
 interface DetailedConsequence {
   readonly text: string;
   readonly details: string;
 }
 
-/** The text completes the sentence "This change means ...". */
+/** An effect of a change that the user has to confirm. Its text completes the sentence "This change means ...". */
 export type Consequence = string | DetailedConsequence;
 
 export function formatConsequence(consequence: Consequence): string {

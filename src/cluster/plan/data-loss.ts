@@ -23,8 +23,8 @@ const committedDetails = (progress: Progress | undefined): object =>
 
 /**
  * Rejects the plan if too many voting members have lost their data. Such a member must not vote before it has the data
- * again: together with another empty or outdated one it could outvote acknowledged writes. So the others must be able
- * to form a quorum without it.
+ * again. Together with another empty or outdated member, it could outvote acknowledged writes. So the others must be
+ * able to form a quorum without it.
  */
 export function refuseDataLoss(
   name: string,
@@ -43,7 +43,8 @@ export function refuseDataLoss(
     ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
     ...emptied.members.map((member) => `member ${member.id}: ${describeFiles(member)}`),
   ];
-  // A rescue can continue with an observer, too. It restarts that member.
+  // A rescue needs any one member with data, even an observer. It restarts that member, so it is not suggested while
+  // data is only in memory.
   const canRescue = lost.length < members.length && unsaved.length === 0;
   throw new ZkdError('refused', lines.join('\n  '), {
     suggestions: canRescue
@@ -79,8 +80,9 @@ export function refuseEarlierLoss(name: string, progress: Progress | undefined):
 }
 
 /**
- * Returns the members whose files are set aside. If an emptied member has more data left than any other voter is known
- * to have, it keeps its files, and the others get their data from it. `intact` lists the voters that have lost nothing.
+ * Returns the members whose files are set aside. These are normally all members that have lost data. The exception is a
+ * member that still has more data than any other voter is known to have: it keeps its files, and the others copy from
+ * it. `intact` lists the voters that have lost nothing.
  */
 export function chooseSetAside(
   { members, progress }: EmptiedMembers,

@@ -21,8 +21,9 @@ const SYNCING_OPERATIONS: readonly Operation['kind'][] = [
 ];
 
 /**
- * Returns whether these members may copy disputed data if they are started, or stopped together and started again.
- * That can happen if a voter outside the trusted majority is the leader, or may be elected while they are down. Pure.
+ * Returns whether the members in `ids` could copy the wrong data if they are started, or stopped together and started
+ * again. The risk exists only while the members' data differs. It requires a voter whose data no majority has
+ * confirmed, and that voter must be the leader or be electable while these members are down. Pure.
  */
 export function mayCopyDisputedData(members: readonly MemberView[], ids: readonly number[]): boolean {
   const { dispute, leader, evaluations } = evaluateReadiness(members);
@@ -40,13 +41,15 @@ export const syncingMembers = (operations: readonly Operation[]): number[] =>
     'member' in operation && SYNCING_OPERATIONS.includes(operation.kind) ? [operation.member.id] : [],
   );
 
-/** Throws `refused` if one of the operations may let its member copy disputed data. */
+/** Throws `refused` if one of the operations starts a member that could copy the wrong data from the leader. */
 export function refuseDisputedSync(view: EnsembleView, operations: readonly Operation[]): void {
   const endangered = syncingMembers(operations).filter((id) => mayCopyDisputedData(view.members, [id]));
   if (endangered.length > 0) throw disputedSyncError(view, endangered);
 }
 
-/** Creates the error (exit code 12) for members with different data, with the differences and their fix. */
+/**
+ * Creates the error (exit code 12) for members with different data. The error lists the differences and suggests a fix.
+ */
 export function disputedSyncError(view: EnsembleView, ids: readonly number[]): ZkdError {
   const { name } = view.observed;
   const readiness = evaluateReadiness(view.members, { level: 'same-data' });

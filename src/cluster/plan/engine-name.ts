@@ -6,8 +6,9 @@ import { publishedEndpointOf, reachabilityOf } from '../observe/reachability.js'
 import type { UpRequest } from './up-request.js';
 
 /**
- * Returns the host of a remote engine, or the gateway of the container in which zkd runs. A gateway is added only for a
- * new ensemble and for a user's files, which refer to it. zkd itself does not need it, so it is not worth a restart.
+ * Returns the host of a remote engine, or the gateway of the container in which zkd runs. The gateway is returned only
+ * for a new ensemble, or if a user's files will contain that address. zkd itself does not need the gateway in the
+ * certificates, so adding it is not otherwise worth a restart.
  */
 export function findEngineName(
   { name, explicitSettings }: UpRequest,
@@ -16,7 +17,7 @@ export function findEngineName(
   writesUserFiles: boolean,
 ): string | null {
   if (endpoint.remoteHost !== null) return endpoint.remoteHost;
-  // A new name replaces the containers, and an ephemeral ensemble would lose its data.
+  // Adding a name to the certificates replaces the containers, and an ephemeral ensemble would lose its data.
   if (record && (!writesUserFiles || record.settings.ephemeral)) return null;
   const settings = record?.settings ?? { ...DEFAULT_SETTINGS, ...explicitSettings };
   const reachability = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));

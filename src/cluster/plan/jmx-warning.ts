@@ -7,7 +7,7 @@ import type { UpPlan } from './stages.js';
 /** Adds the warning for the members whose containers the plan keeps. */
 export function withJmxWarning(plan: UpPlan, observed: ObservedEnsemble): UpPlan {
   const { record, operations } = plan.stages[0].plan;
-  // A rotation replaces all containers, unless they hold the data.
+  // A key rotation replaces all containers, except in an ephemeral ensemble, whose containers hold its data.
   if (!record.settings.ephemeral && plan.stages.some(({ kind }) => kind === 'rotate-keys')) return plan;
   const replaced = operations.flatMap((operation) => (operation.kind === 'roll-member' ? [operation.member.id] : []));
   const result = plan.stages.find((stage) => stage.kind === 'resize')?.plan.result ?? record;

@@ -7,8 +7,8 @@ import type { TlsStep } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 
 /**
- * Makes the record secure again if only the members' keys show that it was secure. No member is running, so this skips
- * the stepwise conversion, which would open the plain ports. Pure.
+ * Makes the record secure again if the ensemble's TLS settings were lost, but its members still have keys. No member is
+ * running, so this skips the stepwise conversion, which would open the plain ports. Pure.
  */
 export function keepSecure(observed: ObservedEnsemble, step: TlsStep = 'only'): ObservedEnsemble {
   const { record, recordProblem, keyGeneration = FIRST_GENERATION } = observed;

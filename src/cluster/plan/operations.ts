@@ -36,8 +36,8 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly action: 'add' | 'remove';
       readonly members: readonly DesiredMember[];
       /**
-       * Whether to send the change even if the server list already matches it. The servers then reject a concurrent
-       * request from another zkd process whose change this one cancels.
+       * Whether to send the change even if the server list already matches it. This change may cancel the change of
+       * another zkd process. Sending it raises the version of the list, so the servers reject that process's request.
        */
       readonly isOverriding: boolean;
     }
@@ -69,7 +69,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly kind: 'reload-users';
       readonly member: DesiredMember;
       readonly changes: readonly string[];
-      /** The content of its trust store when the plan was made. */
+      /** The content of the member's trust store when the plan was made. */
       readonly trustStore: string;
     }
   /** Updates the users of a member that is not running, without waiting for it. */

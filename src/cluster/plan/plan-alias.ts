@@ -15,7 +15,10 @@ export function describeAliasConsequences(before: EnsembleRecord | undefined, af
   ];
 }
 
-/** Rejects the removal of the last alias, because the members cannot return to their published ports. Pure. */
+/**
+ * Rejects the removal of the last alias, because the members cannot go back to listening on their published port
+ * numbers. Pure.
+ */
 export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: EnsembleRecord): void {
   if (!before || !hasAlias(before.settings) || hasAlias(after.settings)) return;
   const { cluster } = before;
@@ -27,8 +30,9 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
 }
 
 /**
- * Yields a warning for each alias in use that another container has too. Throws `conflict` at the first new alias of
- * that kind, so the caller gets the earlier warnings before the error.
+ * Checks whether another container has the same name as an alias. Yields a warning if the ensemble already uses that
+ * alias, and throws `conflict` if the alias is new. This is a generator so that the caller gets the earlier warnings
+ * before the error.
  */
 export function* evaluateAliases(
   { record, network }: OperationPlan,

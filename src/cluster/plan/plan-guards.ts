@@ -13,7 +13,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { pluralize } from '../../runtime/text/plural.js';
 
-/** Creates the error for an existing ensemble that is found by `run`, which always creates a new one. */
+/** Creates the error for `run` if the ensemble already exists. `run` always creates a new ensemble. */
 export function ensembleExistsError(name: string, observed: ObservedEnsemble): ZkdError {
   const state = observed.members.size > 0 ? 'already exists' : 'already exists: its data volumes were kept';
   return new ZkdError('conflict', `Ensemble "${name}" ${state}`, {
@@ -22,7 +22,7 @@ export function ensembleExistsError(name: string, observed: ObservedEnsemble): Z
   });
 }
 
-/** Rejects any start of members that may not have the data of a backup yet. */
+/** Rejects any start of members while a restore is unfinished, because they may not have the restored data yet. */
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
   const retry = 'Run the same restore command again to finish the work';

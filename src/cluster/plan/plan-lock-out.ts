@@ -13,11 +13,17 @@ export interface LockOutPlan extends OperationPlan {
   readonly unavailable: readonly number[];
   /** The consequences that the user has to confirm first. */
   readonly questions: readonly string[];
-  /** An outage that every change to this ensemble causes, so that running the command counts as consent. */
+  /**
+   * The outage that any restart of this ensemble causes. It needs no question, because running the command counts as
+   * consent.
+   */
   readonly implied: readonly string[];
 }
 
-/** Plans the lock-out. `record` no longer contains the users, and `trustingMembers` lists the members that still do. */
+/**
+ * Plans a lock-out, which removes users without waiting for unavailable members. `record` no longer contains the users,
+ * and `trustingMembers` lists the members that still accept them.
+ */
 export function planLockOut(
   observed: ObservedEnsemble,
   record: EnsembleRecord,

@@ -140,9 +140,9 @@ const startNew = (member: DesiredMember, after: readonly string[]): Operation =>
 });
 
 /**
- * Plans to start members only after all containers exist, which distinguishes an interrupted creation from an ensemble
- * that has run (see `isNeverStarted`). All must be configured too, because next to a started member, a member without
- * files looks as if it had lost its data.
+ * Plans to start members only after all containers exist. That order lets zkd tell an interrupted creation from an
+ * ensemble that has run (see `isNeverStarted`). All containers must also be configured first. Once any member has
+ * started, a member without files looks as if it had lost its data.
  */
 function startMembers(states: MemberStates, created: readonly Operation[]): Operation[] {
   const { members, observed, unstarted, lost, deferred } = states;
@@ -159,8 +159,8 @@ function startMembers(states: MemberStates, created: readonly Operation[]): Oper
 }
 
 /**
- * Plans a wait for the voters with data, before the voters without data start. Otherwise the empty voters could elect a
- * leader among themselves, and the members with data would not follow it into an older epoch.
+ * Plans a wait until the voters that have data respond. The voters without data start only after that. Otherwise they
+ * could elect a leader among themselves, and the members with data would not follow that leader into an older epoch.
  */
 function awaitData(
   { members, observed, lost, acceptDataLoss }: MemberStates,
@@ -184,8 +184,9 @@ function repairMember(
   const { state, networks, labels } = existingMember.container;
   const isAttached = networks.some((attached) => attached.name === network);
   const isDisconnected = !isAttached && labels[LABEL.member] !== undefined && state !== 'removing';
-  // A member that will be replaced is not started first, with two exceptions. If its port changes, the members must
-  // first agree on the new port. And members without data may be waiting for it.
+  // A member that will be replaced is not started first, with two exceptions. It is started if its port changes,
+  // because the members must first agree on the new port. It is also started if members without data need it for a
+  // quorum.
   const isReplaced = deferred.length === 0 && outdated.some((other) => other.member.id === member.id && !other.isMoved);
   if (state === 'paused') {
     if (!isDisconnected) return [{ key, after, kind: 'unpause-member', member }];
@@ -248,8 +249,8 @@ function votersWithoutData(members: readonly DesiredMember[], observed: Observed
 }
 
 /**
- * Returns a transaction log volume without a matching data volume. ZooKeeper refuses to start with it ("No snapshot
- * found, but there are log entries").
+ * Returns the member's transaction log volume if it has no matching data volume. ZooKeeper refuses to start with such a
+ * volume ("No snapshot found, but there are log entries").
  */
 function findOrphanedLogVolumes(name: string, { id }: DesiredMember, observed: ObservedEnsemble): string[] {
   const { volumes } = observed;

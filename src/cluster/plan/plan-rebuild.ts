@@ -10,13 +10,17 @@ import { formatMemberIds } from '../model/members.js';
 
 export interface Rebuild {
   readonly ids: readonly number[];
-  /** The quorum from which the data is copied. Undefined if there is none, and the user has chosen the data to keep. */
+  /**
+   * The quorum from which the data is copied. Undefined if there is no such quorum, and the user has chosen which
+   * members keep their data.
+   */
   readonly sources: readonly number[] | undefined;
 }
 
 /**
- * Returns whether the user may keep the other members' data although they do not form a quorum. That requires that no
- * majority has shown which data is right, and that the remaining members are running with a single version of it.
+ * Returns whether the members in `ids` may be rebuilt from the other members, although those do not form a quorum.
+ * There are three conditions. No majority has shown which data is right. The other members do not have conflicting
+ * data. At least one of them is a running voter that has data.
  */
 export function mayKeepMinorityData(view: EnsembleView, ids: readonly number[]): boolean {
   const { evaluations, dispute } = evaluateReadiness(view.members);

@@ -1,7 +1,7 @@
 /**
- * Plans to replace or restart members one at a time without losing the quorum: the order, and what the user has to
- * confirm. Unhealthy members come first and do not wait for the others, because the quorum does not depend on them;
- * then observers and followers, the leader last. Pure.
+ * Plans to replace or restart members one at a time without losing the quorum. This decides the order, and what the
+ * user has to confirm. Unhealthy members come first and do not wait for the others, because the quorum does not depend
+ * on them. Observers and followers come next, and the leader is last. Pure.
  */
 import type { OutdatedMember } from './change.js';
 import type { DesiredMember } from '../model/members.js';
@@ -13,11 +13,11 @@ export interface ClusterHealth {
   readonly leader: number | null;
   /** The ids of the members that are in sync, even if they have different data or have crashed before. */
   readonly healthy: ReadonlySet<number>;
-  /** Stopped members that start after the other stopped ones. */
+  /** The stopped members that must not start until the other stopped members have started. */
   readonly late?: readonly number[];
 }
 
-/** Sorts members for a roll: stopped ones, unhealthy ones, observers, followers, the leader. */
+/** Sorts members for a rolling restart: stopped members, unhealthy members, observers, followers, and the leader. */
 export function sortForRoll<T extends { readonly member: DesiredMember }>(
   items: readonly T[],
   { members }: Pick<ObservedEnsemble, 'members'>,
@@ -59,7 +59,7 @@ export function rollOperations(
     ({ member, changes, isMoved, keepsContainer }): RollingOperation[] => {
       const old = observed.members.get(member.id);
       if (!old) return [];
-      // A new port needs a quorum, so always wait for one.
+      // Changing a member's port needs a quorum, so such a step waits for the others even if the member is unhealthy.
       const isHealthy = isMoved || health.healthy.has(member.id);
       const position = positionOf(member, health);
       const base = { key: `roll-${member.id}`, after: [], member, old, isHealthy };
@@ -81,7 +81,7 @@ export function orphanOperations({ orphans }: ObservedEnsemble, after: readonly 
   }));
 }
 
-/** Plans restarts of existing members, after leftovers of a killed roll are removed. */
+/** Plans restarts of existing members. Containers that a killed rolling restart has left behind are removed first. */
 export function restartOperations(
   members: readonly DesiredMember[],
   observed: ObservedEnsemble,
@@ -101,7 +101,7 @@ export function restartOperations(
 }
 
 /**
- * Returns what the user has to confirm before the roll: with only one or two voting members, the ensemble is
+ * Returns what the user has to confirm before a rolling restart. With only one or two voting members, the ensemble is
  * unavailable while one is replaced.
  */
 export function describeRollOutage(
@@ -114,7 +114,7 @@ export function describeRollOutage(
   return healthyVoters.length === 0 ? [] : describeOutage(voters.length);
 }
 
-/** Describes the outage that a roll causes with this number of voting members. Empty if there is none. */
+/** Describes the outage that a rolling restart causes with this number of voting members. Empty if there is none. */
 export function describeOutage(voters: number): string[] {
   if (voters > 2) return [];
   const subject = voters === 1 ? 'the only voter' : 'either of two voters';

@@ -46,7 +46,9 @@ export function planRotation(plan: UpPlan, request: UpRequest, observed: Observe
   return { plan: rotating, hasNewCa };
 }
 
-/** Appends the rotation to the stages. If they already plan again, the rotation is left to that later plan. */
+/**
+ * Appends the rotation to the stages. If one of the stages makes a new plan, the rotation is left to that later plan.
+ */
 function appendRotation(
   stages: readonly Stage[],
   request: UpRequest,
@@ -85,7 +87,10 @@ function describeLockout(security: Security): string[] {
   return [`that these users are locked out until they get new files, because their CA is too old: ${users.join(', ')}`];
 }
 
-/** Adds consequences to the question about a new size, if there is one. Otherwise they are a question of their own. */
+/**
+ * Adds consequences to the question about a resize, if there is one. Otherwise adds them to the question of the first
+ * stage.
+ */
 function withConsequences([first, ...others]: UpPlan['stages'], consequences: readonly string[]): UpPlan['stages'] {
   const planned = [first, ...others].flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
   const additional = consequences.filter((question) => !planned.includes(question));

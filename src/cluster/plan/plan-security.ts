@@ -19,12 +19,18 @@ export interface SecurityPlan {
   readonly security: Security;
   /** The members that have to restart although their labels are up to date, with the reason. */
   readonly restarts: ReadonlyMap<number, string>;
-  /** The updates for members on one engine whose files list different users. On a swarm, their labels show that. */
+  /**
+   * The updates for members on one engine whose files list other users than the record. On a swarm, such a difference
+   * shows in the members' labels instead.
+   */
   readonly userUpdates?: ReadonlyMap<number, UserUpdate>;
   readonly questions: readonly Consequence[];
 }
 
-/** Returns the next security state. A conversion advances only when every member has completed the last step. Pure. */
+/**
+ * Returns the next security state. A conversion to TLS advances only when every member has completed the current step.
+ * Pure.
+ */
 export function nextSecurity(
   { name, explicitSettings, allowPlain, users = (current) => current }: UpRequest,
   { record, members }: ObservedEnsemble,
@@ -102,7 +108,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<TlsStep, string>> = {
 /** Describes how a member's security settings differ from the record. */
 export function securityChanges({ security: own }: EnsembleRecord, { security, settings }: EnsembleRecord): string[] {
   if (!security) return [];
-  // If zkd can write the files, a change of users does not replace the container.
+  // If zkd can write the members' files, a change of users needs no new container, so it is not listed here.
   const { hasFileAccess } = topologyOf(settings);
   const newNames = own ? security.engineNames.filter((name) => !own.engineNames.includes(name)) : [];
   return [

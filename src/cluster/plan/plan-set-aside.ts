@@ -13,8 +13,8 @@ export interface SetAsidePlan {
 }
 
 /**
- * Plans where the member's files go, or returns undefined if it has no data volume. The name of the target stays the
- * same for as long as that volume exists. Pure.
+ * Plans where the member's files go, or returns undefined if it has no data volume. The name of the target volume stays
+ * the same for as long as the data volume exists. Pure.
  */
 export function planSetAside(
   { name, record, members, volumes }: ObservedEnsemble,

@@ -8,7 +8,7 @@ import { findCertificate, missingUsers, removedIds, unreachableMembers } from '.
 import type { MemberTrust } from '../topology/member-trust.js';
 import type { Operation } from './operations.js';
 
-/** The change that the users of one member need. */
+/** The change to the users that one member still has to apply. */
 export interface UserUpdate {
   readonly changes: readonly string[];
   /** The current content of the member's trust store, if the member needs no restart. */
@@ -58,8 +58,9 @@ export function reloadOperations(
 }
 
 /**
- * Records in `security` which certificates it removes, so that an unfinished removal can be reported by name. Earlier
- * entries are dropped once no member may still trust their certificates. Changes nothing if the users stay the same.
+ * Returns `security` with a list of the certificates that it removes, so that an unfinished removal can be reported by
+ * name. Earlier entries are dropped once every member has stopped trusting their certificates. Changes nothing if the
+ * users stay the same.
  */
 export function withRemovals(
   observed: ObservedEnsemble,

@@ -145,7 +145,7 @@ const allDifferences = (
     : []),
 ];
 
-/** Returns the change of ports for an ensemble that was never started, and whose ports are no longer free. */
+/** Returns the change of ports for an ensemble that was never started, if its recorded ports are no longer free. */
 function portDifference(existing: EnsembleRecord, { ports }: PlanRequest['creation']): SettingDifference[] {
   const current = String(firstPort(existing));
   const desired = String(firstPort({ ...existing, ports }));

@@ -1,6 +1,6 @@
 /**
  * Plans the stages of `up` that come before all others. They end a network fault, save data that is only in memory, and
- * set aside data that members must not start with. The other stages are planned for the state that results from these.
+ * set aside data that members must not start with. The other stages are planned for the state after this preparation.
  */
 import { describePartition, type Partition } from '../model/fault.js';
 import { formatMemberIds } from '../model/members.js';
@@ -22,7 +22,7 @@ export interface Preparation {
   readonly unsaved?: readonly UnsavedMember[];
   /** Whether the ensemble has already started with less data, and the user accepts that. */
   readonly acceptsLoss?: boolean;
-  /** The progress of the running members. It differs on every read. */
+  /** How far the data of the running members has advanced. This value differs on every read. */
   readonly running?: ProgressCheck;
   /** The member whose host was reinstalled, and the record that places it there. */
   readonly reinstalledHost?: ReturnType<typeof planReinstalledHost>;
@@ -33,7 +33,7 @@ interface PreparationInput extends Pick<Preparation, 'partition' | 'rebuild'> {
   readonly data: DataCheck;
 }
 
-/** Decides which members lose their data and which ones save it first. */
+/** Decides which members have their files set aside, and which members first write the data in their memory to disk. */
 export function buildPreparation(
   request: UpRequest,
   observed: ObservedEnsemble,
@@ -76,8 +76,9 @@ export function formatPreparation({
 }
 
 /**
- * Returns the state after the preparation. A fault stays in that state, to show that the members' current health says
- * nothing about their health afterwards. Pure.
+ * Returns the state that the ensemble will have after the preparation. A network fault is kept in that state although
+ * the preparation ends it. It tells the planner that the members' current health says nothing about their health
+ * afterwards. Pure.
  */
 export function stateAfter({ removals, reinstalledHost }: Preparation, observed: ObservedEnsemble): ObservedEnsemble {
   const stays = (id: number): boolean => removals.every((removal) => removal.id !== id);

@@ -1,6 +1,7 @@
 /**
  * Protects the quorum of a healthy ensemble when a command stops, restarts or removes single members. Pure. The check
- * uses a recent snapshot, so two commands that affect different members at the same time do not see each other.
+ * uses the members' state from just before the command, so two commands that affect different members at the same time
+ * do not see each other.
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -23,7 +24,8 @@ const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as c
 /**
  * Returns an error (exit code 12) if there is a quorum now and there would be none without these members. Returns
  * undefined if the command may proceed; an ensemble without a quorum cannot lose it. Every member that may be serving
- * is protected, but only those that are verified to be in sync count towards the remaining quorum.
+ * requests counts towards the current quorum. Only members that are verified to be in sync count towards the remaining
+ * quorum.
  */
 export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
   const voterIds = members.filter(isVoter).map(({ id }) => id);

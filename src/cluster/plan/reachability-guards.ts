@@ -12,8 +12,9 @@ import type { Plan } from './plan.js';
 import type { UpRequest } from './up-request.js';
 
 /**
- * Rejects the creation of an ensemble that zkd cannot reach, because it could not see it become ready. On a remote
- * engine, the user must also specify the address to publish on. Returns a warning instead if the command does not wait.
+ * Rejects the creation of an ensemble that zkd cannot reach, because zkd could not verify that it becomes ready. If the
+ * command does not wait, returns a warning instead. On a remote engine, the creation is still rejected unless the user
+ * specifies the address to publish on.
  */
 export function refuseUnreachableCreation(
   { name, explicitSettings, wait }: UpRequest,

@@ -1,6 +1,6 @@
 /**
- * Plans a new member to replace one whose host is permanently lost. The new member gets its own id, so that the old one
- * is no longer a member if its host comes back.
+ * Plans a new member to replace one whose host is permanently lost. The new member gets its own id, so that the old
+ * server cannot rejoin if its host comes back.
  */
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';

@@ -88,7 +88,10 @@ const byId = (a: MemberEntry, b: MemberEntry): number => a.id - b.id;
 export interface ResizePlan extends OperationPlan {
   /** The ensemble after the change. */
   readonly result: EnsembleRecord;
-  /** The members in the server list that this change removes, except those that an earlier `up` started to remove. */
+  /**
+   * The members that this change removes from the server list. Members that an earlier `up` started to remove are not
+   * included.
+   */
   readonly removed: readonly DesiredMember[];
   /** The only voter, if it runs in standalone mode and has to restart before others can join. */
   readonly restarted: DesiredMember | undefined;

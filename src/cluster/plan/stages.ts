@@ -24,7 +24,9 @@ export type Stage =
   | {
       readonly kind: 'plan-again';
       readonly request: UpRequest;
-      /** Consequences that belong to the requested change, and need no question of their own. */
+      /**
+       * The consequences that the user has accepted by requesting the change, so the new plan does not ask about them.
+       */
       readonly implied: readonly string[];
     }
   | { readonly kind: 'wait'; readonly awaited: readonly number[] | undefined };

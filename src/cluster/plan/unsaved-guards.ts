@@ -11,7 +11,10 @@ export const onlyInMemoryError = (name: string, ids: readonly number[], suggesti
     details: { cluster: name, unsaved: ids },
   });
 
-/** Rejects a plan that replaces members before their data is saved, which happens last if there is no quorum. */
+/**
+ * Rejects a plan that would replace members before the data in their memory is saved. Without a quorum, that data is
+ * saved only after all other stages.
+ */
 export function refuseUnsavedRoll(name: string, { running, unsaved = [], removals }: Preparation, plan: UpPlan): void {
   const handled = [...unsaved, ...removals].map(({ id }) => id);
   const ids = (running?.unsaved ?? []).map(({ id }) => id).filter((id) => !handled.includes(id));

@@ -13,9 +13,11 @@ import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.j
 export interface DataCheck {
   /** The members whose files have to be set aside. */
   readonly emptied: readonly number[];
-  /** The progress of the running members. */
+  /** How far the data of the running members has advanced. */
   readonly running: ProgressCheck;
-  /** The record of a loss that the user accepts, if the ensemble has already started with less data. */
+  /**
+   * The stored progress that shows an earlier data loss, which the user accepts. Undefined if there was no such loss.
+   */
   readonly acceptedLoss: Progress | undefined;
   readonly hasQuorum: boolean;
 }
@@ -49,7 +51,8 @@ export function evaluateData(
   const intact = voters.map(({ id }) => id).filter((id) => !lost.includes(id));
   const quorum = quorumOf(voters.length);
   const startsFromLess = acceptDataLoss && intact.length < quorum && hasOwnData(observed);
-  // An observer with more data than its leader would be overwritten, or could not follow it.
+  // If the voters start with less data, the observers' files are set aside, too. An observer with more data than its
+  // leader would be overwritten, or could not follow that leader.
   const observers = startsFromLess ? members.filter(({ role }) => role === 'observer').map(({ id }) => id) : [];
   return { ...findings, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
 }

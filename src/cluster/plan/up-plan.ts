@@ -15,7 +15,7 @@ export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   const [first, ...others] = planned.stages;
   const { record } = first.plan;
   const remainingSteps = formatRemainingTlsSteps(record);
-  // A member that started to join earlier still has the security settings of that time.
+  // A member that started to join in an earlier run still has the security settings from that run.
   const wasJoining = record.security && membershipOf(record).joining.length > 0;
   if (remainingSteps.length === 0 && !wasJoining) return planned;
   // Each step of a conversion starts only when all members are in sync after the previous step.
@@ -62,8 +62,8 @@ const excludeIds = (excluded: readonly number[], ids: readonly number[]): number
   ids.filter((id) => !excluded.includes(id));
 
 /**
- * Returns the plan without the operations that create or start these members, whose hosts are lost. The wait for them
- * later fails with a suggested fix.
+ * Returns the plan without the operations that create or start the members in `ids`, whose hosts are lost. A later wait
+ * for these members fails, and its error suggests a fix.
  */
 export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
   ...plan,
@@ -79,7 +79,8 @@ export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
 /** Builds the stages of a resize. Members join and leave only after the current members are running and ready. */
 function buildResizeStages(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
   const awaited = excludeIds(resize.lost, memberIds(plan.record));
-  // A roll waits until all other members are ready. A member on a lost host never is, so it is replaced first.
+  // A rolling restart waits until all other members are ready. A member on a lost host never becomes ready, so that
+  // member is replaced before the rolling restart.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
   const { size: _, observers: __, ...explicitSettings } = request.explicitSettings;
   const awaitedAtEnd = request.wait ? excludeIds(resize.lost, memberIds(resize.result)) : undefined;

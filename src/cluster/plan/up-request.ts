@@ -8,7 +8,9 @@ export interface UpRequest {
   readonly name: string;
   readonly mode: 'up' | 'run';
   readonly explicitSettings: ExplicitSettings;
-  /** The first port of a new ensemble, if the user specifies none and these ports are free. The default is 2181. */
+  /**
+   * The port at which a new ensemble's ports start, if the user specifies none and they are free. The default is 2181.
+   */
   readonly preferredPort?: number | undefined;
   readonly pull: PullPolicy;
   readonly wait: boolean;
@@ -32,7 +34,10 @@ export interface UpRequest {
   readonly replaceHost?: { readonly from: string; readonly to: string } | undefined;
 }
 
-/** Suggests the `up` that continues this one. It repeats a resize, which is saved later than the other settings. */
+/**
+ * Suggests the `up` command that continues this one. The command repeats the flags of a resize, because the new size is
+ * saved later than the other settings.
+ */
 export function suggestContinuation({
   name,
   explicitSettings,
