@@ -82,18 +82,18 @@ export class DataCopy {
   async *#copyFile(folder: Folder, name: string): AsyncGenerator<Uint8Array, Uint8Array, undefined> {
     const path = archivePath(folder, name);
     const sizeBytes = this.source.files[folder].get(name) ?? 0;
-    let end: Uint8Array = new Uint8Array();
-    if (sizeBytes === 0) return end;
+    let lastBytes: Uint8Array = new Uint8Array();
+    if (sizeBytes === 0) return lastBytes;
     const hash = createHash('sha256');
     const log = folder === 'datalog' ? new LogReader(name) : undefined;
     const content = joinChunks(this.source.read(folder, name), CHUNK_BYTES);
     const hashedContent = tapChunks(log ? this.#skipPreallocatedZeros(content, sizeBytes, log) : content, (chunk) => {
       hash.update(chunk);
-      end = Buffer.concat([end, chunk.subarray(-SEAL_BYTES)]).subarray(-SEAL_BYTES);
+      lastBytes = Buffer.concat([lastBytes, chunk.subarray(-SEAL_BYTES)]).subarray(-SEAL_BYTES);
     });
     yield* fileEntry(path, sizeBytes, hashedContent);
     this.files.push({ path, sizeBytes, usedBytes: log?.usedBytes ?? sizeBytes, sha256: hash.digest('hex') });
-    return end;
+    return lastBytes;
   }
 
   /** Yields a log. The preallocated zeros at its end are generated instead of being read. */

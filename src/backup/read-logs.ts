@@ -23,8 +23,8 @@ export async function* readLogs(
 ): AsyncGenerator<LogBatch, void, undefined> {
   const { files, completeUntil, ensemble } = source;
   const snapshots = snapshotZxids(files.data);
-  const reached = [...known, ...snapshots, completeUntil?.zxid ?? 0n];
-  const chain = new LogChain(after, reached, ensemble?.committed);
+  const reachedZxids = [...known, ...snapshots, completeUntil?.zxid ?? 0n];
+  const chain = new LogChain(after, reachedZxids, ensemble?.committed);
   const mentionUnreadMembers = (fault: LogFault | undefined): LogFault | undefined =>
     fault?.kind === 'loss' && ensemble?.unread ? { ...fault, message: `${fault.message} (${ensemble.unread})` } : fault;
   const events = ensemble

@@ -14,12 +14,12 @@ export function parseCredentials(text: string, source: string): Credentials {
   const lines = splitLines(text).map((line, index) => ({ line: line.trim(), number: index + 1 }));
   return lines
     .filter(({ line }) => line !== '' && !line.startsWith('#'))
-    .map(({ line, number }) => {
+    .map(({ line, number: lineNumber }) => {
       const match = /^([a-z][\w-]*):(.+)$/i.exec(line);
       if (!match)
         throw new ZkdError(
           'usage',
-          `${source}, line ${number}: the credential is not valid: use scheme:credential, such as digest:user:password`,
+          `${source}, line ${lineNumber}: the credential is not valid: use scheme:credential, such as digest:user:password`,
         );
       return { scheme: match[1] ?? '', credential: match[2] ?? '' };
     });

@@ -107,10 +107,12 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
     const socket = formatServer({ host: ips[endpoints.length] ?? configured.host, port: configured.port });
     endpoints.push({ configured, address, socket, samples: await takeSeries(address, first, search) });
   }
-  const kept = preferOneAddressFamily(endpoints);
+  const preferredEndpoints = preferOneAddressFamily(endpoints);
   // Without any response, it is unknown which address the server uses.
-  const isUnresolved = kept.length === 1 && !kept.some(hasResponded);
-  return isUnresolved ? kept.map((endpoint) => ({ ...endpoint, address: configured })) : kept;
+  const isUnresolved = preferredEndpoints.length === 1 && !preferredEndpoints.some(hasResponded);
+  return isUnresolved
+    ? preferredEndpoints.map((endpoint) => ({ ...endpoint, address: configured }))
+    : preferredEndpoints;
 }
 
 /**

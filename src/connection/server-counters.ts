@@ -46,11 +46,14 @@ export function countSwitches(samples: readonly StatusSample[]): number {
 }
 
 /** Returns whether the responses from two addresses, which may overlap in time, can come from one server. */
-export function couldBeOneServer(some: readonly StatusSample[], others: readonly StatusSample[]): boolean {
+export function couldBeOneServer(
+  firstSamples: readonly StatusSample[],
+  secondSamples: readonly StatusSample[],
+): boolean {
   const areConsistent = (a: StatusSample, b: StatusSample): boolean => {
     if (a.endedAt <= b.startedAt) return canFollow(a, b);
     if (b.endedAt <= a.startedAt) return canFollow(b, a);
     return stateOf(a) === stateOf(b);
   };
-  return some.every((a) => others.every((b) => areConsistent(a, b)));
+  return firstSamples.every((a) => secondSamples.every((b) => areConsistent(a, b)));
 }

@@ -73,9 +73,9 @@ export type ReadContext = Pick<ActionContext, 'observer' | 'signal'>;
 export function withProgress(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
   let bytes = 0;
   let reportedAt = performance.now();
-  const watch = (inner: DataSource): DataSource => ({
+  const trackProgress = (inner: DataSource): DataSource => ({
     ...inner,
-    ...(inner.ensemble && { ensemble: { ...inner.ensemble, members: inner.ensemble.members.map(watch) } }),
+    ...(inner.ensemble && { ensemble: { ...inner.ensemble, members: inner.ensemble.members.map(trackProgress) } }),
     async *read(folder, name) {
       for await (const chunk of inner.read(folder, name)) {
         signal.throwIfAborted();
@@ -88,5 +88,5 @@ export function withProgress(source: DataSource, signal: AbortSignal, onProgress
       }
     },
   });
-  return watch(source);
+  return trackProgress(source);
 }

@@ -30,14 +30,14 @@ const FILE_KINDS = { data: 'snapshot', datalog: 'transaction log' } as const;
  * required files are missing or ambiguous, because ZooKeeper would then start with old data.
  */
 export async function findData(
-  named: readonly NamedLocation[],
+  namedLocations: readonly NamedLocation[],
   requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<DataSource> {
-  const distinct = [...new Map(named.map((location) => [formatFlag(location), location])).values()];
+  const distinct = [...new Map(namedLocations.map((location) => [formatFlag(location), location])).values()];
   // A leftover container that was reading a volume would block the removal of that volume. No other restore of this
   // ensemble can be using such a container.
-  if (named.some(({ kind }) => kind === 'volume'))
+  if (namedLocations.some(({ kind }) => kind === 'volume'))
     await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
   const locations: OpenLocation[] = [];
   for (const location of distinct) locations.push(await openLocation(location, context));
@@ -46,7 +46,7 @@ export async function findData(
   const logLocation = others.findLast((location) => findCandidates(location, 'datalog').length > 0);
   if (!snapshotLocation && requiredFolders.includes('data')) throw missingFilesError('data', locations);
   // By passing the same location twice, the user confirms that there is no separate location for the logs.
-  const areLogsOptional = distinct.length < named.length && requiredFolders.includes('data');
+  const areLogsOptional = distinct.length < namedLocations.length && requiredFolders.includes('data');
   if (!logLocation && !areLogsOptional) throw missingFilesError('datalog', others);
   return sourceOf({
     data: snapshotLocation && chooseFolder(snapshotLocation, 'data'),

@@ -50,9 +50,9 @@ export async function planRescue(
   refuseUnfinishedRestore(observed);
   const voters = desiredMembers(record).filter(({ role }) => role === 'participant');
   const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const explained = await diagnoseMembers(engine, view, true);
-  const lost = findLostVoters(explained);
-  const withoutData = findLostMembers(explained);
+  const diagnosedView = await diagnoseMembers(engine, view, true);
+  const lost = findLostVoters(diagnosedView);
+  const withoutData = findLostMembers(diagnosedView);
   const observers = desiredMembers(record).filter(({ role }) => role === 'observer');
   const alive = [...voters, ...observers].filter(({ id }) => !withoutData.includes(id));
   const serving = view.members.filter(({ health }) => health.status?.mode).map(({ id }) => id);
@@ -65,7 +65,7 @@ export async function planRescue(
   if (lost.length === 0 && (await isRotationUnfinished(engine, observed))) return { ...resumed, onlyRotates: true };
   if (serving.length === 0) requireAvailableHosts(record, observed.hosts ?? []);
   if (voters.length - lost.length >= quorumOf(voters.length)) throw rescueNotNeededError(name, voters, lost);
-  if (alive.length === 0) throw noDataLeftError(explained);
+  if (alive.length === 0) throw noDataLeftError(diagnosedView);
   assertReachable(engine, observed);
   await refuseUnsavedRescue(engine, view);
   const survivors = await Promise.all(alive.map((member) => previewSurvivor(member, observed, serving, context)));

@@ -47,10 +47,10 @@ export async function removeUser(request: RemoveUserRequest, context: UpContext)
   const { cluster, name, onlyOld, dryRun = false } = request;
   const { observed, security } = await observeSecureEnsemble(context.engine, cluster);
   if (onlyOld) assertCanRemoveOldCertificates(cluster, security.users, name);
-  const own = security.users.filter((user) => user.name === name);
-  if (own.length === 0 && !(await mayBeUnfinished(observed, security, name, context)))
+  const userCertificates = security.users.filter((user) => user.name === name);
+  if (userCertificates.length === 0 && !(await mayBeUnfinished(observed, security, name, context)))
     throw userNotFoundError(cluster, name);
-  const removed = onlyOld ? own.slice(0, -1) : own;
+  const removed = onlyOld ? userCertificates.slice(0, -1) : userCertificates;
   const isRemoved = (user: User): boolean => (onlyOld ? removed.some(({ id }) => id === user.id) : user.name === name);
   const filterRemaining: UserFilter = (currentUsers) => currentUsers.filter((user) => !isRemoved(user));
   const { changed, plan, outages } = await removeFromMembers(observed, filterRemaining, request, context);
@@ -141,8 +141,8 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
   const { cluster, name } = request;
   const { observed, record, security } = await observeSecureEnsemble(engine, cluster);
   const removals = userStates(observed, security, await readTrust(engine, observed)).filter(isRemoval);
-  const own = removals.filter((removal) => removal.name === name);
-  const pending = [...new Set(own.flatMap(({ pendingMembers }) => pendingMembers))];
+  const userRemovals = removals.filter((removal) => removal.name === name);
+  const pending = [...new Set(userRemovals.flatMap(({ pendingMembers }) => pendingMembers))];
   if (pending.length > 0) {
     throw new ZkdError('partial', `User "${name}" can still connect through ${formatMemberIds(pending)}`, {
       suggestions: [cmd`zkd cluster up ${cluster}`, cmd`zkd cluster user ls --cluster ${cluster}`],
@@ -156,7 +156,7 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
     const { removed: _, ...confirmed } = security;
     await saveRecord(engine, { ...record, security: confirmed, revision: record.revision + 1 });
   }
-  return own.length > 0 ? unreachableMembers(observed) : [];
+  return userRemovals.length > 0 ? unreachableMembers(observed) : [];
 }
 
 function warnAboutUnavailableMembers({ record, members, unavailable }: LockOutPlan, { observer }: UpContext): void {

@@ -253,8 +253,8 @@ async function removeData(
 
 /** Extends the error with advice for an ensemble that has lost its old data and has not received the new data. */
 function unfinishedRestoreError(error: unknown, name: string, saved: string | null): ZkdError {
-  const before = saved === null ? '' : `; the previous data is in ${saved}`;
-  return unfinishedError(error, `The restore of ensemble "${name}" is not finished${before}`, {
+  const backupNote = saved === null ? '' : `; the previous data is in ${saved}`;
+  return unfinishedError(error, `The restore of ensemble "${name}" is not finished${backupNote}`, {
     suggestions: ['Run the same command again to finish the work'],
     details: { unfinished: name, saved },
   });

@@ -40,8 +40,8 @@ function createSharedState(context: ApplyContext): SharedState {
   const toReplace = new Set(
     plan.operations.flatMap((operation) => (operation.kind === 'replace-member' ? [operation.member.id] : [])),
   );
-  const kept = [...observed.members].filter(([id]) => !toReplace.has(id));
-  const containers = new Map(kept.map(([id, { container }]) => [id, container.id]));
+  const keptMembers = [...observed.members].filter(([id]) => !toReplace.has(id));
+  const containers = new Map(keptMembers.map(([id, { container }]) => [id, container.id]));
   const listContainerIds = (): string[] => [...containers].sort(([a], [b]) => a - b).map(([, id]) => id);
   const secrets = placement.secrets(plan.record, listContainerIds);
   let networkCreation: Promise<void> | undefined;

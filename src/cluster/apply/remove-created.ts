@@ -21,12 +21,15 @@ export async function listCreatedVolumes({
   observed,
   plan,
 }: Omit<CleanupContext, 'created'>): Promise<VolumeSummary[]> {
-  const before = new Set([...observed.volumes.values()].map(({ name }) => name));
-  const kept = new Set([...observed.members.values()].flatMap(({ container }) => Object.values(container.volumes)));
+  const existingVolumes = new Set([...observed.volumes.values()].map(({ name }) => name));
+  const mountedVolumes = new Set(
+    [...observed.members.values()].flatMap(({ container }) => Object.values(container.volumes)),
+  );
   const current = await engine.listVolumes({ labels: { [LABEL.ensemble]: plan.record.ensemble } });
   // Keep the volume that stores the settings: members that were already changed need it.
   return current.filter(
-    ({ name, labels }) => !before.has(name) && !kept.has(name) && labels[LABEL.volume] !== SETTINGS_VOLUME,
+    ({ name, labels }) =>
+      !existingVolumes.has(name) && !mountedVolumes.has(name) && labels[LABEL.volume] !== SETTINGS_VOLUME,
   );
 }
 

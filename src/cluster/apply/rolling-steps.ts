@@ -73,11 +73,11 @@ export function createRollingSteps(
 /** Returns whether the member is in sync, or may be needed for a quorum that works. */
 function mayQuorumDependOn(memberId: number, members: readonly MemberView[]): boolean {
   const { evaluations } = evaluateReadiness(members);
-  const own = evaluations.find(({ id }) => id === memberId);
-  if (own?.inSync === true) return true;
+  const memberEvaluation = evaluations.find(({ id }) => id === memberId);
+  if (memberEvaluation?.inSync === true) return true;
   const othersInSync = evaluations.filter(({ id, inSync }) => id !== memberId && inSync);
   // If no write succeeds, there is no quorum to protect, and waiting for one would block the repair.
-  if (own?.serves === false || othersInSync.length === 0) return false;
+  if (memberEvaluation?.serves === false || othersInSync.length === 0) return false;
   const voters = members.filter(isVoter).map(({ id }) => id);
   const votersInSync = othersInSync.filter(({ id }) => voters.includes(id));
   return votersInSync.length < quorumOf(voters.length);

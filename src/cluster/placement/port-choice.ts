@@ -116,10 +116,10 @@ export async function withAdditionalPorts(
   refused: RefusedPorts = NO_REFUSED_PORTS,
 ): Promise<Ports> {
   const isFree = await createChoiceCheck(engine, { name: record.cluster, bind: record.settings.bind, refused });
-  const kept = Object.fromEntries(memberIds(record).map((id) => [id, record.ports[id] ?? 0]));
+  const currentPorts = Object.fromEntries(memberIds(record).map((id) => [id, record.ports[id] ?? 0]));
   // New members that were started keep their ports, even if they are not running now.
   const others = membershipOf(record).joining.filter(({ id }) => !ids.includes(id));
-  const taken = new Set([...Object.values(kept), ...others.map(({ id }) => record.ports[id])]);
+  const taken = new Set([...Object.values(currentPorts), ...others.map(({ id }) => record.ports[id])]);
   const lowestPort = Math.min(...Object.values(record.ports));
   let port = lowestPort;
   const additional: [number, number][] = [];
@@ -129,7 +129,7 @@ export async function withAdditionalPorts(
     taken.add(port);
     additional.push([id, port]);
   }
-  return { ...kept, ...Object.fromEntries(additional) };
+  return { ...currentPorts, ...Object.fromEntries(additional) };
 }
 
 const MAX_PORT = 65_535;

@@ -96,6 +96,6 @@ export function chooseSetAside(
     const zxid = progress?.members[id]?.zxid;
     return best !== undefined && !best.hasGap && zxid !== undefined && BigInt(zxid) < best.zxid;
   };
-  const kept = intact.length < quorum && intact.every(isBehindBest) ? best?.id : undefined;
-  return members.map(({ id }) => id).filter((id) => id !== kept);
+  const keptMemberId = intact.length < quorum && intact.every(isBehindBest) ? best?.id : undefined;
+  return members.map(({ id }) => id).filter((id) => id !== keptMemberId);
 }

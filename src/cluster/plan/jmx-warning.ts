@@ -11,10 +11,10 @@ export function withJmxWarning(plan: UpPlan, observed: ObservedEnsemble): UpPlan
   if (!record.settings.ephemeral && plan.stages.some(({ kind }) => kind === 'rotate-keys')) return plan;
   const replaced = operations.flatMap((operation) => (operation.kind === 'roll-member' ? [operation.member.id] : []));
   const result = plan.stages.find((stage) => stage.kind === 'resize')?.plan.result ?? record;
-  const kept = memberIds(result)
+  const keptMembers = memberIds(result)
     .filter((id) => !replaced.includes(id))
     .flatMap((id) => observed.members.get(id) ?? [])
     // A container that was never started is created again.
     .filter(({ container }) => container.state !== 'created');
-  return { ...plan, warnings: [...plan.warnings, ...openJmxWarnings(record, kept)] };
+  return { ...plan, warnings: [...plan.warnings, ...openJmxWarnings(record, keptMembers)] };
 }

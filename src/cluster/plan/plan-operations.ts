@@ -232,8 +232,8 @@ function restoreMembers(states: MemberStates, started: readonly Operation[]): Op
 function networkOperations({ record, observed }: MemberStates, after: readonly string[]): Operation[] {
   if (record.settings.network !== null) return [];
   const name = networkName(record.cluster);
-  const [kept, ...duplicates] = observed.networks;
-  if (!kept) return [{ key: 'network', after, kind: 'create-network', name }];
+  const [keptNetwork, ...duplicates] = observed.networks;
+  if (!keptNetwork) return [{ key: 'network', after, kind: 'create-network', name }];
   return duplicates.map(({ id }) => ({ key: `network-${id}`, after, kind: 'remove-network', name, id }));
 }
 

@@ -154,12 +154,12 @@ export function buildSecurityPlan(
   security: Security,
   { members, outdatedTrust, withOldKeys, questions }: SecurityInput,
 ): SecurityPlan {
-  const due = members.filter(
+  const dueForRenewal = members.filter(
     ({ health }) => hasBadCertificate(health) || (health.expiresAt && isRenewalDue(health.expiresAt)),
   );
   const restarts = new Map([
     ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
-    ...due.map(({ id }) => [id, 'a new certificate'] as const),
+    ...dueForRenewal.map(({ id }) => [id, 'a new certificate'] as const),
   ]);
   const updatableInPlace = topologyOf(record.settings).hasFileAccess ? outdatedTrust : [];
   const userUpdates = planUserUpdates(observed, security, updatableInPlace, members);

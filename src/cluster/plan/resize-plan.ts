@@ -60,12 +60,12 @@ function resizeRole(
   const count = requestedCount ?? withRole([...members, ...joining]).length;
   const current = [...withRole(members), ...withRole(leaving).filter(isListed)];
   const pending = [...withRole(joining).filter(isListed), ...withRole(joining).filter(isUnlisted)];
-  const kept = current.slice(0, count);
-  const resumed = pending.slice(0, count - kept.length);
-  const missingCount = Math.max(0, count - kept.length - resumed.length);
+  const stayingMembers = current.slice(0, count);
+  const resumed = pending.slice(0, count - stayingMembers.length);
+  const missingCount = Math.max(0, count - stayingMembers.length - resumed.length);
   const added = Array.from({ length: missingCount }, (_, index): MemberEntry => ({ id: nextId + index, role }));
   return {
-    members: kept,
+    members: stayingMembers,
     nextId: nextId + missingCount,
     joining: [...resumed, ...added],
     leaving: [...current.slice(count), ...pending.slice(resumed.length), ...withRole(leaving).filter(isUnlisted)],
