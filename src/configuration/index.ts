@@ -14,7 +14,7 @@ export {
   readDeliveryStatus,
   type TargetStatus,
 } from './delivery/delivery-status.js';
-export { failedRollbackOf, type FailedRollback } from './delivery/rollback.js';
+export { failedRollbackOf, type FailedDeliveryRollback } from './delivery/rollback.js';
 export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';
 export {
   changesOf,

@@ -18,7 +18,7 @@ import {
   templateSource,
   type DeliveryOutcome,
   type DeliverySource,
-  type FailedRollback,
+  type FailedDeliveryRollback,
   type DeliverySpec,
   type ReconcileRequest,
 } from '../../configuration/index.js';
@@ -36,7 +36,7 @@ interface SyncDocument {
   readonly outcome: DeliveryOutcome['outcome'];
   readonly error: string | null;
   /** Present if the container's old file could not be restored. */
-  readonly failedRollback?: FailedRollback;
+  readonly failedRollback?: FailedDeliveryRollback;
 }
 
 interface SyncResult {

@@ -25,7 +25,7 @@ export interface FileReplacement {
   readonly version: string;
 }
 
-export interface FailedRollback {
+export interface FailedDeliveryRollback {
   readonly error: string;
   /** The paths of the backups that remain in the container. */
   readonly backups: readonly string[];
@@ -34,13 +34,13 @@ export interface FailedRollback {
 /** The text and details that a rollback adds to the error of the delivery. */
 export interface RollbackReport {
   readonly summary: string;
-  readonly details: { readonly failedRollback?: FailedRollback };
+  readonly details: { readonly failedRollback?: FailedDeliveryRollback };
 }
 
 const NOTIFY_TIMEOUT_MS = 10_000;
 
-export const failedRollbackOf = (error: ZkdError | null): FailedRollback | undefined =>
-  error?.details['failedRollback'] as FailedRollback | undefined;
+export const failedRollbackOf = (error: ZkdError | null): FailedDeliveryRollback | undefined =>
+  error?.details['failedRollback'] as FailedDeliveryRollback | undefined;
 
 /** Restores the old files. If the program was notified of the new ones, that notification (`notified`) is repeated. */
 export async function rollBack(

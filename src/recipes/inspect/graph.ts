@@ -43,7 +43,7 @@ type NameOf<Member> = (contender: Member) => string | null;
  * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
  * waits can never end. A session that waits for itself is not, because it may have several threads.
  */
-export function graphOf<Member extends QueuedNode>(
+export function buildWaitGraph<Member extends QueuedNode>(
   locks: readonly LockState<Member>[],
   nameOf: NameOf<Member> = () => null,
 ): WaitGraph {

@@ -3,7 +3,7 @@ import { readOwners, type LookupContext, type Owner } from '../../sessions/index
 import type { SessionSource } from '../../zookeeper/index.js';
 import { contenderName, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
-import { graphOf, sessionsOf, type WaitGraph } from './graph.js';
+import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
 import { declarationOf, inspectElection, inspectLock, addElectionOwners, addLockOwners, withOwner } from './inspect.js';
 import { watchHolder } from './watch-holder.js';
@@ -49,7 +49,7 @@ export async function reportLock(lookup: LookupContext, path: string) {
 
 export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphResult> {
   const locks = await reportLocks(lookup, root);
-  const graph = graphOf(locks, contenderName);
+  const graph = buildWaitGraph(locks, contenderName);
   const graphSessions = new Set(sessionsOf(graph));
   const owners: Record<string, Owner> = {};
   for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))

@@ -9,9 +9,9 @@ export const locks = {
   command: (root: string) => cmd`zkd lock ls ${root}`,
   follow(root: string, context: FeedContext) {
     const read = async () => {
-      const { reportLocks, graphOf } = await loadInspection();
+      const { reportLocks, buildWaitGraph } = await loadInspection();
       const found = await reportLocks(await context.openLookup(), root);
-      return { locks: found, graph: graphOf(found) };
+      return { locks: found, graph: buildWaitGraph(found) };
     };
     return pollOnTreeChange(checkPath(root), read, context);
   },

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LockKind, LockState, QueuedNode } from '../../../src/recipes/inspect/contender.js';
-import { graphOf, toDot } from '../../../src/recipes/inspect/graph.js';
+import { buildWaitGraph, toDot } from '../../../src/recipes/inspect/graph.js';
 
 /** Builds a lock from one-letter session names. Each waiter waits for the one before it. */
 function lock(path: string, holding: string, waiting: string, kind: LockKind = 'mutex'): LockState<QueuedNode> {
@@ -37,11 +37,11 @@ function lock(path: string, holding: string, waiting: string, kind: LockKind = '
 }
 
 const deadlocks = (...locks: LockState<QueuedNode>[]): string[] =>
-  graphOf(locks).deadlocks.map((sessions) => sessions.join(''));
+  buildWaitGraph(locks).deadlocks.map((sessions) => sessions.join(''));
 
 describe('the wait graph', () => {
   it('has one edge for each pair of a waiter and a holder of its lock', () => {
-    expect(graphOf([lock('/x', 'ab', 'cdc', 'semaphore'), lock('/y', 'c', '')]).edges).toEqual([
+    expect(buildWaitGraph([lock('/x', 'ab', 'cdc', 'semaphore'), lock('/y', 'c', '')]).edges).toEqual([
       { waiter: 'c', holder: 'a', lock: '/x' },
       { waiter: 'c', holder: 'b', lock: '/x' },
       { waiter: 'd', holder: 'a', lock: '/x' },
@@ -50,7 +50,7 @@ describe('the wait graph', () => {
   });
 
   it('has no edge for a node that belongs to no session, but lists the wait for it', () => {
-    expect(graphOf([lock('/x', '-', 'a'), lock('/y', 'a', '-')])).toEqual({
+    expect(buildWaitGraph([lock('/x', '-', 'a'), lock('/y', 'a', '-')])).toEqual({
       edges: [],
       deadlocks: [],
       orphanWaits: [{ waiter: 'a', node: '/x/0-', lock: '/x' }],
@@ -107,7 +107,7 @@ describe('deadlock detection', () => {
         const locks = sessions.map((one) =>
           lock(`/${one}`, one, [...waits].find(([, other]) => other === one)?.[0] ?? ''),
         );
-        const found = graphOf(locks).deadlocks.flat();
+        const found = buildWaitGraph(locks).deadlocks.flat();
         expect(found.sort()).toEqual(sessions.filter(isInCycle));
       }),
     );
@@ -117,13 +117,15 @@ describe('deadlock detection', () => {
     const names = Array.from({ length: 20_000 }, (_, index) => String.fromCodePoint(0x10000 + index));
     const line = lock('/x', names[0] ?? '', names.slice(1).join(''));
     expect(deadlocks(line)).toEqual([]);
-    expect(graphOf([line, lock('/y', names.at(-1) ?? '', names[0] ?? '')]).deadlocks[0]).toHaveLength(names.length);
+    expect(buildWaitGraph([line, lock('/y', names.at(-1) ?? '', names[0] ?? '')]).deadlocks[0]).toHaveLength(
+      names.length,
+    );
   });
 });
 
 describe('the Graphviz output', () => {
   it('has the labels, marks deadlocks in red, and escapes special characters', () => {
-    const graph = graphOf([lock('/"x"', 'a', 'b'), lock('/y', 'b', 'ac')]);
+    const graph = buildWaitGraph([lock('/"x"', 'a', 'b'), lock('/y', 'b', 'ac')]);
     expect(toDot(graph, (session) => `${session}\\\n`)).toEqual([
       'digraph locks {',
       String.raw`  "a" [label="a\\\\u000a", color=red];`,
