@@ -1,4 +1,4 @@
-/** Runs the registry's agent. Once it is the leader, it also keeps the balancers of its engine up to date. */
+/** Runs the agent that registers containers. Once the agent is the leader, it also updates its engine's balancers. */
 import { messageOf } from '../errors.js';
 import { identifyRegistry, runAgent, type AgentContext, type AgentRules } from '../registry/index.js';
 import { retryDuringOutage } from '../runtime/async/retry-during-outage.js';
@@ -27,8 +27,8 @@ export async function runAgentWithBalancers(
   const onOutage = (error: unknown): void =>
     report('warning', `Cannot update the load balancers yet: ${messageOf(error)}`);
   let balancing: Promise<unknown> | undefined;
-  // Once the reconciliation has started, it survives lost sessions, as the agent does. If it fails to start, it is
-  // tried again the next time that the agent becomes the leader.
+  // Once the reconciliation has started, it survives lost sessions, as the agent does. If the reconciliation fails to
+  // start, it is tried again the next time that the agent becomes the leader.
   const onLead = (session: ZooKeeperSession): void => {
     const isOutage = (): boolean => session.state !== 'expired' && session.state !== 'closed';
     balancing ??= retryDuringOutage({ signal, isOutage, onOutage }, () => identifyRegistry(session)).then(

@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS = 5000;
 export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;
   readonly creation: CreationSettings;
-  /** The labels of the replaced container that only a newer zkd knows. The new container keeps them. */
+  /** Labels of the old container that were set by a newer zkd, and are unknown to this one. They are copied. */
   readonly retainedLabels?: Labels;
 }
 
@@ -103,7 +103,7 @@ export async function resumeBalancer(
     return waitForStart();
   }
   const [configuration, memory] = await readFiles(engine, existing);
-  // In a crash loop, the engine waits longer and longer before the next start.
+  // In a crash loop, the engine waits longer before each restart. Stopping and starting the container skips that wait.
   const isCrashLooping = container.state === 'restarting';
   try {
     if (isCrashLooping) await engine.stopContainer(id, { timeoutMs: STOP_TIMEOUT_MS });
@@ -114,7 +114,8 @@ export async function resumeBalancer(
   } catch (error) {
     const undo = async (): Promise<void> => {
       if (!isUp(container)) await engine.stopContainer(id, { timeoutMs: STOP_TIMEOUT_MS });
-      // The engine cannot delete a file, so a private key that the previous configuration does not use is emptied.
+      // The engine cannot delete files. So if the previous configuration does not use the new certificate, the file
+      // with its private key is overwritten with an empty one.
       const added = desired.certificate;
       const certificate = added && !configuration.includes(added.summary.file) ? { ...added, pem: '' } : undefined;
       await engine.writeFiles(id, balancerFiles({ configuration, memory, certificate }));
@@ -143,9 +144,10 @@ async function startBalancer(engine: Engine, id: string, publish: Publication | 
 }
 
 /**
- * Replaces a balancer's container and returns the new id. If both containers publish the same port, the old one is
- * stopped before the new one starts, but only after a trial container without a port has shown that HAProxy starts.
- * Otherwise the old one is stopped as soon as the new one responds. In-flight requests get time to finish.
+ * Replaces a balancer's container and returns the new container's id. If both containers publish the same port, the old
+ * one must be stopped before the new one starts. In that case, a trial container without a published port first
+ * verifies that HAProxy starts. If the ports differ, the old container is stopped as soon as the new one responds.
+ * In-flight requests get time to finish.
  */
 export async function replaceBalancer(
   old: Balancer,
@@ -190,8 +192,8 @@ export async function replaceBalancer(
 }
 
 /**
- * Completes a replacement that was interrupted because `up` was killed: if the old container is gone, the new one gets
- * its name; otherwise the new one is removed.
+ * Cleans up after an `lb up` that was killed while it replaced a container. If the old container is gone, the new
+ * container is renamed to `name`. Otherwise the new container is removed.
  */
 export async function finishInterruptedReplacement(engine: Engine, name: string, service: string): Promise<void> {
   const successor = await findSuccessor(engine, name, service);

@@ -41,7 +41,7 @@ export interface BalancerSummary {
   readonly connections: number | null;
   /** The result of each server's health check if no server is up; otherwise empty. */
   readonly failedChecks: readonly HealthCheck[];
-  /** The number of servers that are no longer registered, but are still on hold. */
+  /** The number of servers that are no longer registered, but are kept for a while in case the registry has failed. */
   readonly held: number;
   /** The ensemble's name, or else the connection string. */
   readonly registry: string | null;
@@ -52,7 +52,7 @@ export interface BalancerSummary {
 
 /**
  * Lists all balancers of an engine, sorted by name, including those whose HAProxy does not respond. Skips balancers
- * that are removed in the meantime, and those created by a newer zkd; calls `onNewer` for each of the latter.
+ * that are removed in the meantime. Also skips each balancer that a newer zkd created, and calls `onNewer` for it.
  */
 export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) => void): Promise<BalancerSummary[]> {
   const balancers = await findBalancers(engine, onNewer);
@@ -128,7 +128,8 @@ async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<Ha
 }
 
 /**
- * Returns the networks, other than the balancer's own, on which containers have the addresses of unreachable servers.
+ * Returns the networks that the balancer would have to join to reach its unreachable servers. A network is included if
+ * one of its containers has the address of such a server.
  */
 export async function findNetworksToJoin(
   engine: Engine,

@@ -17,7 +17,9 @@ export interface HaproxyPlan {
   /** The slots after the change. */
   readonly slots: Slots;
   readonly configuration: string;
-  /** Why a reload is needed: other settings (`shape`) or more slots. Null if no reload is needed. */
+  /**
+   * Why a reload is needed: the settings have changed (`shape`), or more slots are needed. Null if there is no reload.
+   */
   readonly reason: 'shape' | 'slots' | null;
   readonly added: readonly string[];
   readonly removed: readonly string[];
@@ -66,8 +68,8 @@ function classifyChange(
 }
 
 /**
- * Returns the number of slots, which never shrinks. If the servers do not fit, it grows to at least twice their number,
- * so that the next servers need no reload.
+ * Returns the number of slots, which never shrinks. If the servers do not fit, the result is at least twice the number
+ * of servers (up to `MAX_SLOTS`), so that further servers can be added without a reload.
  */
 function slotCount(current: number, needed: number, requested: number): number {
   const min = Math.max(current, requested);
@@ -98,8 +100,8 @@ function assignSlots(current: readonly RunningSlot[], servers: readonly Server[]
 }
 
 /**
- * Returns the socket commands that lead to the desired slots. They add servers before they remove others. A server in
- * maintenance finishes its open requests, even if its slot is reused.
+ * Returns the socket commands that change the current slots into the desired ones. New servers are added before old
+ * ones are removed. A server in maintenance finishes its open requests, even if its slot is reused.
  */
 function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend: string): string[] {
   const steps = current.map((slot, index) => ({

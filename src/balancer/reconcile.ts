@@ -29,7 +29,7 @@ export interface ReconcileRequest {
   readonly open: () => Promise<ZooKeeperSession>;
   /** The result of `identifyRegistry`. Balancers that follow another registry are not changed. */
   readonly registryId: string;
-  /** The session timeout; see `SyncRequest`. */
+  /** The ZooKeeper session timeout. Servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
   /** Selects the balancers to reconcile; all if absent. */
   readonly isSelected?: (balancer: Balancer) => boolean;
@@ -38,7 +38,7 @@ export interface ReconcileRequest {
 }
 
 export interface ReconcileLog {
-  /** Called when a balancer was changed, or when its set of held servers has changed. */
+  /** Called when a balancer was changed, or when it keeps a different set of servers that are no longer registered. */
   readonly synced: (balancer: Balancer, synced: SyncOutcome) => void;
   /** Called once for each error message, until the balancer recovers. */
   readonly failed: (name: string, error: unknown) => void;
@@ -68,7 +68,7 @@ class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #roots = new Map<string, WatchedRoot>();
   readonly #lastErrors = new Map<string, string>();
-  /** The unregistered servers each balancer keeps, as last reported. */
+  /** The servers that each balancer keeps although they are no longer registered, as last logged, by balancer name. */
   readonly #held = new Map<string, string>();
   readonly #observer: ContainerObserver;
   /** Maps current and former servers to the container ids in their records. */
@@ -90,8 +90,9 @@ class Reconciler {
     this.#request = request;
     const onChange = (id: string): void => {
       this.#localContainers.add(id);
-      // The registry normally reports what happens to servers. So the event of a container that is not a balancer
-      // matters only if it gets the address of a server, or stops while a balancer holds unregistered servers.
+      // Changes of servers are normally reported by the registry. So an event of a container other than a balancer
+      // matters in only two cases: the container has taken over a server's address, or it has stopped while a balancer
+      // keeps servers that are no longer registered.
       const container = this.#observer.find(id);
       const isBalancer = container?.labels[LABEL.role] === ROLE;
       const hasTakenAddress = container?.networks.some(
@@ -279,7 +280,10 @@ async function startAfterBoot(engine: Engine, id: string): Promise<void> {
   if (found?.restartPolicy !== 'no' && /network/i.test(found?.startError ?? '')) await engine.startContainer(id);
 }
 
-/** Returns the instances of a service, or undefined if some cannot be read: these must not count as removed. */
+/**
+ * Returns the instances of a service. Returns undefined if some instances cannot be read, because unreadable instances
+ * must not be treated as removed.
+ */
 function findServiceInstances(
   { instances, denied }: RegistryView,
   root: string,

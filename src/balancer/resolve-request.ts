@@ -1,4 +1,4 @@
-/** Completes the options of `lb up` with the networks that the engine knows. */
+/** Turns the options of `lb up` into a request, by looking up the networks on the engine. */
 import { readInternalAccess } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { fullNetworkName } from '../registry/index.js';
@@ -21,7 +21,9 @@ export interface ResolvedRequest extends Omit<UpRequest, 'registry'> {
   readonly registry: UpOptions['registry'];
 }
 
-/** Resolves the networks of a request. Rejects with `usage` if several compose projects have a network of that name. */
+/**
+ * Resolves the networks of a request. Rejects with `usage` if a short network name matches several compose projects.
+ */
 export async function resolveRequest(
   { settings, certificate, ...options }: UpOptions,
   engine: Engine,

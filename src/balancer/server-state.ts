@@ -12,7 +12,7 @@ export interface ServerState {
   /** The state of the container's servers; `unknown` if HAProxy does not respond. */
   readonly state: 'absent' | 'down' | 'up' | 'unknown';
   readonly connections: number;
-  /** The ports of the balancer's other servers that belong to no known container, such as those with a host address. */
+  /** The ports of servers that cannot be attributed to any container, such as servers with an address of the host. */
   readonly unidentifiedPorts: readonly number[];
 }
 

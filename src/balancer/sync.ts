@@ -39,7 +39,7 @@ export interface SyncRequest {
   readonly windowMs: number;
   /** The servers (`address:port`) whose containers are known to have exited or to be stopping. */
   readonly ended?: ReadonlySet<string>;
-  /** Limits the update to the servers of this container. The others stay, regardless of the registry. */
+  /** Limits the update to the servers of this container. Other servers stay as they are, whatever the registry says. */
   readonly only?: ServingContainer | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface SyncOutcome {
   readonly added: readonly string[];
   readonly removed: readonly string[];
   readonly reweighted: readonly string[];
-  /** The servers that are no longer registered, but are still on hold. */
+  /** The servers that are no longer registered, but are kept for a while in case the registry has failed. */
   readonly held: readonly string[];
   /** The instances that are registered with an address that HAProxy cannot use. */
   readonly leftOut: readonly string[];
@@ -59,7 +59,7 @@ export interface SyncOutcome {
   readonly againAtMs: number | null;
 }
 
-/** The number of attempts at an update. It starts over if another zkd process changes the balancer at the same time. */
+/** The maximum number of attempts. An update starts over if another zkd process changes the balancer meanwhile. */
 const MAX_ATTEMPTS = 5;
 
 /**

@@ -27,12 +27,12 @@ import { bringUpBalancer, buildInitialFiles } from './up.js';
 
 interface PlanContext extends Omit<UpContext, 'instances'> {
   readonly session: ZooKeeperSession;
-  /** Called with a description of the other `lb up` if this one has to wait for it. */
+  /** Called if this command has to wait for another `lb up`, with a description of that other command. */
   readonly onWait: (other: string) => void;
 }
 
 interface UpOutcome extends UpResult {
-  /** Networks that have unreachable servers of the balancer, and that the balancer is not connected to. */
+  /** The networks that the balancer would have to join to reach its unreachable servers. */
   readonly networksToJoin: readonly string[];
 }
 
@@ -54,8 +54,8 @@ export async function planBalancer(
   const resolved = await resolveRequest(options, engine, session);
   const name = options.name ?? containerNameOf(service);
   const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
-  // Another `lb up` may be running. It creates the registry id first and renames the container last, so reading in the
-  // opposite order gives a consistent result.
+  // Another `lb up` may be running. That command creates the registry id first and renames the container last. Reading
+  // the containers first and the registry id last therefore gives a consistent result.
   const successor = await findSuccessor(engine, name, service);
   const named = await engine.findContainer(name);
   const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');

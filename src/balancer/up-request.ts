@@ -19,13 +19,13 @@ export interface UpRequest {
     readonly network?: string;
     readonly image?: string;
   };
-  /** The certificate of the explicit settings, with its key. */
+  /** The certificate that `explicit.certificate` describes, with its private key. */
   readonly certificate?: Certificate | undefined;
-  /** The ensemble's own network. If it is undefined, the user has to pass one. */
+  /** The ensemble's own network, which is the default. If this is undefined, the user has to pass a network. */
   readonly network: string | undefined;
   readonly pull: 'missing' | 'always' | 'never';
   readonly timeoutMs: number;
-  /** The session timeout; see `SyncRequest`. */
+  /** The ZooKeeper session timeout. Servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
 }
 

@@ -91,9 +91,9 @@ interface InitialFilesRequest {
 }
 
 /**
- * Returns the files for the first start. They contain the registered servers and those kept from before, so that
- * clients never see an empty balancer. Host names have their last known addresses until they are looked up inside the
- * container.
+ * Returns the files with which HAProxy starts. They contain the registered servers, and any unregistered servers that
+ * the existing balancer still keeps, so that clients never see an empty balancer. Host names get their last known
+ * addresses, because they can be looked up only inside the running container.
  */
 export async function buildInitialFiles(
   { settings, existing, windowMs, service, network }: InitialFilesRequest,
@@ -143,7 +143,8 @@ async function changeContainer(
 ): Promise<string> {
   if (containerStep.action === 'create') {
     return createBalancer(desired, request, context).catch(async (error: unknown) => {
-      // Another zkd process, with another registry, has created the container first. This throws a more precise error.
+      // Another zkd process, which uses another registry, may have created the container first. In that case,
+      // `findMatchingBalancer` throws a more precise error.
       if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
       throw error;
     });

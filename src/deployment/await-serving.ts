@@ -15,7 +15,7 @@ import {
 } from './instance.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
-/** How long a container without any check has to keep running. A program that cannot work usually exits sooner. */
+/** How long a container without any health check has to keep running. A broken program usually exits sooner. */
 const STABILITY_PERIOD_MS = 2000;
 
 const BALANCER_PROBLEMS = {
@@ -36,7 +36,8 @@ interface ReadinessChecks {
 
 /**
  * Waits until the instance is registered and ready, and rejects with `timeout` otherwise. `mustAccept` is passed only
- * for a new container. It returns whether a container without any check has to accept connections from this machine.
+ * for a new container, and is called only if neither the container nor a balancer has a health check. If it returns
+ * true, the container is ready only once it accepts connections from this machine.
  */
 export async function awaitServing(
   { container, services }: Instance,

@@ -1,4 +1,4 @@
-/** Copies to a new container what its specification cannot hold: the additional networks and files of the old one. */
+/** Copies the additional networks and the files of an old container to a new one. A container spec cannot hold them. */
 import { copyUserFolder } from '../cluster/index.js';
 import { copyDeliveredFiles } from '../configuration/index.js';
 import { explicitAliases, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';

@@ -19,7 +19,7 @@ import { finalName } from './replace.js';
 
 export interface Update {
   readonly service: string;
-  /** Limits the update to the container with this name, or to those with this name and a number. */
+  /** Limits the update to the container with this name, or to its numbered replicas (`NAME-1`, `NAME-2`). */
   readonly name?: string | undefined;
   /** The new image. By default each container keeps its image, even if the tag now refers to another one. */
   readonly image?: string | undefined;
@@ -45,7 +45,10 @@ function withImage(spec: ContainerSpec, image: string, imageDigest: unknown): Co
   return { ...spec, image, labels: { ...spec.labels, [RUN_LABEL]: JSON.stringify(digests) } };
 }
 
-/** Returns the revision from which a copy of the container can be created. {@link pinImage} makes its image exact. */
+/**
+ * Returns the image and settings from which a copy of the container can be created. Pass the result to {@link pinImage}
+ * to get exactly the same image.
+ */
 export async function readRevision(engine: Engine, container: ContainerDetails): Promise<Revision> {
   const successor = await describeSuccessor(engine, container, container.image);
   const spec = withImage(successor, container.image, readDigests(container.labels)['IMAGE']);
@@ -55,8 +58,8 @@ export async function readRevision(engine: Engine, container: ContainerDetails):
 }
 
 /**
- * Returns the values that identify a revision. The limits and the restart policy are included, because `docker update`
- * changes them without updating their digests.
+ * Returns the values that identify a revision. The resource limits and the restart policy are compared directly,
+ * because `docker update` changes them without updating the digests in the container's label.
  */
 function comparableOf({ imageId, spec: { labels, memoryBytes, cpus, restart } }: Revision): object {
   return { imageId, digests: readDigests(labels), memoryBytes, cpus, restart };
@@ -66,7 +69,8 @@ export const isSameRevision = (a: Revision, b: Revision): boolean =>
   isDeepStrictEqual(comparableOf(a), comparableOf(b));
 
 /**
- * Returns the specification, with the image's id if the tag now refers to another image. Rejects if the image is gone.
+ * Returns the revision's container spec. If the image's tag now refers to another image, the tag is replaced by the
+ * original image's id. Rejects if that image has been removed.
  */
 export async function pinImage(engine: Engine, { spec, imageId }: Revision): Promise<ContainerSpec> {
   if (imageId === undefined || (await engine.findImage(spec.image))?.id === imageId) return spec;
@@ -102,7 +106,8 @@ export function desiredAfterUpdate(
     });
   const presentNames = present.map(nameOf);
   const names = desiredNames(update, presentNames);
-  // Existing containers may each have their own host port or id. These are invalid only if several would share one.
+  // Existing containers may each have their own host port or id. So the settings are validated for several replicas
+  // only if the update could give the same port or id to several containers.
   const mayShareValues = changes.set.id !== undefined || !!changes.set.ports?.length || update.replicas !== undefined;
   const replicasToValidate = mayShareValues ? names.length : 1;
   const revisions = names.map((containerName): Revision => {

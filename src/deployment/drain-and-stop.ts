@@ -12,7 +12,7 @@ const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
 
 /**
  * Drains and stops a container. Connections that are still open after the timeout are closed, because some never end. A
- * container that is already stopped gets no mark, so that a rollback leaves it stopped.
+ * container that is already stopped is not marked as replaced, so that a rollback does not start it.
  */
 export async function drainAndStop(
   id: string,
@@ -38,8 +38,8 @@ export const stopWithTimeout = (id: string, timeoutMs: number | undefined, engin
   engine.stopContainer(id, timeoutMs === undefined ? undefined : { timeoutMs });
 
 /**
- * Waits until the record of a fixed id is removed. An agent that finds this path taken would not register the new
- * container until its next resync.
+ * Waits until the old container's record is removed. With a fixed instance id, the new container needs the same path.
+ * An agent that finds the path taken would not register the new container until its next resync.
  */
 async function awaitRemoval(path: string, { session, signal, timeoutMs }: DeploymentContext): Promise<void> {
   const isRemoved = async (): Promise<boolean> => !(await session.exists(path));

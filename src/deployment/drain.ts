@@ -98,7 +98,10 @@ async function readUsage(
   return { isIdle: count === 0, description: `it has ${formatCount(count, 'open connection')}` };
 }
 
-/** Returns the ports inside the container on which the instance serves. A record may contain a published port. */
+/**
+ * Returns the ports inside the container on which the instance accepts requests. A published port in a record is mapped
+ * to its container port.
+ */
 function listServicePorts({ container, registrations }: Instance): number[] {
   const toContainerPort = (port: number): number =>
     container.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;
@@ -107,8 +110,8 @@ function listServicePorts({ container, registrations }: Instance): number[] {
 }
 
 /**
- * Throws if a balancer may still use a published port of the instance. Without a record, zkd does not know the host
- * address under which the balancer has it.
+ * Throws if a balancer may still use a published port of an instance that has no record. Without a record, zkd does not
+ * know the instance's host address, so it cannot tell which of the balancer's servers is this instance.
  */
 function checkIdentified({ container, registrations }: Instance, states: readonly ServerState[]): void {
   if (registrations.length > 0) return;

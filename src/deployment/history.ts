@@ -29,8 +29,8 @@ export interface History {
   /** A counter that grows with each write. If the containers' files differ, the one with the highest value is valid. */
   readonly sequence: number;
   /**
-   * Whether the rollout has finished. Until it has, later rollouts keep `previous`, so that an undo never returns to a
-   * half-finished state.
+   * Whether the rollout has finished. If it has not, the next rollout keeps `previous` unchanged, so that an undo never
+   * returns to a half-finished state.
    */
   readonly isFinished: boolean;
   readonly previous: readonly Revision[];

@@ -31,12 +31,12 @@ export interface Instance {
 
 export const POLL_INTERVAL_MS = 150;
 /**
- * How long zkd waits for an agent to update a balancer before it does so itself. If both changed the balancer at once,
- * the older view of the registry might be applied last.
+ * How long zkd waits for an agent to update a balancer before it updates the balancer itself. If both did so at the
+ * same time, the older view of the registry might be applied last.
  */
 const AGENT_GRACE_MS = 2000;
 
-/** Finds a container with its records and services. Rejects with `not-found` if it belongs to no service here. */
+/** Finds a container with its records and services. Rejects with `not-found` if it has no service in this registry. */
 export async function findInstance(name: string, context: DeploymentContext): Promise<Instance> {
   const { engine, session, root } = context;
   const [container, view] = await Promise.all([
@@ -76,7 +76,8 @@ function listServices({ labels }: ContainerDetails, registrations: readonly Addr
 }
 
 /**
- * Returns the instance's addresses and ports. Without a record, as after the agent has exited, a label has the port.
+ * Returns the instance's addresses and ports. If the instance has no record, for example because the agent has exited,
+ * they are taken from the container's networks and its port label.
  */
 function endpointsOf({
   container,
@@ -88,9 +89,9 @@ function endpointsOf({
 }
 
 /**
- * Returns a function that queries the running balancers of the instance's services. If a balancer stays outdated, the
- * function updates the servers of this instance in it. It leaves the other servers alone, because their records may be
- * missing only because no agent is running.
+ * Returns a function that queries the running balancers of the instance's services. If no agent updates an outdated
+ * balancer in time, the function itself updates this instance's servers in that balancer. It leaves the other servers
+ * alone, because their records may be missing only because no agent is running.
  */
 export async function createBalancerQuery(
   instance: Instance,

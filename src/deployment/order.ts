@@ -17,8 +17,9 @@ export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
 const seriesOf = (container: ContainerSummary): string | undefined => /^(.+)-\d+$/.exec(finalName(container))?.[1];
 
 /**
- * Returns the volumes and host paths that both containers would write to, and that no other replica writes to. Only a
- * replica shows that the program can share its files with a copy of itself; a backup job on the same volume does not.
+ * Returns the volumes and host paths that both the old and the new container would write to, and that no other replica
+ * writes to. If another replica writes there, the program can evidently share its files with a copy of itself. Other
+ * containers on the same volume, such as a backup job, are no evidence of that.
  */
 export async function findExclusiveSources(
   engine: Engine,

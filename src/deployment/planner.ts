@@ -96,7 +96,10 @@ export class Planner {
     return conflict === undefined ? undefined : `is stopped and would write to ${conflict}`;
   }
 
-  /** Describes a volume of this container that is also written by a running container that is not its replica. */
+  /**
+   * Finds a volume or host path that this container would write to, and that another running container also writes to.
+   * Returns a description of the conflict. Replicas of this container do not count.
+   */
   #findOtherWriter(name: string, desired: Revision): string | undefined {
     const sources = writableSources(desired.spec.mounts);
     for (const [other, { container, revision }] of this.#slots) {
@@ -109,7 +112,7 @@ export class Planner {
     return undefined;
   }
 
-  /** Plans to put a container that a killed rollout was about to remove back into service. */
+  /** Plans to put a container back into service after a killed rollout has started to remove it. */
   #restore({ id, name }: ContainerDetails): void {
     const run = async (): Promise<void> => {
       // The engine may still be stopping the container, and would ignore a start until it has stopped.
@@ -148,7 +151,7 @@ export class Planner {
       this.warnings.push(`${name} will write to ${sources}, as ${template} does`);
     const run = async (): Promise<void> => {
       await this.replacements.verify();
-      // A template that is going to be removed may still have its temporary name.
+      // The container that serves as the template may still have its temporary name, if it is going to be removed.
       const sibling = (await engine.findContainer(template)) ? template : nextName(template);
       await this.replacements.include(await addReplica(spec, sibling, this.#context));
     };
@@ -157,7 +160,8 @@ export class Planner {
   }
 
   /**
-   * Plans to remove a container. Rejects with `refused` if it is in service, and none of the `remaining` ones would be.
+   * Plans to remove a container. Rejects with `refused` if the container is in service and none of the containers in
+   * `remaining` would be, because the service would then be down.
    */
   async remove(name: string, remaining: readonly string[]): Promise<void> {
     const { service, stopTimeoutMs } = this.#request;

@@ -40,8 +40,8 @@ export function finalName({ name, labels }: ContainerSummary): string {
 }
 
 /**
- * Replaces a container, and returns the new one as it was before its checks. If the checks fail, removes the new
- * container and restores the old one.
+ * Replaces a container, and returns the details of the new container from before it was started and checked. If the
+ * checks fail, removes the new container and restores the old one.
  */
 export async function replaceContainer(
   replacement: Replacement,
@@ -110,8 +110,8 @@ async function startAndWait(
 }
 
 /**
- * Reverts a failed replacement, and returns the error to throw. An interrupted replacement is left for the next run to
- * finish, provided that one of its two containers is running.
+ * Reverts a failed replacement, and returns the error to throw. A replacement that the user has interrupted is not
+ * reverted as long as the old or the new container is running. The next run finishes it.
  */
 async function rollBackReplacement(
   error: unknown,

@@ -80,8 +80,9 @@ export class Replacements {
   }
 
   /**
-   * Adds a container that is already up to date to those that `verify` checks. Otherwise, repeating a rollout that
-   * stopped because of this container would replace the remaining ones.
+   * Adds a container that is already up to date to the containers that `verify` checks. A rollout may have stopped
+   * because this container failed. Without the check, repeating that rollout would go on to replace the other
+   * containers.
    */
   async include(container: ContainerSummary): Promise<void> {
     const { engine, session, observer } = this.#context;

@@ -14,7 +14,9 @@ export class InstanceRestartDrain implements RestartDrain {
   readonly #containerId: string;
   readonly #mark: string;
   readonly #context: DeploymentContext;
-  /** The instance as it was before its restart, because it has no record for a while afterwards. */
+  /**
+   * The instance as it was before its restart. It is kept because the instance has no record for a while afterwards.
+   */
   #instanceBeforeRestart: Instance | undefined;
 
   constructor({ engineId, containerId, paths, ...context }: RestartDrainRequest) {
@@ -41,7 +43,7 @@ export class InstanceRestartDrain implements RestartDrain {
       if (!hasCode(error, 'timeout', 'refused', 'denied', 'not-found')) throw error;
       this.warnings.add(`requests may have failed during its restart: ${messageOf(error)}`);
     }
-    // A restart would start a container that somebody has stopped meanwhile.
+    // Somebody may have stopped the container during the drain. Fail then, because the restart would start it again.
     const container = await this.#context.engine.findContainer(this.#containerId);
     if (container?.state !== 'running')
       throw new ZkdError('conflict', 'it was stopped', { details: { reason: 'not-running' } });

@@ -10,8 +10,8 @@ import { drainAndStop } from './drain-and-stop.js';
 import { step } from '../runtime/step-observer.js';
 
 /**
- * Adds a replica, and removes it again if it does not become ready. `template` is the name of the replica whose
- * networks and files it gets.
+ * Adds a replica, and removes it again if it does not become ready. The new replica gets the networks and files of the
+ * existing replica named `template`.
  */
 export async function addReplica(
   spec: ContainerSpec,
@@ -31,7 +31,7 @@ export async function addReplica(
     return instance.container;
   };
   const remove = async (): Promise<void> => {
-    // After an interruption the container may already be serving, and the next run continues with it.
+    // After an interruption, the container is kept: it may already be serving requests, and the next run can use it.
     if (!signal.aborted) await removeReplica({ id, name }, undefined, context);
   };
   const stepName = `start ${name}, and wait until it is ready`;

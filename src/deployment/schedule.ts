@@ -36,7 +36,10 @@ async function readSlots(
   return slots;
 }
 
-/** Returns whether this rollout only updates containers that the last one skipped. An undo then reverts both. */
+/**
+ * Returns whether this rollout only updates containers that the last rollout skipped. In that case, an undo reverts
+ * both rollouts.
+ */
 function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, Slot>, last: History): boolean {
   const states = desired.map((revision) => {
     const present = slots.get(nameOf(revision))?.revision;

@@ -46,7 +46,8 @@ function connectionOf({ env }: ContainerDetails): ConnectTarget | undefined {
 export function findOtherOwner(container: ContainerDetails, { cluster, root }: Scope): string | undefined {
   const ensemble = ensembleOf(container);
   if (cluster !== undefined && ensemble !== undefined && ensemble !== cluster) return `ensemble "${ensemble}"`;
-  // The default root is no evidence, because `containers run` needs the root only for --wait.
+  // A label with the default root proves nothing: `containers run` needs the root only for --wait, so users may omit
+  // it.
   const ownRoot = container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT;
   return ownRoot === DEFAULT_ROOT || ownRoot === root ? undefined : `root ${ownRoot}`;
 }
@@ -70,8 +71,8 @@ export async function findServiceContainers(service: string, context: ScopeConte
   const all = inspected.filter((container) => container !== undefined);
   const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
   const created = candidates.filter((container) => wasCreatedFor(container, context));
-  // Earlier releases did not store the root in a label. Only a record shows that their containers use a non-default
-  // root.
+  // Earlier releases did not store the root in a label. A container without that label counts as belonging to a
+  // non-default root only if it has a record below that root.
   const isCertain = ({ labels }: ContainerDetails): boolean =>
     context.root === DEFAULT_ROOT || OWNER_LABEL.root in labels;
   const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
@@ -98,9 +99,9 @@ function explainSkip(container: ContainerDetails, scope: Scope): string {
 }
 
 /**
- * Selects containers by their records. This is for containers whose connection string is inconclusive, because an
- * ensemble can have several addresses. A record is weaker evidence, because an agent also registers containers whose
- * ensemble it cannot determine.
+ * Selects the candidates that use the same connection string as a registered container. This is the fallback if the
+ * connection string alone is inconclusive, because an ensemble can have several addresses. A record is weaker evidence,
+ * because an agent also registers containers whose ensemble it cannot determine.
  */
 async function selectRegistered(
   service: string,

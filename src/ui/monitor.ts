@@ -1,4 +1,6 @@
-/** Follows the ensemble's status for all tabs. ZooKeeper keeps no history of metrics, so recent samples stay here. */
+/**
+ * Follows the ensemble's status for all tabs. It also keeps recent metrics, because ZooKeeper has no history of them.
+ */
 import { EventEmitter, once } from 'node:events';
 import {
   checkExternalServers,
@@ -23,7 +25,7 @@ const MAX_SAMPLES = 900;
 
 export class StatusMonitor {
   readonly samples: Sample[] = [];
-  /** Increases whenever the status changes in more than its counters. */
+  /** Increases whenever the status changes, except for changes that affect only its counters. */
   revision = 0;
   readonly #events = new EventEmitter().setMaxListeners(0);
   #latest: { readonly status: StatusResult } | { readonly error: unknown } | undefined;

@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import type { Defer } from '../runtime/async/clean-up.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
-/** Opens the URL through a private redirect file, because it contains the token and process arguments are public. */
+/**
+ * Opens the URL in the browser through a redirect file that only this user can read. The URL is not passed as an
+ * argument, because it contains the access token and other users can see process arguments.
+ */
 export async function openBrowser(address: string, env: NodeJS.ProcessEnv, defer: Defer): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
   defer(() => rm(folder, { recursive: true, force: true }));

@@ -3,7 +3,7 @@ import type { ZooKeeperSession } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
 import type { ServerContext } from './tab.js';
 
-/** How many ended sessions are remembered. A server's session list may have been read before a session ended. */
+/** How many ended sessions are remembered. A session list that was read just before one ended still contains it. */
 const MAX_ENDED_SESSIONS = 100;
 
 const hasEnded = ({ state }: ZooKeeperSession): boolean => state === 'closed' || state === 'expired';

@@ -26,8 +26,9 @@ interface ServeOptions {
 
 const REQUEST_LIMIT = { label: 'The request', maxKilobytes: 4096 };
 /**
- * The hosts of the printed URL and of the local end of an SSH tunnel, which may have any port. This is narrower than
- * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.
+ * Matches the allowed Host headers: that of the printed URL, and that of an SSH tunnel's local end, with any port. This
+ * is deliberately narrower than `isLoopback`. The server listens only on 127.0.0.1, and a change to that shared helper
+ * should not widen this allowlist.
  */
 const ALLOWED_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
 const MAX_FEEDS = 500;
@@ -166,7 +167,7 @@ async function openTab(response: ServerResponse, { context, tabs }: Site): Promi
 }
 
 function greetingOf(tab: string, { name, managedCluster, mayWrite, renderSuggestions }: UiContext): Greeting {
-  // Any command shows which flags select the ensemble.
+  // To get the flags that select this ensemble, render an arbitrary command and remove the command's name.
   const sampleCommand = renderSuggestions([cmd`zkd doctor`]).join();
   const target = sampleCommand.replace('zkd doctor', '');
   return { tab, name, target, isManaged: managedCluster !== undefined, mayWrite };

@@ -1,4 +1,4 @@
-/** Runs the feeds of one browser tab. They share a session, so closing the tab also removes their watches. */
+/** Runs the feeds of one browser tab. The feeds share a ZooKeeper session, so closing the tab removes their watches. */
 import type { ConnectedSession } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';

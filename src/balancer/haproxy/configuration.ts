@@ -1,6 +1,7 @@
 /**
- * Generates HAProxy's configuration from settings and servers. Slots in use are written with their server, so HAProxy
- * has the same servers after a restart or reload; the free slots between them are `server-template`s. Pure.
+ * Generates HAProxy's configuration from settings and servers. A slot is a server entry that can be filled at run time.
+ * Each used slot is written as a `server` line, so HAProxy has the same servers after a restart or reload. Free slots
+ * are written as `server-template` lines. Pure.
  */
 import { createHash } from 'node:crypto';
 import { formatCustomLines } from '../model/custom-lines.js';
@@ -58,7 +59,8 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
 
 /**
  * Returns the part of a configuration that HAProxy applies only by a reload: everything except servers and comments.
- * The handover is left out too: a reload just to add it would leave behind the kind of old worker that it exists for.
+ * The handover lines, which make old workers forward their requests, are left out too. A reload just to add those lines
+ * would itself leave an old worker that does not forward its requests.
  */
 export const reloadRelevantPart = (configuration: string): string =>
   withoutHandover(configuration)
@@ -78,7 +80,9 @@ export function parseServers(configuration: string): Server[] {
   }));
 }
 
-/** Returns the comments that name each server's container. `inside.pl` looks up their addresses at the start. */
+/**
+ * Returns the comments that name each server's container. `inside.pl` looks up the containers' addresses at startup.
+ */
 const containerLines = (slots: Slots): string[] =>
   slots.flatMap((server, index) =>
     server?.container === undefined ? [] : [`# container ${slotName(index)} ${server.container}`],
@@ -123,8 +127,8 @@ const HTTP_DEFAULTS = [
   'timeout http-request 10s',
   'timeout http-keep-alive 1m',
   'timeout tunnel 1h',
-  // After a reload, close idle client connections together with a response, never while the client sends its next
-  // request.
+  // After a reload, close an idle client connection only after its next response. Closing it earlier could interrupt a
+  // request that the client is just sending.
   'option idle-close-on-response',
   // Use a new server connection for each request. A server may close a reused one just as the next request is sent, and
   // that request must not be sent twice.

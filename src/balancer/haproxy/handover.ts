@@ -1,7 +1,7 @@
 /**
  * Configures old workers, which keep running after a reload, to forward their requests to the current worker. An old
- * worker keeps idle client connections open until their next request. Its servers can no longer be changed, so it would
- * otherwise send that request to a server that has since been drained or removed. Pure.
+ * worker keeps idle client connections open until their next request. The server list of an old worker can no longer be
+ * changed. Without forwarding, it could send that request to a server that has since been drained or removed. Pure.
  */
 import { FOLDER } from '../model/names.js';
 import type { Mode } from '../model/settings.js';
@@ -15,7 +15,10 @@ const HEADING = '# Workers from before a reload pass their requests to the curre
  */
 export const HANDOVER_RULE = 'use_backend current-worker if { stopping }';
 
-/** Returns the last sections of a configuration. TCP mode has them too, for old workers that still run in HTTP mode. */
+/**
+ * Returns the sections at the end of a configuration that connect old workers to the current one. They are needed in
+ * TCP mode too, because old workers may still run in HTTP mode.
+ */
 export function handoverSections(mode: Mode, backend: string): string[] {
   return [
     HEADING,

@@ -31,7 +31,7 @@ export interface HaproxyChange {
 }
 
 /**
- * The result of a change that was applied (`done`), or the reason why it was not:
+ * The result of a change. Its kind is `done` if the change was applied, and otherwise says why it was not:
  * - `stale`: another process changed the files since they were read; nothing was done.
  * - `refused`: HAProxy rejected the configuration; nothing was changed.
  * - `failed`: HAProxy did not start with the new configuration, and runs with the previous one.
@@ -99,7 +99,7 @@ function parseState(sections: ReadonlyMap<string, string>): RunningState {
   return {
     configuration: sections.get('configuration') ?? '',
     memory: sections.get('memory') ?? '',
-    // If HAProxy 3 has failed to reload, the worker that still serves is not listed as the current one.
+    // After a failed reload, HAProxy 3 does not list the worker that still serves requests as the current worker.
     running: master && slots ? { master, slots } : undefined,
     failedChecks: parseChecks(sections.get('failures') ?? ''),
   };
@@ -137,7 +137,7 @@ function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult
   }
   const lastLine = text.split('\n').at(-1) ?? '';
   const cause = lastLine === '' ? `the script exited with code ${exitCode}` : lastLine;
-  // The reason lets callers try again, because the container may just be stopping.
+  // The reason `no-answer` tells callers that they may try again, because the container may just be stopping.
   return new ZkdError('failure', `zkd cannot control HAProxy in container "${container}": ${cause}`, {
     details: { ...details, reason: 'no-answer' },
   });

@@ -20,7 +20,7 @@ export interface MasterState {
   readonly failed: number;
   /** Process id of the worker that accepts new connections; null if there is none. */
   readonly worker: number | null;
-  /** Whether the current worker was created in this generation. */
+  /** Whether the current worker was started by the latest reload (or by the startup, if there was no reload). */
   readonly isFresh: boolean;
 }
 
@@ -45,8 +45,8 @@ export function parseMaster(text: string): MasterState | undefined {
 }
 
 /**
- * Maintenance bits of `srv_admin_state`: set by command, inherited from another server, or after a failed lookup.
- * Servers disabled in the configuration have the first bit too.
+ * The bits of `srv_admin_state` that mean maintenance: forced by a command, inherited from another server, or caused by
+ * a failed DNS lookup. Servers that are disabled in the configuration have the first bit too.
  */
 const MAINTENANCE_BITS = 0x01 | 0x02 | 0x20;
 const RUNNING_STATE = '2';

@@ -12,7 +12,8 @@ export interface CustomLine {
 }
 
 /**
- * Keywords that start another section. They are rejected, because zkd's following lines would end up in that section.
+ * Keywords that start a section that is not in `SECTIONS`. They are rejected, because the lines that zkd writes after
+ * the custom lines would end up in that section.
  */
 const OTHER_SECTIONS =
   /^(acme|cache|crt-store|fcgi-app|healthcheck|http-errors|listen|log-forward|log-profile|mailers|peers|program|resolvers|ring|traces|userlist)$/;

@@ -39,7 +39,7 @@ export const PORT = 8080;
 export const BACKEND = 'servers';
 /**
  * The name of the backend if the configuration has parts that earlier versions of zkd would remove, such as a
- * certificate. Those versions do not find the servers under this name, and therefore change nothing.
+ * certificate. Earlier versions do not recognize this backend name, so they leave the balancer unchanged.
  */
 export const GUARDED_BACKEND = 'guarded-servers';
 
@@ -62,7 +62,7 @@ export function parseContainerName(input: string): string {
   throw invalidValue('Container name', input, 'at least two characters, and only letters, digits, "_", "." and "-"');
 }
 
-/** Returns the path of the lease in the registry that serializes concurrent `lb up` commands for one balancer. */
+/** Returns the path of the lease znode that makes concurrent `lb up` commands for one balancer run one at a time. */
 export const leasePath = (engineId: string, service: string, name = containerNameOf(service)): string =>
   joinPath(joinPath('/zkd/balancers', engineId), name);
 

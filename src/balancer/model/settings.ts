@@ -68,7 +68,7 @@ export interface LiveSettings {
   readonly furtherLines: readonly CustomLine[];
   /** How long servers are kept if they all disappear from the registry at once. */
   readonly holdMs: number;
-  /** Number of servers that fit without a reload; grows with the service. */
+  /** The number of servers that HAProxy can have without a reload. It is increased when the service outgrows it. */
   readonly slots: number;
 }
 
@@ -139,8 +139,8 @@ export function balancerLabels(settings: CreationSettings): Labels {
 }
 
 /**
- * Reads the creation settings from a container's labels, including those that only a newer zkd knows. Returns undefined
- * if the container is not a balancer, or has another format version.
+ * Reads the creation settings from a container's labels, including unknown settings that a newer zkd has written.
+ * Returns undefined if the container is not a balancer, or has another format version.
  */
 export function readCreationSettings({ labels }: Pick<ContainerSummary, 'labels'>): CreationSettings | undefined {
   if (labels[LABEL.role] !== ROLE || labels[LABEL.schema] !== SCHEMA) return undefined;
@@ -167,7 +167,8 @@ const SETTINGS_PREFIX = '# zkd ';
 
 /** Formats the comment line of HAProxy's configuration that stores the settings. */
 export function liveSettingsLine(settings: LiveSettings): string {
-  // "global" lines are stored separately, because earlier releases would drop all custom lines if they found one.
+  // "global" lines are stored in a separate field. Earlier releases would drop all custom lines if `furtherLines`
+  // contained a "global" line.
   const globalLines = settings.furtherLines.filter(({ section }) => section === 'global');
   const otherLines = settings.furtherLines.filter(({ section }) => section !== 'global');
   const stored = { ...settings, furtherLines: otherLines, ...(globalLines.length > 0 && { globalLines }) };
@@ -175,8 +176,8 @@ export function liveSettingsLine(settings: LiveSettings): string {
 }
 
 /**
- * Reads the settings stored in a configuration; missing or invalid ones get their defaults. Keeps settings that only a
- * newer zkd knows, so that they are written back.
+ * Reads the settings stored in a configuration; missing or invalid ones get their defaults. Unknown settings from a
+ * newer zkd are kept, so that they are written back.
  */
 export function readLiveSettings(configuration: string): LiveSettings {
   const line = configuration.split('\n').find((text) => text.startsWith(SETTINGS_PREFIX)) ?? '';

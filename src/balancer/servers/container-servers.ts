@@ -1,15 +1,16 @@
-/** Recognizes the servers of one container. Pure. */
+/** Determines which of a balancer's servers belong to a given container. Pure. */
 import type { Hosts } from './hosts.js';
 import type { Server } from './servers.js';
 
 export interface ServingContainer {
   readonly id: string;
-  /** The addresses and ports at which the container is known to serve. An address may be a host name. */
+  /** The known addresses and ports at which the container accepts requests. An address may be a host name. */
   readonly endpoints: readonly Pick<Server, 'address' | 'port'>[];
 }
 
 /**
- * Returns whether the server has an endpoint of the container, or the balancer has stored the container's id for it.
+ * Returns whether the server belongs to the container. It does if the balancer has stored the container's id for the
+ * server, or if the server's address and port are one of the container's endpoints.
  */
 export function isServerOf({ id, endpoints }: ServingContainer, server: Omit<Server, 'weight'>, hosts: Hosts): boolean {
   if (server.container !== undefined && id.startsWith(server.container)) return true;

@@ -1,9 +1,9 @@
 /**
- * Decides which servers stay in use although they are no longer registered. Servers that disappear one by one are
- * removed immediately. If all disappear, or more than half within one session timeout, the registry may have failed
- * rather than the servers. They are then held for a while, and HAProxy's own health checks decide whether they get
- * requests. Servers whose containers are known to have exited do not count, because that explains their missing
- * records. Pure.
+ * Decides which servers are "held", which means that they stay in use although they are no longer registered. Servers
+ * that disappear one by one are removed immediately. If all servers disappear, or more than half within one session
+ * timeout, the registry may have failed rather than the servers. The servers are then held for a while, and HAProxy's
+ * own health checks decide whether they get requests. A server whose container is known to have exited is neither
+ * counted nor held, because the exit explains its missing record. Pure.
  */
 import { hostEntries, type Hosts } from './hosts.js';
 import { serverKey, type Server } from './servers.js';

@@ -30,7 +30,10 @@ export class ServerContainers {
       .map(serverKey);
   }
 
-  /** Adds the container id to each server. If that container is not running, the id is taken from `before`. */
+  /**
+   * Adds to each server the id of the container that has its address. If no running container has that address, the
+   * server keeps the id that it has in `before`.
+   */
   identify(servers: readonly Server[], before: readonly Server[]): Server[] {
     const known = new Map(before.map((server) => [serverKey(server), server.container]));
     return servers.map((server) => ({

@@ -20,7 +20,7 @@ export const serverKey = ({ address, port }: Pick<Server, 'address' | 'port'>): 
 const MAX_WEIGHT = 256;
 
 /**
- * Host names as DNS and container engines use them. Records may contain any text; only names that match are looked up.
+ * Matches valid DNS and container host names. A record's address may be any text, and is looked up only if it matches.
  */
 const HOST_NAME = /^[\w.-]{1,253}$/;
 
@@ -34,8 +34,8 @@ export const hostNamesOf = (instances: readonly AddressedRegistration[]): string
 ];
 
 /**
- * Returns the usable instances and the drained ones. The drained ones are needed so that they are not held: the
- * registry has not lost them.
+ * Returns the usable instances and the drained ones. Drained instances are included so that the balancer does not
+ * mistake them for instances that the registry has lost, which it would keep in use for a while.
  */
 export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
   registrations.filter(
@@ -55,7 +55,7 @@ export const listDrainedKeys = (
 
 export interface Servers {
   readonly servers: readonly Server[];
-  /** Addresses that HAProxy's container cannot use: unknown hosts, and its own loopback. */
+  /** Addresses that HAProxy cannot use: unknown hosts, and loopback addresses, which refer to HAProxy's container. */
   readonly leftOut: readonly string[];
 }
 

@@ -12,7 +12,9 @@ export type AfterDelivery =
   | { readonly kind: 'command'; readonly line: string }
   | { readonly kind: 'restart' };
 
-/** Returns a hash of the action, or null if there is none. It hides the command, which may contain a secret. */
+/**
+ * Returns a hash of the action, or null if there is no action. A hash is used because a command may contain a secret.
+ */
 export const notificationIdOf = (after: AfterDelivery): string | null =>
   after.kind === 'nothing' ? null : versionOf(Buffer.from(JSON.stringify(after)));
 

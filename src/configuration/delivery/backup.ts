@@ -1,7 +1,7 @@
 /**
- * Keeps a backup of the file that a delivery replaces, until the new one is known to be good. It is stored in the same
- * folder of the container as `.NAME.zkd-before`, readable by root only. If zkd is killed during a delivery, the next
- * one can still restore the old file.
+ * Keeps a backup of the file that a delivery replaces, until the new file is known to work. The backup is stored in the
+ * same folder of the container as `.NAME.zkd-before`, readable by root only. If zkd is killed during a delivery, the
+ * next delivery can still restore the old file.
  */
 import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';

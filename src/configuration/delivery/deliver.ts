@@ -1,6 +1,6 @@
 /**
- * Rolls a file out to containers, a limited number at a time. Each must become healthy before the next one is updated,
- * and the rollout stops after a failure.
+ * Rolls a file out to containers, a limited number at a time. Each container must become healthy before the next one is
+ * updated, and the rollout stops after a failure.
  */
 import type { Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -18,7 +18,9 @@ import { resolveMaxUnavailable, nextTargets, type MaxUnavailable, type RolloutTa
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
   readonly maxUnavailable: MaxUnavailable;
   readonly by: DeclaredOwner | null;
-  /** Creates the drain that protects a restart. Present if the targets are instances of a service. */
+  /**
+   * Creates the object that drains an instance while it restarts. Present if the targets are instances of a service.
+   */
   readonly createDrain?: ((request: RestartDrainRequest) => RestartDrain) | undefined;
 }
 
@@ -65,7 +67,8 @@ interface ContainerRollout extends RolloutTarget {
 /**
  * Delivers the file and records what each container has received. Resolves when all work has finished, with the
  * outcomes (including failures) in the order of the targets. It is safe to repeat after any failure, and continues
- * where it stopped. Rejects if the targets cannot be recorded beforehand, or if the signal aborts.
+ * where it stopped. Rejects if the records of the targets cannot be written to ZooKeeper before the delivery, or if the
+ * signal aborts.
  */
 export async function deliver(
   session: ZooKeeperSession,
@@ -177,7 +180,7 @@ function deliveryOf(
 ): ContainerDelivery {
   const { content, appliedVersions, owner, after, timeoutMs, isSecret, signal } = request;
   const notificationId = notificationIdOf(after);
-  // A container whose program was notified in another way, or not at all, must be notified again.
+  // The program must be notified again if the last delivery used another kind of notification, or none.
   const isNotified = notificationId === null || records.every(({ applied }) => applied?.told === notificationId);
   const hasApplied = (containerId: string): boolean =>
     appliedVersions?.get(containerId) === content.version ||

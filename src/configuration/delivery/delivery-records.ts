@@ -1,7 +1,8 @@
 /**
  * Records deliveries in ZooKeeper, with one znode below `/zkd/config/targets` for each file. A record is written before
  * the first delivery, and again when the container has received the file. If the file may contain secrets, only the
- * record's creator can read it, because a short secret could be guessed from the version, which is a hash.
+ * record's creator can read the record. The record contains a hash of the file, from which a short secret could be
+ * guessed.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { EngineIdentity } from '../../engine/index.js';
@@ -25,7 +26,7 @@ export interface AppliedFile {
   readonly version: string;
   /** The time of the delivery (ISO 8601, UTC). */
   readonly at: string;
-  /** The container that received the file. A replacement with the same name does not have it. */
+  /** The id of the container that received the file. A new container with the same name does not have the file. */
   readonly containerId: string;
   /** How the container's program was notified, as returned by `notificationIdOf`, or null if it was not. */
   readonly told: string | null;
@@ -59,8 +60,8 @@ export const targetName = (node: string): string =>
   node.slice(0, node.lastIndexOf('@')).replaceAll('%2F', '/').replaceAll('%25', '%');
 
 /**
- * Reads a record, including fields that only a newer zkd knows. Returns undefined if it does not exist or was not
- * written by zkd. Rejects with `refused` if it has a newer format version.
+ * Reads a record, including unknown fields from a newer zkd. Returns undefined if it does not exist or was not written
+ * by zkd. Rejects with `refused` if it has a newer format version.
  */
 export async function readRecord(session: ZooKeeperSession, path: string): Promise<TargetRecord | undefined> {
   try {
@@ -81,7 +82,7 @@ export async function writeRecord(
   const path = recordPath(record);
   const acl = record.isSecret ? CREATOR_ONLY_ACL : OPEN_ACL;
   try {
-    // Set the ACL before there is anything to read.
+    // Set the ACL first, so that the new data is never readable under the old ACL.
     if (isNew) await session.setAcl(path, acl);
     await session.set(path, data);
   } catch (error) {

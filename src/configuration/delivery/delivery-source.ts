@@ -1,6 +1,6 @@
 /**
- * The source of a delivered file: a template, or the keys below a prefix in a format. It depends only on ZooKeeper, so
- * every machine creates the same content.
+ * The source of a delivered file: a template, or the keys below a prefix in a format. Rendering a source uses only data
+ * from ZooKeeper, so every machine creates the same content.
  */
 import { createHash } from 'node:crypto';
 import { templateText } from '../formats/bytes-as-text.js';
@@ -34,7 +34,8 @@ export interface RenderedContent {
 }
 
 /**
- * Returns what must be read for a source. It includes no environment variables, because they differ between machines.
+ * Returns the request for the data that is needed to render a source. The request has no environment variables, because
+ * they differ between machines.
  */
 export function sourcesRequestOf(source: DeliverySource, { root, registry }: SourceRoots): SourcesRequest {
   return { templates: [templateOf(source)], root, registry, env: {} };

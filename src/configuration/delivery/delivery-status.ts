@@ -59,7 +59,7 @@ export interface LocalEngine {
 
 const nameOf = ({ container, path }: NamedTarget): string => `${container}:${path}`;
 
-/** A target with the paths of the records that are deleted when it is forgotten. */
+/** A target, with the paths of the records that `forgetTargets` deletes for it. */
 export interface RecordedTarget {
   /** The target as `container:path`. */
   readonly name: string;
@@ -99,8 +99,9 @@ export async function readDeliveryStatus(
 }
 
 /**
- * Finds the records of the named targets, whether or not their containers exist. If the given engine has such a target,
- * returns only that one, otherwise those of all engines. Rejects with `not-found` if one of the targets does not exist.
+ * Finds the records of the named targets, whether or not their containers exist. If a target has a record for the
+ * engine in `view`, only that record is returned. Otherwise the target's records for all engines are returned. Rejects
+ * with `not-found` if one of the targets does not exist.
  */
 export async function findNamedTargets(
   session: ZooKeeperSession,
@@ -113,7 +114,8 @@ export async function findNamedTargets(
   return targets.map(({ container, path }) => {
     const name = `${container}:${path}`;
     const paths = known.filter((node) => targetName(node) === name).map((node) => joinPath(TARGETS_PATH, node));
-    // The records of departed instances are hidden, but they would still require the file in new instances.
+    // The status does not show the records of instances that no longer run. They are included here, because otherwise
+    // new instances of the service would still be expected to have the file.
     const service = [...records, ...unrecorded].find((record) => nameOf(record) === name)?.service;
     const hidden = departed.filter((record) => record.service === service && record.path === path).map(recordPath);
     if (paths.length === 0 && service === undefined)
@@ -217,7 +219,8 @@ async function findProblemInContainer(
   if (!file) return 'the file no longer exists';
   const version = versionOf(file);
   if (version === applied.version) return undefined;
-  // A delivery is running or was killed. If the desired version has changed since, only the backup shows that.
+  // The file differs from its record, so a delivery may be running or may have been killed. Such a delivery has written
+  // the desired version, or else an earlier version that is noted in the backup.
   if ('version' in desired && version === desired.version) return NOT_VERIFIED;
   try {
     const { unproven } = await readWithBackup(localEngine.engine, found.id, path);

@@ -22,9 +22,12 @@ export interface NamedTarget {
 export interface Target extends NamedTarget {
   /** The container's service, or null if the container was selected by name. */
   readonly service: string | null;
-  /** Whether the engine reports it as running, and as healthy if it has a health check. */
+  /** Whether the container is running and, if it has a health check, healthy. */
   readonly isHealthy: boolean;
-  /** Whether it is an instance that is not in service yet. It is updated at once, and its failure stops no other. */
+  /**
+   * Whether the container is an instance that is not in service yet. Such a container is updated at once, and its
+   * failure does not stop the rollout.
+   */
   readonly isOutOfService?: boolean;
 }
 
@@ -45,7 +48,10 @@ export function parseFilePath(input: string): string {
   throw invalidValue('Path', input, 'the absolute path of a file in the container, such as /etc/app.conf');
 }
 
-/** A container with the service's label, registered or not. With `isHeld`, its registration waits for this delivery. */
+/**
+ * A container with the service's label, whether or not it is registered. `isHeld` means that it will not be registered
+ * until it has received the file.
+ */
 type Candidate = ContainerSummary & { readonly isHeld?: boolean };
 
 export interface FoundTargets {
@@ -87,8 +93,8 @@ const notRunningError = (container: string, state: string): ZkdError =>
   });
 
 /**
- * Finds the instances of a service that run on this engine, sorted by name. `missing` has an error for each other
- * instance, or a single one if nothing is registered. Pure.
+ * Finds the instances of a service that run on this engine, sorted by name. `missing` has an error for each instance
+ * that does not run on this engine, or a single error if the service has no instances. Pure.
  */
 export function findInstances(
   { service, path }: ServiceSelector,

@@ -24,7 +24,7 @@ async function readRecordsOf(
   return records.filter((record) => record !== undefined);
 }
 
-/** Copies delivered files and their records to a container that has not started yet, so it needs no notification. */
+/** Copies delivered files and their records to a container that has not started yet, and so needs no notification. */
 export async function copyDeliveredFiles(
   { engine, session }: { readonly engine: Engine; readonly session: ZooKeeperSession },
   identity: EngineIdentity,

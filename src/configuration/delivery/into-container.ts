@@ -1,7 +1,7 @@
 /**
- * Delivers a file to one container and notifies its program. If that fails, the old file was restored, and the program
- * is notified again if it had been notified of the new one. If zkd is killed meanwhile, the next delivery completes the
- * work. If the container exits or is replaced, the delivery waits for it to run again and starts over.
+ * Delivers a file to one container and notifies the container's program. If that fails, the old file is restored. A
+ * program that was notified of the new file is then notified again. If zkd is killed meanwhile, the next delivery
+ * completes the work. If the container exits or is replaced, the delivery waits for it to run again and starts over.
  */
 import type { ContainerDetails, Engine, FileEntry } from '../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -25,7 +25,7 @@ import type { RestartDrain } from './restart-drain.js';
 import { rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
 
 export interface ContainerDelivery {
-  /** The container's name, which also identifies its replacement. */
+  /** The container's name. If the container is replaced, the new container is found by the same name. */
   readonly container: string;
   /** Absolute paths in the container. */
   readonly paths: readonly string[];
@@ -39,7 +39,10 @@ export interface ContainerDelivery {
   readonly timeoutMs: number;
   /** Whether the container is an instance of a service. If it exits, the delivery does not wait for it to return. */
   readonly isServiceInstance?: boolean;
-  /** Whether the instance is not in service yet. The agent then waits until it is healthy, instead of the delivery. */
+  /**
+   * Whether the instance is not in service yet. The delivery then does not wait until the instance is healthy, because
+   * the agent waits for that before it registers the instance.
+   */
   readonly isOutOfService?: boolean;
   /** Whether to keep the content out of errors. */
   readonly isSecret: boolean;
@@ -210,7 +213,7 @@ async function replaceFiles(
   return warning;
 }
 
-/** Whether an error may be caused by the new file. An outage, a container that is gone, or an abort is not. */
+/** Whether the error may have been caused by the new file. False for an outage, a missing container, or an abort. */
 function shouldRollBack(error: unknown, signal: AbortSignal): boolean {
   if (hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'unreachable') || isGone(error)) return false;
   // After an abort, a failure with another cause is still rolled back.

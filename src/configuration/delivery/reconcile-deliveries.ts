@@ -1,7 +1,8 @@
 /**
- * Keeps delivered files up to date. It delivers them when a key, a service or the template's result has changed, and to
- * containers that are new, restarted or replaced. If new content makes a container unhealthy, the rollout pauses until
- * the content changes or that container is replaced. Meanwhile, new containers get the last good content.
+ * Keeps delivered files up to date. The files are delivered again when a key, a service or the template's result has
+ * changed. They are also delivered to containers that are new, restarted or replaced. If new content makes a container
+ * unhealthy, the rollout pauses until the content changes or that container is replaced. Meanwhile, new containers get
+ * the last good content.
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, isUnavailable, messageOf } from '../../errors.js';
@@ -60,7 +61,7 @@ interface Pass {
 }
 
 interface GoodContent extends Pick<Pass, 'content' | 'isSecret'> {
-  /** The ids of containers that received this content later and became unhealthy. */
+  /** The ids of containers that became unhealthy when they later received this content as a fallback. */
   readonly rejectedBy: Set<string | undefined>;
 }
 
@@ -138,7 +139,8 @@ class Reconciler {
     const isRejected = this.#isStillRejected(content, view);
     const { targets, missing } = await this.#tracker.findTargets(view);
     const pass = { targets, content, isSecret, view };
-    // Rejected content still goes to the containers that were healthy with it, because they may have been replaced.
+    // Content that made one container unhealthy is still delivered to the containers that were healthy with it, because
+    // those containers may have been replaced and lost the file.
     const wasHealthy = ({ container }: Target): boolean => this.#healthyVersions.get(container) === content.version;
     const outcomes = await this.#deliver({ ...pass, targets: isRejected ? targets.filter(wasHealthy) : targets });
     this.#reportError(missing[0]);
@@ -156,8 +158,8 @@ class Reconciler {
   }
 
   /**
-   * Delivers the last good content while the newest is rejected, so that replaced containers still get a file.
-   * Returns true if some containers still need it.
+   * Delivers the last good content while the rollout of the newest content is paused, so that replaced containers still
+   * get a file. Returns true if some containers still need the last good content.
    */
   async #deliverLastGood({ targets, content: { version }, isSecret, view }: Pass): Promise<boolean> {
     const lastGood = this.#lastGood;
@@ -222,7 +224,10 @@ class Reconciler {
     }
   }
 
-  /** Whether this content made a container unhealthy that still exists. If not, the rejection is cleared. */
+  /**
+   * Returns whether this content has made a container unhealthy, and that container still exists. Otherwise clears the
+   * stored rejection, so that the rollout continues.
+   */
   #isStillRejected({ version }: RenderedContent, view: EngineView): boolean {
     const rejection = this.#rejection;
     const isSame =

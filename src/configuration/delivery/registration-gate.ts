@@ -1,6 +1,6 @@
 /**
  * Keeps the agent from registering new containers of a service until they have their file. The gate consists of
- * ephemeral znodes, so it opens when its session ends.
+ * ephemeral znodes, so it stops blocking registrations when the ZooKeeper session that created them ends.
  */
 import { gateMark, labelledService, passMark, removeMark, setMark, type EngineView } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -17,8 +17,8 @@ export class RegistrationGate {
   }
 
   /**
-   * Closes the gate, and is safe to repeat. Containers that are already running at the first call in a session may be
-   * serving requests, so they are admitted.
+   * Starts to block the registration of new containers. Safe to repeat. Containers that are already running at the
+   * first call in a session may be serving requests, so they are not blocked.
    */
   async close(session: ZooKeeperSession, view: EngineView): Promise<void> {
     const instances = view.containers.filter(({ labels }) => labelledService(labels) === this.#service);

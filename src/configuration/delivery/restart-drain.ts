@@ -6,8 +6,8 @@ export interface RestartDrain {
   /** Takes the instance out of service, and waits for its connections to close. */
   drain(): Promise<void>;
   /**
-   * Ends this drain, or one that an interrupted run of the same delivery has left, and waits until the instance gets
-   * requests. Does nothing if there is neither.
+   * Puts the instance back into service, and waits until it gets requests. This also ends a drain that an interrupted
+   * run of the same delivery has left behind. Does nothing if this delivery has not drained the instance.
    */
   undrain(): Promise<void>;
   /** Ends the drain like `undrain`, but does not wait for requests. */

@@ -1,6 +1,6 @@
 /**
- * Restores a container's files after a failed delivery. A rollback that fails is reported and keeps the backups, from
- * which the next delivery continues.
+ * Restores a container's files after a failed delivery. If the rollback itself fails, the failure is reported and the
+ * backups are kept, so that the next delivery can use them.
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
@@ -83,7 +83,10 @@ async function describeFailure(problem: string, work: () => Promise<void>): Prom
   }
 }
 
-/** Writes the old files back. It skips intact ones, since a write to a read-only file system fails without damage. */
+/**
+ * Writes the old files back. Files that are still intact are skipped: on a read-only file system the delivery has
+ * changed nothing, and writing them again would fail.
+ */
 function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
   return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {

@@ -1,4 +1,4 @@
-/** Finds the running instances of a service. They all need its files, no matter which instances had them before. */
+/** Finds the running instances of a service. Each one needs the service's files, even if it has never received them. */
 import { networkName, parseContainerName } from '../../cluster/index.js';
 import { isUp, type ContainerSummary, type Labels } from '../../engine/index.js';
 import {
@@ -20,8 +20,8 @@ export const listRunningInstances = (service: string, { containers }: EngineView
   containers.filter(({ labels, state }) => state === 'running' && labelledService(labels) === service);
 
 /**
- * Finds the running containers that the agent registers once they are ready. Returns none without an agent, because the
- * containers may then belong to another registry.
+ * Finds the service's running containers that the agent will register once they are ready. Returns an empty list if
+ * this registry has no agent on the engine, because the containers may then belong to another registry.
  */
 export async function findCandidates(
   session: ZooKeeperSession,
@@ -38,7 +38,7 @@ export async function findCandidates(
   );
 }
 
-/** Whether an earlier release, which set no ensemble label, started the container on another ensemble's network. */
+/** Whether the container was started on another ensemble's network by an earlier zkd, which set no ensemble label. */
 function isOnOtherNetwork(labels: Labels, cluster: string | undefined, { containers }: EngineView): boolean {
   if (cluster === undefined || !(RUN_LABEL in labels) || OWNER_LABEL.cluster in labels) return false;
   const ensembles = containers.flatMap(({ name }) => parseContainerName(name)?.cluster ?? []);
@@ -81,7 +81,9 @@ export async function compareWithRunningInstances(
   };
 }
 
-/** Makes the comparison for one file. `latest` is the record of its most recent delivery. */
+/**
+ * Compares one file's records with the running instances. `latest` is the record of the file's most recent delivery.
+ */
 async function compareServiceFile(
   session: ZooKeeperSession,
   latest: TargetRecord,

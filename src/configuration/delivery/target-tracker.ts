@@ -77,7 +77,7 @@ export class TargetTracker {
     return [observing, this.#followService(this.#selector.service)];
   }
 
-  /** Lists the engine's containers. Its identity is cached, because it is slower to read and does not change. */
+  /** Lists the engine's containers. The engine's identity is cached, because it is slow to read and does not change. */
   async viewEngine(): Promise<EngineView> {
     const { engine } = this.#context;
     const [identity, containers] = await Promise.all([this.#identity ?? engine.identify(), engine.listContainers({})]);
@@ -109,7 +109,7 @@ export class TargetTracker {
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
-    // The first agent of this engine may start later.
+    // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.
     if (!listRunningInstances(selector.service, view).every(({ id }) => isKnown(id))) this.#context.scheduleRetry();
     const candidates = found
       .filter(({ id }) => !this.#isStopping(id))
@@ -133,8 +133,8 @@ export class TargetTracker {
   }
 
   /**
-   * Reports a change when a target container has started. It may have lost the file, never had it, or missed an update
-   * while it was paused.
+   * Reports a change when a target container has started. The container may have lost the file, may never have had it,
+   * or may have missed an update while it was paused.
    */
   #onContainerChange(id: string): void {
     const container = this.#observer.find(id);

@@ -23,9 +23,10 @@ export interface NotifiedContainer {
 export type HealthResult = 'healthy' | 'not-yet' | { readonly problem: string };
 
 /**
- * Evaluates the health of a container that was notified. If it has a health check, a check must succeed that started
- * after the notification (`notifiedAt`, by the engine's clock) or the restart. Otherwise the container must keep
- * running. `current` is undefined if the container no longer exists.
+ * Evaluates the health of a container that was notified of a new file. If the container has a health check, a new check
+ * must succeed. A check is new if it started after the restart, or after the notification (`notifiedAt`, by the
+ * engine's clock). A container without a health check only has to keep running. `current` is undefined if the container
+ * no longer exists.
  */
 export function evaluateHealth(
   { container: before, wasRestarted }: NotifiedContainer,

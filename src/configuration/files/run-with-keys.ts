@@ -54,10 +54,12 @@ export interface RunWithKeysResult extends ChildExit {
 
 /**
  * Runs the command until it exits without being restarted, and returns the result of its last run. Signals are
- * forwarded to the command. The third one kills it, and it is not restarted after a terminating signal.
+ * forwarded to the command. The third signal kills the command. After a terminating signal, the command is not
+ * restarted.
  *
- * Errors of `configurations` and `variablesOf` reject before the first start; later they leave the command running.
- * Rejects with `interrupted` or `terminated` if the command must be killed but this process has no permission to do so.
+ * An error from `configurations` or `variablesOf` causes a rejection only before the command's first start. After that,
+ * the command keeps running. Rejects with `interrupted` or `terminated` if the command must be killed but this process
+ * has no permission to do so.
  */
 export async function runWithKeys(
   request: RunWithKeysRequest,

@@ -19,16 +19,16 @@ export interface OutputFile {
   /** Checks the new file before it replaces the old one. If this rejects, the old file stays. */
   readonly check?: ((staged: string) => Promise<void>) | undefined;
   /**
-   * Makes other programs load the new file. If it did not complete, the next call repeats it, even if the file is
-   * already up to date.
+   * Makes other programs load the new file. If this hook does not complete, the next `updateFile` runs it again, even
+   * if the file is already up to date.
    */
   readonly reload?: (() => Promise<void>) | undefined;
 }
 
 /**
- * Writes the file completely to disk and then renames it. Returns false if the file was already up to date. A symbolic
- * link is kept, and its target replaced. Rejects with `failure` if the file cannot be written, and with the errors of
- * `check` and `reload`.
+ * Writes the content to a temporary file, and then renames that file to `path`. Returns false if the file was already
+ * up to date. If `path` is a symbolic link, the link is kept and its target is replaced. Rejects with `failure` if the
+ * file cannot be written, and with the errors of `check` and `reload`.
  */
 export async function updateFile(
   content: Uint8Array,
@@ -83,7 +83,8 @@ interface ExistingFile extends FileOwner {
 }
 
 /**
- * Returns the path of a hidden file next to `target`. Its suffix keeps programs that load the folder from using it.
+ * Returns the path of a hidden file next to `target`. The name ends with a suffix, so that programs which load all
+ * configuration files in the folder ignore it.
  */
 const siblingOf = (target: string, suffix: string): string =>
   join(dirname(target), `.${basename(target)}.zkd-${suffix}`);

@@ -1,6 +1,6 @@
 /**
- * Earlier releases interpreted some files differently. This module uses the stored keys to find out how a file was
- * interpreted when it was applied, so that it keeps its meaning. Pure.
+ * Earlier releases interpreted some files differently. This module uses the keys stored in ZooKeeper to find out how a
+ * file was interpreted when it was last applied, so that applying the file again gives the same keys. Pure.
  */
 import { ZkdError } from '../../errors.js';
 import { foldersOf } from '../store/keys.js';
@@ -11,10 +11,10 @@ import { hasSlashInMapKey, isActivationKey } from './spring-documents.js';
 
 type StoredKeys = Configuration['keys'];
 
-/** The interpretation that produced a stored key. `unclear` means that it may have been the earlier one. */
+/** The interpretation that produced a stored key. `unclear` means that either interpretation may have produced it. */
 type Origin = 'current' | 'earlier' | 'unclear';
 
-/** A stored key for each origin that was found. */
+/** For each origin that was found, one stored key that has this origin. */
 type Evidence = Partial<Record<Origin, string>>;
 
 const REFERENCE = /\$\{(\w+)[^{}]*\}|\$(\w+)/g;
@@ -29,8 +29,9 @@ export function appsOfInterpretations({ current, earlier }: Interpretations): Se
 }
 
 /**
- * Returns the keys of the file, with a warning if the choice matters. Throws `usage` if the stored keys match several
- * interpretations, or if only an earlier release accepts the file and the stored keys do not show that it was applied.
+ * Chooses an interpretation of the file and returns its keys, with a warning if the choice affects them. Throws `usage`
+ * if the stored keys match several interpretations. Also throws `usage` if only an earlier release accepts the file,
+ * unless the stored keys show that such a release has applied it.
  */
 export function chooseInterpretation(interpretations: Interpretations, stored: StoredKeys): ConfigurationFile {
   const { source, app, current, earlier } = interpretations;
@@ -70,7 +71,7 @@ function findAppliedInterpretation(
   throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
 }
 
-/** Whether a stored value equals the file's value with its references expanded, so the file was applied as dotenv. */
+/** Whether the file was applied as dotenv: some stored value equals the file's value with its references expanded. */
 function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean {
   return [...values].some(([key, value]) => {
     const literal = value?.toString() ?? '';
@@ -114,10 +115,11 @@ function haveSameValues(a: ConfigurationFile, b: ConfigurationFile): boolean {
   });
 }
 
-/** Returns a stored key as evidence that an earlier release applied this file, which the current one rejects. */
+/** For a file that this release rejects, returns a stored key that shows that an earlier release has applied it. */
 function findAppliedKey({ origins }: ConfigurationFile, stored: StoredKeys): string | undefined {
   const keys = [...origins.keys()];
-  // Only the rejected keys count, because the others may have been stored before these were added to the file.
+  // Only the keys that this release rejects count as evidence. The other keys may have been stored before the rejected
+  // keys were added to the file.
   const rejected = keys.filter((key) => isActivationKey(key) || hasSlashInMapKey(origins.get(key)?.name ?? ''));
   if (rejected.length > 0) return rejected.find((key) => stored.has(key));
   return keys.every((key) => stored.has(key)) ? keys[0] : undefined;
@@ -125,7 +127,8 @@ function findAppliedKey({ origins }: ConfigurationFile, stored: StoredKeys): str
 
 function findEvidence(current: ConfigurationFile, earlier: ConfigurationFile, stored: StoredKeys): Evidence {
   const evidence: Evidence = {};
-  // Another file usually stores the keys of a profile for the application as well, so they are not evidence.
+  // In a file with a profile, a key that only the earlier interpretation has is not evidence. Another file usually
+  // stores the same key for the application itself.
   const hasProfile = [...earlier.values.keys()].some((key) => isActivationKey(key) && !current.values.has(key));
   const originOfKey = (key: string, value: Buffer): Origin | undefined => {
     const currentValue = current.values.get(key);
@@ -151,13 +154,14 @@ function originOfValue(stored: string, current: string, earlier: string): Origin
   const syntax = SYNTAX_PATTERNS.find((pattern) => pattern.test(current) !== pattern.test(earlier));
   if (!syntax) return undefined;
   if (syntax.test(stored) === syntax.test(current)) return 'current';
-  // A stored value without a comment or an escape may never have had one.
+  // If the stored value has no comment or escape, that proves nothing, because the file may not have had one then.
   return syntax === QUOTED || syntax.test(stored) ? 'earlier' : 'unclear';
 }
 
 /**
- * Leaves out empty keys that have keys below them, which cannot be stored. The third release did so with `--app`, and
- * this continues only where the stored keys show it. Other such keys are rejected when the change is planned.
+ * Leaves out empty keys that have keys below them, because such keys cannot be stored. The third release of zkd left
+ * them out with `--app`. A key is left out only if the stored keys show that this has happened: the key is not stored,
+ * but a key below it is. Any other such key is rejected when the change is planned.
  */
 function omitEmptyFolders(file: ConfigurationFile, stored: StoredKeys): ConfigurationFile {
   const isUnstoredEmpty = (key: string): boolean => file.values.get(key)?.length === 0 && !stored.has(key);

@@ -7,12 +7,12 @@ import { invalidValue } from '../../errors.js';
 export const FILE_FORMATS = ['yaml', 'plain-yaml', 'json', 'properties', 'dotenv'] as const;
 export type FileFormat = (typeof FILE_FORMATS)[number];
 
-/** The value, or null for `!secret`: the value in ZooKeeper is kept. */
+/** A value in the file. Null stands for `!secret`, which keeps the value that is stored in ZooKeeper. */
 export type FileValue = Buffer | null;
 
 export interface KeyOrigin {
   readonly line: number;
-  /** The key with the slashes that it has in the file. */
+  /** The key's name before the slashes that it has in the file are converted to dots. */
   readonly name: string;
 }
 

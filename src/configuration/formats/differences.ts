@@ -27,7 +27,9 @@ export interface Comparison extends Pick<ConfigurationFile, 'ambiguities'> {
   readonly differences: readonly KeyDifference[];
   /** Keys that need no change. */
   readonly unchanged: readonly ConfigurationKey[];
-  /** Ephemeral keys and their parents that are not in the file. Live sessions need them, so they do not count. */
+  /**
+   * Ephemeral keys and their parents that the file lacks. They are not differences, because live sessions need them.
+   */
   readonly ephemeral: readonly string[];
   /** Keys that have a value in the file, but that the session has no permission to read in ZooKeeper. */
   readonly unreadable: readonly string[];

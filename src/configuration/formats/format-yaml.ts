@@ -16,7 +16,7 @@ interface Branch {
 export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promise<string> {
   const { Document, Scalar } = await import('yaml');
   const quoted = (text: string): unknown => Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
-  // Without quotes, `a:{b` looks as if a space were missing.
+  // Without quotes, a name such as `a:{b` would be read as a key and a value with a missing space after the colon.
   const nameOf = (name: string): unknown => (COLON_IN_NAME.test(name) ? quoted(name) : name);
   // Other parsers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes.
   const scalarOf = (value: FileValue): unknown => {
@@ -54,8 +54,8 @@ function buildTree(values: ReadonlyMap<string, FileValue>): Branch {
 }
 
 /**
- * Whitespace that YAML blocks lose or the library writes incorrectly: at the beginning, at the ends of lines, and empty
- * lines at the end.
+ * Matches whitespace that a YAML block scalar loses, or that the library writes incorrectly: leading whitespace,
+ * whitespace at the end of a line, and empty lines at the end.
  */
 const NEEDS_QUOTES = /^\s|[ \t]\n|[ \t]$|\n\n$|\r/;
 

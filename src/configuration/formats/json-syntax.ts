@@ -1,4 +1,6 @@
-/** Checks the syntax of JSON. The keys are parsed as YAML, which preserves number formats and line numbers. Pure. */
+/**
+ * Checks the syntax of JSON. The content is parsed elsewhere as YAML, to keep number formats and line numbers. Pure.
+ */
 import { splitLines } from '../../runtime/text/decode-text.js';
 
 /** Strings come first, so that nothing in them counts as a comment. Unclosed tokens match too, for linear run time. */
@@ -10,7 +12,7 @@ const isString = (token: string): boolean => token.startsWith('"');
 export function findJsonComment(text: string): string | undefined {
   if (!/^\s*[{/]/.test(text)) return undefined;
   let position: number | undefined;
-  // A pattern for strings with escapes would overflow the stack for long ones.
+  // Escapes are masked first, because a regular expression that handles them would overflow the stack on long strings.
   const withoutEscapes = text.replace(/\\./g, '__');
   const stripped = withoutEscapes.replace(STRING_OR_COMMENT, (token: string, index: number) => {
     if (isString(token)) return token;
@@ -34,7 +36,8 @@ function findCommentInFlowYaml(text: string): number | undefined {
 /** Returns the line of the first syntax error, if there is one. */
 export function findJsonErrorLine(text: string): number | undefined {
   if (syntaxErrorOf(text) === undefined) return undefined;
-  // Not every message of JSON.parse has a position. So search for the fewest lines that cannot be the start of JSON.
+  // Not every message of JSON.parse has a position. So use a binary search to find the first line after which the text
+  // can no longer be continued as valid JSON.
   const lines = splitLines(text.trimEnd());
   let first = 1;
   let last = lines.length;
@@ -52,7 +55,7 @@ function canStartJson(text: string): boolean {
   return Number(/at position (\d+)/.exec(message)?.[1]) >= text.length;
 }
 
-/** Returns the message of `JSON.parse` for invalid text. It can quote a value, so it must not be shown. */
+/** Returns the error message of `JSON.parse`, if any. The message can quote a secret value, so it must not be shown. */
 function syntaxErrorOf(text: string): string | undefined {
   try {
     JSON.parse(text);

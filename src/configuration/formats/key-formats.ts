@@ -16,9 +16,9 @@ export interface KeysRequest {
 }
 
 /**
- * Formats the keys with their names below the prefix. `dotenv` can be read by a shell, `json` contains only strings,
- * `properties` follows Java's format. Rejects with `not-found` if there are no keys, with `denied` if one is not
- * readable, with `conflict` if two keys get the same name, and with `usage` for a value that the format cannot
+ * Formats the keys, each with its name relative to the prefix. `dotenv` can be read by a shell, `json` contains only
+ * strings, and `properties` follows Java's format. Rejects with `not-found` if there are no keys, with `denied` if one
+ * is not readable, with `conflict` if two keys get the same name, and with `usage` for a value that the format cannot
  * represent. The error names the key.
  */
 export async function formatKeys(configuration: Configuration, { prefix, format }: KeysRequest): Promise<Buffer> {

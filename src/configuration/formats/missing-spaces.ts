@@ -1,6 +1,6 @@
 /**
- * Finds text in valid YAML that may have been intended as a key. `port:80` is missing a space and `kafka1:9092` is not,
- * but only the stored keys can show the difference. Pure.
+ * Finds text in valid YAML that may have been intended as a key, but lacks the space after its colon. `port:80` is
+ * probably such a mistake, and `kafka1:9092` is not. Only the keys stored in ZooKeeper can show the difference. Pure.
  */
 import { KEY_WITHOUT_SPACE } from '../../runtime/text/yaml-problems.js';
 import { foldersOf, partsOf } from '../store/keys.js';
@@ -15,7 +15,7 @@ export interface AmbiguousText {
 
 export interface Ambiguity {
   readonly line: number;
-  /** The key that the file has as it is written. */
+  /** The key that the file defines as it is written, without the space. */
   readonly key: string;
   /** The keys or folders that the file would have with a space after the colon. */
   readonly intendedKeys: readonly string[];
@@ -24,7 +24,7 @@ export interface Ambiguity {
 /** Matches a name with a missing space after its colon: YAML reads `a:{b: 1}` as the key `a:{b`. */
 export const COLON_IN_NAME = /:["'[{]/;
 
-/** Returns the name before the colon if the line looks like a key without its space. */
+/** Returns the name before the colon if the line looks like a key with no space after its colon. */
 export const nameWithoutSpace = (line: string): string | undefined =>
   KEY_WITHOUT_SPACE.test(line) ? /([^\s:]+):/.exec(line)?.[1] : undefined;
 

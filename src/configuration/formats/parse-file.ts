@@ -1,4 +1,4 @@
-/** Reads the file of `config apply` and `diff`, in the format that `--format` or its name selects. */
+/** Reads the file of `config apply` and `config diff`, in the format that `--format` or the file's name selects. */
 import { basename } from 'node:path';
 import { hasCode, type ZkdError } from '../../errors.js';
 import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';

@@ -68,7 +68,8 @@ export async function parseYaml(
     ? joinDocuments(documents, app, source)
     : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
   const ambiguities = findAmbiguities(keys.values, context.ambiguousTexts);
-  // At the top level the space is certainly missing, because an application has keys rather than a value.
+  // At the top level, a colon without a space is certainly a mistake, because an application has keys rather than a
+  // value.
   const atTopLevel = ambiguities.find(({ key }) => key === appOf(key));
   if (atTopLevel) throw invalidFileError(source, [`line ${atTopLevel.line}: ${NO_SPACE_AFTER_COLON}`]);
   return { ...keys, warnings: [...context.warnings, ...keys.warnings], ambiguities };
@@ -166,7 +167,7 @@ function checkScalar(
     if (UNUSUAL_COLON.test(line)) report(at, NO_SPACE_AFTER_COLON);
   }
   const first = startedLines.find(({ line }) => nameWithoutSpace(line) !== undefined);
-  // A single word in a list is far more often an address than a key.
+  // A list item such as `host:80` is far more often an address than a key with a missing space.
   if (first && (role === 'value' || first.at > start)) {
     const names = startedLines.flatMap(({ line }) => nameWithoutSpace(line) ?? []);
     ambiguousTexts.push({ line: lines.linePos(first.at).line, text: written, names });
@@ -191,7 +192,9 @@ const isAtLineStart = (text: string, position: number): boolean =>
 /** A key with a full-width colon, or with a non-breaking space after its colon. */
 const UNUSUAL_COLON = /^\s*[\w./[\]-]+(:\u00a0|\s*：)/;
 
-/** Returns the lines that start with a part of this value, which is where a key could have been intended. */
+/**
+ * Returns the lines of a value that have no other text before them. Only such a line could have been meant as a key.
+ */
 function linesStartedBy(text: string, [start, end]: readonly [number, number, number]): { at: number; line: string }[] {
   const all = Array.from(text.slice(start, end).matchAll(/.+/g), ({ 0: line, index }) => ({ at: start + index, line }));
   return isAtLineStart(text, start) ? all : all.slice(1);

@@ -39,7 +39,8 @@ export function joinDocuments(documents: readonly FileDocument[], app: string, s
   const collector = new KeyCollector();
   for (const document of documents) {
     const documentApps = appsOf(document, app, source);
-    // A document overrides earlier keys and whole lists: in its own profiles, or in all if it has no profile.
+    // A document overrides the keys and whole lists of earlier documents. It does so in its own profiles, or in all
+    // profiles if it has none.
     const documentKeys = [...document.entries.map(({ key }) => key), ...document.lists.keys()];
     const replacedNames = new Set(documentKeys.map((key) => withoutIndex(withoutApp(key))));
     const appliesTo = (key: string): boolean => documentApps.includes(app) || documentApps.includes(appOf(key));

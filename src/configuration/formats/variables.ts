@@ -104,8 +104,8 @@ export interface Launch {
 const CHUNK_BYTES = 25_000;
 
 /**
- * Adds the variables to the command's environment. Node passes only text, so other values are passed in octal form. A
- * shell decodes them and then replaces itself with the command.
+ * Adds the variables to the command's environment. Node can pass only UTF-8 text, so binary values are passed as octal
+ * escapes. A shell decodes these values and then replaces itself with the command.
  */
 export function withVariables(variables: Variables, { command, env }: Launch): Launch {
   const texts = new Map<string, string>();
@@ -129,7 +129,8 @@ export function withVariables(variables: Variables, { command, env }: Launch): L
     const decode = `${name}=$(printf '%b.' "${encoded}") && ${name}=\${${name}%.}`;
     return `${decode} && export ${name} && unset ${chunkNames.join(' ')}`;
   });
-  // The shell runs with `LC_ALL=C`, so that it does not combine bytes into characters. The command gets its own value.
+  // The shell runs with `LC_ALL=C`, so that it does not combine bytes into characters. The original `LC_ALL` is
+  // restored for the command.
   const restoreLocale = textEnv['LC_ALL'] === undefined ? 'unset LC_ALL' : 'LC_ALL=$ZKD_LC_ALL; unset ZKD_LC_ALL';
   const restorePwd = textEnv['PWD'] === undefined ? '; unset PWD' : '';
   return {

@@ -26,14 +26,14 @@ export interface FlatDocument extends FileDocument {
   readonly apps: ReadonlySet<string>;
 }
 
-/** A value with its location in the file. A value from an alias has no node, and the line of the enclosing key. */
+/** A value with its location in the file. A value from an alias has no node, and gets the line of the enclosing key. */
 interface LocatedValue {
   readonly value: unknown;
   readonly node: unknown;
   readonly line: number;
 }
 
-/** A key with its value, or a list with its length, which comes before the elements. */
+/** A key with its value, or a list with its length. The leaf of a list comes before the leaves of its elements. */
 interface Leaf {
   readonly path: string;
   readonly line: number;

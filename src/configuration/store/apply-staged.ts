@@ -1,7 +1,7 @@
 /**
- * Writes a decided change to its nodes. The process that decided it does this, and so does any process that finds it
- * unfinished. Concurrent writers are harmless: each transaction requires that the change is still pending, and nodes
- * modified since the decision are left unchanged.
+ * Writes a change that was committed ("decided") but is still only staged to its znodes. The process that committed the
+ * change does this, and so does any process that finds it unfinished. Concurrent writers are harmless: each transaction
+ * requires that the change is still pending, and znodes modified since the commit are left unchanged.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
@@ -28,9 +28,10 @@ const WRITER_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Waits for another process to write the pending change of `state`, and writes it after a timeout. The process that
- * decided the change goes first, so that several processes do not compete. Resolves when the state should be read
- * again. Rejects with `denied` if this session cannot finish the change and the process that decided it is gone.
+ * Waits for another process to write the pending change of `state`. After a timeout, this process writes the change
+ * itself. Waiting first keeps several processes from competing with the one that committed the change. Resolves when
+ * the state should be read again. Rejects with `denied` if this session has no permission to finish the change and the
+ * process that committed it is gone.
  */
 export async function waitUntilWritten(session: ZooKeeperSession, root: string, state: VersionedState): Promise<void> {
   const deadline = performance.now() + WRITER_TIMEOUT_MS;

@@ -40,8 +40,8 @@ export interface ChangeResult {
 }
 
 /**
- * Applies all the changes or none, as seen by readers that use `readConfiguration`. First finishes a change that a
- * killed process had decided. Safe to repeat.
+ * Applies all the changes or none, as seen by readers that use `readConfiguration`. If a killed process has committed a
+ * change without writing all its znodes, that change is finished first. Safe to repeat.
  *
  * Rejects with `conflict` if a key does not have the expected version, and with `denied` without permission to read or
  * write a node. After a lost connection, `details.outcome` is `unknown` (either all changes are applied or none) or

@@ -53,8 +53,8 @@ export const MAX_CONNECTION_LOSSES = 10;
 export const backOff = (attempt: number): Promise<void> => sleep(Math.random() * backoffMs(attempt, 4, 500));
 
 /**
- * Commits a change in one transaction and returns its revision. Retries if other processes changed only other keys.
- * Rejects with a write conflict ({@link isWriteConflict}) if the change must be planned again, and with
+ * Commits a change in one transaction and returns its revision. Retries if a concurrent change did not affect any of
+ * `keys`. Rejects with a write conflict ({@link isWriteConflict}) if the change must be planned again, and with
  * `outcome: "unknown"` if the response was lost and the outcome can no longer be determined.
  */
 export async function commit(session: ZooKeeperSession, { root, state, change, keys, steps }: Commit): Promise<number> {

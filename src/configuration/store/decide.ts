@@ -27,9 +27,10 @@ export interface Decision extends Omit<Commit, 'steps'> {
 }
 
 /**
- * Stages and decides a change that has passed {@link checkFits}, and returns its revision. Rejects like `commit`, and
- * with `denied` without permission to write a node, because a decided change must always be writable. If a client other
- * than zkd creates one of the keys during the decision, this goes unnoticed and the key is overwritten.
+ * Stages and commits a change that has passed {@link checkFits}, and returns its revision. Rejects like `commit`. Also
+ * rejects with `denied` if the session may not write one of the znodes, because a committed change must always be
+ * writable. If a client other than zkd creates one of the keys during the commit, this goes unnoticed and the key is
+ * overwritten.
  */
 export async function decideStaged(
   session: ZooKeeperSession,
@@ -73,8 +74,8 @@ const replanIfLost = (root: string) => (error: unknown) => {
 };
 
 /**
- * Packs the changed values for staging. They are protected like the final values: each has the ACL of its node, or of
- * the folder in which the node will be created.
+ * Packs the changed values for staging. Staged values are protected like the final ones: each gets the ACL of its key's
+ * znode, or of the folder in which that znode will be created.
  */
 async function buildStagedParts(
   session: ZooKeeperSession,
@@ -93,8 +94,8 @@ async function buildStagedParts(
 }
 
 /**
- * Rejects a change that would be too large to write after the decision. Each step must fit into a transaction, and all
- * steps without their data must fit into the trial transaction.
+ * Rejects a change that would be too large to write after it has been committed. Each step must fit into a transaction.
+ * In addition, all steps without their data must fit into the single transaction of `runTrialTransaction`.
  */
 export async function checkFits(
   session: ZooKeeperSession,
@@ -113,7 +114,7 @@ export async function checkFits(
   throw tooLargeError(`${steps.length} znodes are too many to change at once: ${reason}`, { path: condition.path });
 }
 
-/** Lets the server check all steps and the permissions for them, in a transaction whose last step always fails. */
+/** Lets the server check all steps and their permissions without applying them: the last step always fails. */
 async function runTrialTransaction(
   session: ZooKeeperSession,
   {

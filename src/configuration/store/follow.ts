@@ -22,9 +22,10 @@ const MAX_SETTLE_MS = 10_000;
 export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
 
 /**
- * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. Before
- * that, it waits until nothing has changed for `settleMs` or during the read, but no longer than {@link maxSettleMs}.
- * Every configuration is consistent, as with `readConfiguration`. It sends no requests while nothing changes.
+ * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. After a
+ * change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the read.
+ * It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It sends
+ * no requests while nothing changes.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
  * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
@@ -84,7 +85,7 @@ class ConfigurationWatcher {
       this.#recordChange();
     };
     const context = { open: () => this.#open(), signal, onStart };
-    // Every change by zkd sets this node. Only one of the two watches reports the state of the connection.
+    // Every change by zkd updates the state znode. Only this watch reports the connection state, to avoid duplicates.
     const state = watchTree(
       { path: statePath(root), recursive: false },
       { ...context, ...(onConnection && { onConnection }) },
@@ -110,7 +111,9 @@ class ConfigurationWatcher {
     await Promise.allSettled(this.#watching);
   }
 
-  /** Resolves when something has changed since the last read; the first time, when all watches are set. */
+  /**
+   * Resolves when something has changed since the last read. The first call resolves as soon as all watches are set.
+   */
   async waitForChange(): Promise<void> {
     while (this.#pendingWatches > 0 || !this.#hasChanged) await this.#notifier.next();
   }
@@ -139,8 +142,8 @@ class ConfigurationWatcher {
   }
 
   /**
-   * Opens a session. Until all watches are set, it rejects if ZooKeeper cannot be reached. Later it retries, even if
-   * the engine that provides the servers' addresses is unavailable.
+   * Opens a session. Before all watches have been set, this rejects if ZooKeeper cannot be reached. Afterwards it keeps
+   * retrying, even if the engine that provides the servers' addresses is unavailable.
    */
   async #open(): Promise<ZooKeeperSession> {
     const { open, signal } = this.#context;

@@ -28,7 +28,10 @@ export interface Plan {
 }
 
 export interface PlanOptions {
-  /** Returns whether a key is already written. It is set only for a decided change, which can no longer be rejected. */
+  /**
+   * Returns whether a key's change is already written. This option is set only when finishing a change that was already
+   * committed, and that can therefore no longer be rejected.
+   */
   readonly isWritten?: (change: KeyChange) => boolean;
 }
 
@@ -49,8 +52,9 @@ export function findAffectedFolders(tree: KeyTree, changes: readonly KeyChange[]
 
 /**
  * Plans changes to the tree that was read, and omits keys that are up to date. New nodes get the ACL of their folder. A
- * folder is deleted with its last key, unless its ACL is restricted: keys created there later must be protected, too.
- * Throws `conflict` if a key does not have the expected version, or would be empty and has keys below it.
+ * folder is deleted with its last key. A folder with a restricted ACL is kept, so that keys created in it later are
+ * protected too. Throws `conflict` if a key does not have the expected version, or would be empty and has keys below
+ * it.
  */
 export function planChange(
   tree: KeyTree,
@@ -124,7 +128,7 @@ class PlanBuilder {
   #delete(key: string, current: TreeNode | undefined): void {
     if (!current) return;
     this.#changed.push({ key, action: 'deleted' });
-    // Delete all nodes of this name, because otherwise the next one would become the key.
+    // A key can have several nodes (`db/url` and `db.url`). Delete all of them, or another one would provide the value.
     for (const node of this.#tree.nodesNamed(key))
       if (isKeyNode(node)) this.#deletionCandidates.set(node.path, { node, isKey: true });
     for (const folderName of foldersOf(key)) {

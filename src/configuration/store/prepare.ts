@@ -25,7 +25,7 @@ export async function preparePlan(
   return preparePlan(session, root, changes, optionsFor);
 }
 
-/** Whether the plan writes below a missing root. Such a plan is valid, but its steps cannot be applied. */
+/** Whether the plan writes below a root that does not exist. The root must be created before the plan is applied. */
 export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.hasRoot && plan.steps.length > 0;
 
 /** Reads the nodes and plans the change. Writes nothing. */
@@ -63,8 +63,8 @@ export async function readAffectedNodes(
 }
 
 /**
- * Reads the ACLs of these nodes. Rejects with `denied` if the server masks a part of one, because nobody could access a
- * new node with such an ACL.
+ * Reads the ACLs of these nodes, to copy them to new nodes. Rejects with `denied` if the server masks a part of an ACL,
+ * because nobody could access a new node with the masked ACL.
  */
 export async function readAcls(
   session: ZooKeeperSession,

@@ -8,8 +8,8 @@ import { readState } from './state.js';
 import { checkSizes, validatePlan } from './validate.js';
 
 /**
- * Returns the keys that `changeKeys` would change, and the current revision. Rejects like `changeKeys`, except for a
- * missing permission to write, which the servers report only for a write.
+ * Returns the keys that `changeKeys` would change, and the current revision. Rejects like `changeKeys`, but cannot
+ * detect a missing write permission, because the servers report that only for an actual write.
  */
 export async function previewKeys(
   session: ZooKeeperSession,
@@ -21,7 +21,8 @@ export async function previewKeys(
     const { prepared } = await validatePlan(session, root, changes);
     return { changed: prepared.plan.changed, revision: state.revision };
   }
-  // The znodes lag behind an unfinished change, which a real run would write first. So compare with what readers see.
+  // An earlier change is committed but not yet written to its znodes. A real run would write it first, so compare with
+  // the configuration that readers see, which includes that change.
   await readAffectedNodes(session, root, changes);
   const { keys, revision } = await readConfiguration(session, { root });
   return { changed: changes.flatMap((change) => predictChange(change, keys.get(change.key))), revision };

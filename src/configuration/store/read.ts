@@ -54,7 +54,7 @@ interface Snapshot {
   readonly staged: readonly StagedChange[];
 }
 
-/** Reads the same range repeatedly, and after the first time only what has changed. */
+/** Reads the same range of keys repeatedly. After the first read, it reads only the nodes that have changed. */
 export class ConfigurationReader {
   readonly #range: KeyRange;
   readonly #signal: AbortSignal | undefined;
@@ -120,7 +120,7 @@ export class ConfigurationReader {
   }
 }
 
-/** Combines the tree with the values that are decided but not written yet. Pure. */
+/** Combines the tree with the values of a change that is committed but not yet written to its znodes. Pure. */
 function configurationOf({ state, tree, staged }: Snapshot, prefix: string | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
   for (const [key, { path, data, stat }] of tree.keys()) {

@@ -1,6 +1,6 @@
 /**
- * Determines which keys are secret: those whose znode, or one above it up to the root of the configuration, is not
- * readable by everyone. ZooKeeper does not inherit ACLs, so a node below a restricted one may be open by mistake. Its
+ * Determines which keys are secret. A key is secret unless everyone can read its znode and all ancestors up to the root
+ * of the configuration. ZooKeeper does not inherit ACLs, so a znode below a restricted one may be open by mistake. Its
  * key still counts as secret.
  */
 import { hasReason } from '../../errors.js';
@@ -62,7 +62,7 @@ function pathsUpTo(root: string, path: string): string[] {
   return paths;
 }
 
-/** Whether any of these keys is secret. Reads only the ACLs of their nodes and of those above, each once. */
+/** Whether any key of the configuration is secret. Reads the ACL of each key's znode and of each ancestor only once. */
 export async function hasSecrets(session: ZooKeeperSession, { root, keys: known }: Configuration): Promise<boolean> {
   return (await findSecrets(session, { root, keys: [...known.keys()], known })).size > 0;
 }

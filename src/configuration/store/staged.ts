@@ -1,7 +1,7 @@
 /**
- * Stores changes that are too large for one transaction before they are decided. Each node below `staged/<change>`
- * contains some of them: a line of JSON with keys and lengths, followed by the values. Values with different ACLs are
- * in different nodes, each with the ACL of its values.
+ * Stages a change that is too large for one transaction, so that it can then be committed ("decided") as a whole. Each
+ * znode below `staged/<change>` contains some of the keys: a line of JSON with keys and lengths, followed by the
+ * values. Values with different ACLs are in different znodes, each with the ACL of its values.
  */
 import { hasReason } from '../../errors.js';
 import { formatAclEntry, joinPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -97,8 +97,9 @@ export async function readStaged(
 }
 
 /**
- * Whether a decided change of a key is done, because its node was modified after the decision: by a process that writes
- * the change, or later by another client. A deletion is done when no older value of the key is left. Pure.
+ * Whether the staged change of a key has been written. It has if the key's znode was modified after the commit, either
+ * by a process that writes the change or later by another client. A deletion has been written if no value from before
+ * the commit is left. Pure.
  */
 export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, { zxid }: VersionedState): boolean {
   const isLater = ({ stat }: TreeNode): boolean => BigInt(stat.mzxid) > zxid;
@@ -107,7 +108,7 @@ export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, 
   return node ? isLater(node) : existed;
 }
 
-/** Removes the staged values of a change, and the node of the process that works on it. */
+/** Removes the staged values of a change, and the ephemeral znode of the process that staged them. */
 export async function removeStaged(session: ZooKeeperSession, change: string): Promise<void> {
   const ignoreMissing = ignoreError('The znode is already removed', { only: (error) => hasReason(error, 'no-node') });
   await removeTree(session, joinPath(STAGED_PATH, change)).catch(ignoreMissing);
@@ -115,15 +116,15 @@ export async function removeStaged(session: ZooKeeperSession, change: string): P
 }
 
 /**
- * Removes staged changes that can no longer be decided: the process that staged them is gone, and they are not pending.
+ * Removes abandoned staged changes. A change is abandoned if the process that staged it is gone and did not commit it.
  */
 export async function removeAbandonedChanges(session: ZooKeeperSession): Promise<void> {
   for (const change of await listChildren(session, STAGED_PATH)) {
     const root = await readRootOf(session, change);
     await session.sync(CHANGERS_PATH);
-    // A process creates its node in `changers` before it stages anything, and the decision requires that node. Without
-    // it, the change can no longer be decided, so the state read below is reliable. A staged node without a root was
-    // not written by a known version of zkd.
+    // A process creates its znode in `changers` before it stages anything, and the commit requires that znode. Once the
+    // znode is gone, the change can no longer be committed, so the state read below is reliable. A staged change that
+    // does not name a root was not written by a known version of zkd, and is kept.
     if (!root?.startsWith('/') || (await session.exists(joinPath(CHANGERS_PATH, change)))) continue;
     if ((await readState(session, root)).pending !== change) await removeStaged(session, change);
   }

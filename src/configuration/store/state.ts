@@ -1,8 +1,9 @@
 /**
- * The state of a configuration root, in a node outside the configuration. Every change sets it, so that a reader
- * notices a change during its read. Layout below `/zkd/config`: `roots/<root>` is the state; `staged/<change>` contains
- * the values of a change that is too large for one transaction; `changers/<change>` is an ephemeral node of the process
- * that may still decide it. The format version in the state also covers the staged values of its root.
+ * Stores the state of a configuration root in a znode outside the configuration. Every change updates the state, so
+ * that a reader can detect a change that happened during its read. These znodes are below `/zkd/config`:
+ * - `roots/<root>` is the state. Its format version also applies to the staged values of that root.
+ * - `staged/<change>` contains the values of a change that is too large for one transaction.
+ * - `changers/<change>` is an ephemeral znode of the process that may still commit ("decide") that change.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
@@ -26,7 +27,9 @@ export interface RootState {
   /** Who made the last change, and when (ISO 8601, UTC); null before the first. */
   readonly by: string | null;
   readonly at: string | null;
-  /** The name below `staged` of a change that is decided, but not yet written to its nodes. */
+  /**
+   * The name below `staged` of a change that is committed, but not yet written to its znodes; null if there is none.
+   */
   readonly pending: string | null;
   /** The last changes, the newest first. */
   readonly recent: readonly RecentChange[];
@@ -47,7 +50,7 @@ const FORMAT_VERSION = 1;
 const INITIAL_STATE: RootState = { revision: 0, by: null, at: null, pending: null, recent: [] };
 /** The maximum number of changes that the state lists. */
 export const MAX_RECENT_CHANGES = 32;
-/** The maximum number of characters for the keys of one change in that list. */
+/** The maximum total length of the keys that the state lists for one recent change. */
 const MAX_KEY_LIST_LENGTH = 200;
 
 export const statePath = (root: string): string => joinPath(ROOTS_PATH, encodeName(root));
@@ -69,8 +72,8 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
 }
 
 /**
- * Parses a state. Throws `refused` if a newer zkd wrote it, and `failure` if zkd did not write it, because then it is
- * unknown whether a change is pending. Pure.
+ * Parses a state. Throws `refused` if a newer zkd wrote it, and `failure` if another program wrote it. In both cases
+ * zkd cannot tell whether a change is pending. Pure.
  */
 export function parseState(path: string, data: Uint8Array): RootState {
   const { version, revision, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
@@ -92,7 +95,7 @@ export interface Change {
   readonly id: string;
   readonly keys: readonly string[];
   readonly by: string;
-  /** Whether the change is only decided now and written later. */
+  /** Whether the change is only committed now, and written to its znodes later. */
   readonly isStaged: boolean;
 }
 
@@ -116,7 +119,7 @@ export function nextState(state: RootState, { id, keys, by, isStaged }: Change):
 export function keysChangedBetween(before: RootState, after: RootState): readonly string[] | undefined {
   if (before.pending !== null || after.pending !== null) return undefined;
   const count = after.revision - before.revision;
-  // The state may have been deleted and started again.
+  // The state znode may have been deleted and created again, which resets the revision.
   if (count < 0 || count > after.recent.length || after.recent[count]?.id !== before.recent[0]?.id) return undefined;
   const changes = after.recent.slice(0, count);
   return changes.some(({ keys }) => keys === null) ? undefined : changes.flatMap(({ keys }) => keys ?? []);

@@ -4,14 +4,17 @@ import { MAX_TRANSACTION_BYTES, stepSize, type TransactionStep, type ZooKeeperSe
 
 /** The space that each transaction reserves for the root's state. */
 const MAX_STATE_BYTES = 12 * 1024;
-/** Transactions up to this size are sent without testing the limit. If it is lower, the session reports an error. */
+/**
+ * Transactions up to this size are sent without probing the servers' size limit. If that limit is even lower, the
+ * session reports an error.
+ */
 const MIN_CAPACITY_BYTES = 4 * 1024;
 /** Servers keep their last 500 transactions in memory, so a small change should not contain many checks. */
 const MAX_CHECKS_BYTES = 64 * 1024;
 
 /**
- * Returns how many bytes of steps fit into a transaction besides the state. This is the size of all these steps, unless
- * that exceeds the default or the actual limit of the servers.
+ * Returns how many bytes of steps fit into a transaction besides the root's state. The result is the total size of
+ * `steps`, reduced as needed to stay within both the default limit and the actual limit of the servers.
  */
 export async function findCapacity(session: ZooKeeperSession, steps: readonly TransactionStep[]): Promise<number> {
   const totalBytes = steps.reduce((sum, step) => sum + stepSize(step, session.chroot ?? ''), 0);

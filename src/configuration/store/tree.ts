@@ -112,7 +112,7 @@ export const withFolders = (keys: readonly string[]): Set<string> =>
 
 export interface ReadTreeRequest {
   readonly root: string;
-  /** Whether to read a node with this name. Nodes below it are read only if it is. */
+  /** Whether to read a node with this name. If a node is skipped, the nodes below it are skipped too. */
   readonly shouldRead: (name: string) => boolean;
   readonly signal?: AbortSignal | undefined;
 }

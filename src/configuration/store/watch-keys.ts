@@ -4,7 +4,10 @@ import { eventsBetween, type KeyEvent } from './events.js';
 import { followConfiguration } from './follow.js';
 import type { Configuration } from './read.js';
 
-/** This delay is short, so that events are reported quickly. Keys that zkd changes together always arrive together. */
+/**
+ * How long the keys must stay unchanged before events are reported. A short delay is enough, because keys that zkd
+ * changes together are always reported together.
+ */
 const SETTLE_MS = 50;
 
 export interface KeyWatchContext {

@@ -11,7 +11,7 @@ import { findTemplateNeeds, type TemplateNeeds } from './template-needs.js';
 import { Notifier } from '../../runtime/async/notifier.js';
 
 export interface SourcesRequest {
-  /** The templates. Only the data that they use is read, as far as their text shows it. */
+  /** The templates. Their text is analyzed so that, where possible, only the data that they use is read. */
   readonly templates: readonly (string | Uint8Array)[];
   /** Root of the configuration. */
   readonly root: string;
@@ -138,7 +138,7 @@ class SourcesWatcher {
 
   async #followServices(reportsConnection: boolean): Promise<void> {
     const { open, signal, onConnection } = this.#context;
-    // Only one of the two watches reports the state of the connection.
+    // If the keys are watched too, that watch already reports the state of the connection.
     const context = { open, signal, ...(reportsConnection && onConnection && { onConnection }) };
     const isOutage = (error: unknown): boolean => isUnavailable(error) && this.#services !== undefined;
     await retryDuringOutage({ signal, isOutage }, async () => {

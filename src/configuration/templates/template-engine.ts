@@ -32,7 +32,10 @@ interface HandlebarsCallOptions {
   readonly loc?: { readonly start: { readonly line: number } };
 }
 
-/** Marks a value in the result that is not text. It starts with a lone surrogate that no other text here contains. */
+/**
+ * Marks the places in the output where a template has printed an object instead of text. The marker starts with a lone
+ * surrogate, which no template or value contains.
+ */
 const NON_TEXT_MARKER = '\ud800(no text)';
 const NON_TEXT_PROTOTYPE: object = Object.create(null, {
   [Symbol.toPrimitive]: { value: () => NON_TEXT_MARKER },
@@ -47,7 +50,7 @@ export function createPlainObject(entries: Iterable<readonly [string, unknown]>)
 
 export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** `trackIds`, which is missing in the library's types, tells helpers which values are literals in the template. */
+/** The option `trackIds`, which the library's types lack, tells helpers which values are literals in the template. */
 const COMPILE_OPTIONS = { strict: true, noEscape: true, trackIds: true, knownHelpers: { log: false } };
 
 /** An instance of the library for a single template. */
@@ -92,8 +95,8 @@ const isNumberLiteral = (node: unknown): node is NumberLiteral =>
   isObject(node) && 'type' in node && node.type === 'NumberLiteral';
 
 /**
- * Replaces number arguments by their text if Handlebars would change them: it turns 3.10 into 3.1, and 0640 into 640.
- * Other numbers stay numbers, for `if` and `json`. Modifies the syntax tree in place.
+ * Replaces a number argument by a string if Handlebars would print it differently: Handlebars turns 3.10 into 3.1, and
+ * 0640 into 640. Other numbers stay numbers, for `if` and `json`. Modifies the syntax tree in place.
  */
 function withNumbersAsText<T>(tree: T, template: string): T {
   const lines = splitLines(template);
@@ -176,7 +179,7 @@ const LOOKUP_PROBLEMS: Partial<Record<ZkdError['code'], string>> = {
   denied: 'has no permission to read',
 };
 
-/** Runs the helper `name`, and replaces its errors by ones that do not reveal the name that it looked up. */
+/** Runs the helper called `name`, and replaces its errors by ones that do not reveal what the helper looked up. */
 function hideNameInErrors(name: string, work: () => unknown): unknown {
   try {
     return work();
@@ -207,7 +210,7 @@ function atLine({ code, message, details, suggestions }: ZkdError, line: number 
   return new ZkdError(code, `Line ${line} of the template: ${message}`, { details: { ...details, line }, suggestions });
 }
 
-/** Runs `work` and translates the errors of Handlebars, which may contain values. Only the line and a name are kept. */
+/** Runs `work` and replaces Handlebars' errors, which may contain secret values. Only the line and a name are kept. */
 function withTranslatedErrors<T>(work: () => T): T {
   try {
     return work();

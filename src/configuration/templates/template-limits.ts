@@ -1,6 +1,7 @@
 /**
- * Limits the time and memory of templates, which block their thread while they run. Nearly all finish quickly and run
- * in this thread. The others are started again in a worker thread, which can be terminated at any time.
+ * Limits the time and memory that a template may use, because it blocks its thread while it runs. Templates first run
+ * in the main thread, where nearly all finish quickly. A slow template is started again in a worker thread, which can
+ * be terminated at any time.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -49,7 +50,7 @@ export async function runWithinLimits<Task extends TemplateTask>(
 
 const WORK = Symbol.for('zkd.template');
 
-/** Runs `work` with a time limit. It is called from a `vm` script, because only that can be interrupted. */
+/** Runs `work` with a time limit. It is called from a `vm` script, because Node can interrupt only such scripts. */
 function runInMainThread<T>(work: () => T): T {
   const globals = globalThis as { [WORK]?: (() => T) | undefined };
   globals[WORK] = work;

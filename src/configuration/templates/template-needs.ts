@@ -11,7 +11,7 @@ export interface TemplateNeeds {
 
 const KEY_HELPERS = ['get', 'has', 'ls', 'tree'];
 
-/** Returns what the templates need, as far as their text shows it. Rejects with `usage` for an invalid template. */
+/** Returns the keys and services that the templates refer to. Rejects with `usage` for an invalid template. */
 export async function findTemplateNeeds(
   templates: readonly (string | Uint8Array)[],
   limits?: TemplateLimits,

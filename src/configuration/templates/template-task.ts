@@ -3,7 +3,9 @@ import type { Sources } from './template-data.js';
 import { loadEngine, render, usesOf, type TemplateUse } from './template-engine.js';
 import { createHelpers } from './template-helpers.js';
 
-/** `render` returns the text, `uses` the helpers that the template calls. */
+/**
+ * A task for a template. `render` returns the rendered text, and `uses` returns the helpers that the template calls.
+ */
 export type TemplateTask =
   | { readonly kind: 'render'; readonly template: string; readonly sources: Sources }
   | { readonly kind: 'uses'; readonly template: string };

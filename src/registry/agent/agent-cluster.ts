@@ -7,8 +7,8 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
- * Reads the name of the agent's ensemble from the parent of the agents' queue. Returns undefined if no agent has run,
- * or if it did not know the name.
+ * Reads the name of the agent's ensemble from the znode below which the agents queue for their lease. Returns undefined
+ * if no agent has run, or if the agent did not know the name.
  */
 export async function readAgentCluster(session: ZooKeeperSession, leasePath: string): Promise<string | undefined> {
   try {

@@ -107,8 +107,8 @@ class Agent {
     try {
       const failed = new Promise<never>((_, reject) => {
         this.#fail = reject;
-        // Only a failure ends the race. When the signal aborts, `following` resolves, and the records still need
-        // handling.
+        // Only a failure of `following` ends the race. When the signal aborts, `following` resolves, but `#register`
+        // still has to remove or keep the records.
         following.catch(reject);
       });
       await Promise.race([this.#register(), failed]);
@@ -183,7 +183,7 @@ class Agent {
     return unlessAborted(held, signal);
   }
 
-  /** Reconciles all containers after each change of the marks. */
+  /** Reconciles all containers whenever the marker znodes change, for example because a container is drained. */
   async #followMarks(session: ZooKeeperSession, firstWatch: Watch): Promise<never> {
     let watch = firstWatch;
     for (;;) {
@@ -195,7 +195,7 @@ class Agent {
     }
   }
 
-  /** Reconciles the records of a container. A request that arrives meanwhile is handled by another pass afterwards. */
+  /** Reconciles the records of a container. If this is called again meanwhile, another pass runs afterwards. */
   async #reconcile(id: string): Promise<void> {
     this.#pending.add(id);
     if (this.#reconciling.has(id)) return;
@@ -233,7 +233,9 @@ class Agent {
     await Promise.all([...ids].map((id) => this.#reconcile(id)));
   }
 
-  /** Checks that the held records still exist, and removes those that earlier agents of this engine left behind. */
+  /**
+   * Checks that this agent's records still exist, and removes records that earlier agents of this engine left behind.
+   */
   async #verify(): Promise<void> {
     const reconciler = this.#reconciler;
     const session = this.#session;

@@ -33,7 +33,7 @@ export class ContainerObserver {
   readonly #options: Required<ObserverOptions>;
   readonly #containers = new Map<string, ObservedContainer>();
   /**
-   * The number of events for each container. A response to a request from before the latest event may be out of date.
+   * The number of events seen for each container. If the count changes during a request, the response may be outdated.
    */
   readonly #eventCounts = new Map<string, number>();
   readonly #inspecting = new Set<string>();
@@ -123,7 +123,7 @@ export class ContainerObserver {
     this.#options.onChange(id);
   }
 
-  /** Marks the container as stopping after SIGKILL or its stop signal. The engine reports all other signals too. */
+  /** Marks the container as stopping if it got SIGKILL or its stop signal. Other signals also cause a `kill` event. */
   #onKill(id: string, signal: string): void {
     const observed = this.#containers.get(id);
     if (!observed) return;

@@ -26,12 +26,15 @@ export interface Drift {
 
 export interface DriftResult {
   readonly drift: readonly Drift[];
-  /** The reasons why containers that ask to be registered cannot be. */
+  /** The reasons why containers with service labels cannot be registered. */
   readonly problems: readonly { readonly container: string; readonly problem: string }[];
   readonly denied: readonly string[];
 }
 
-/** Compares the records below the root with those that an agent with these rules would write. Reads each side once. */
+/**
+ * Compares the records below the root with those that an agent with these rules would write. Reads the registry and the
+ * engine once.
+ */
 export async function readDrift(
   session: ZooKeeperSession,
   engine: Engine,

@@ -18,7 +18,8 @@ export interface FollowEngineOptions {
 
 /**
  * Follows the engine until the signal aborts, and then resolves. The first call of `onRefresh` means that all
- * containers are known. Rejects if the first listing fails, and with any error other than an unavailable engine.
+ * containers are known. Rejects if the first listing fails. After that, it waits for an unavailable engine, and rejects
+ * only for other errors.
  */
 export async function followEngine(
   engine: Engine,
@@ -69,7 +70,7 @@ async function followStream(
   }
 }
 
-/** Passes the events to the observer. If it fails to handle one, aborts the controller and rejects with that error. */
+/** Passes the events to the observer. If the observer fails, aborts the controller and rejects with that error. */
 async function handleEvents(
   events: AsyncIterable<EngineEvent>,
   observer: ContainerObserver,
@@ -92,7 +93,8 @@ async function repeat(work: () => Promise<void>, intervalMs: number, signal: Abo
 }
 
 /**
- * Keeps the observer up to date until the signal aborts. Engine errors are ignored here; the next pass reports them.
+ * Keeps the observer up to date until the signal aborts. Engine errors are ignored here, because the caller's reconcile
+ * loop gets and reports them in its next pass.
  */
 export async function observeContainers(
   engine: Engine,

@@ -25,7 +25,9 @@ const PREFIX = 'turn-';
 export const agentLeasePath = (engineId: string, root: string): string =>
   joinPath(joinPath('/zkd/agents', encodeName(engineId)), encodeName(root));
 
-/** Describes this process, for the messages of those that wait for it. The queue's order depends only on node names. */
+/**
+ * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
+ */
 const describeSelf = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
 
 export interface LeaderLease {

@@ -68,8 +68,8 @@ export class RecordReconciler {
   }
 
   /**
-   * Checks that the held records still exist. Forgets those that were deleted or recreated by others, and returns the
-   * ids of their containers.
+   * Checks that the records of this reconciler still exist. Forgets records that another client has deleted or
+   * recreated, and returns the ids of their containers.
    */
   async verify(): Promise<string[]> {
     const lost = await Promise.all(
@@ -86,7 +86,9 @@ export class RecordReconciler {
     return lost.filter((id) => id !== undefined);
   }
 
-  /** Deletes these records of earlier agents, except those that are held here or were changed meanwhile. */
+  /**
+   * Deletes these records of earlier agents. Skips records that this agent now owns, or that were changed meanwhile.
+   */
   async clearLeftovers(records: readonly Instance[]): Promise<void> {
     await Promise.all(records.map((instance) => this.#clear(instance)));
   }
@@ -170,7 +172,7 @@ export class RecordReconciler {
     const canTakeOver = found.containerId === containerId || isFromLocalAgent;
     if (!canTakeOver || this.#held.has(path)) throw pathTakenError(path);
     const registeredAtMs = Date.parse(found.registeredAt ?? '') || record.registeredAtMs;
-    // Unknown fields describe the previous container: keep them only if it is the same one.
+    // Fields from a newer zkd describe the container in the old record, so they are kept only for the same container.
     const unknown = found.containerId === containerId ? unknownFields(before.data) : undefined;
     const next = { ...record, registeredAtMs, unknown };
     const data = Buffer.from(formatRecord(next));

@@ -45,7 +45,7 @@ export async function planRegisterOnce(
   };
 }
 
-/** Returns what an agent would change when it starts, which is nothing if it would stand by. */
+/** Returns what an agent would change when it starts. If another agent is the leader, there are no changes. */
 export async function previewAgent(
   rules: RegistrationRules,
   engine: Engine,

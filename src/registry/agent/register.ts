@@ -172,9 +172,9 @@ export async function waitForExitCode(
 }
 
 /**
- * Plans to delete records, and returns their paths as the result. `target` is the name or id of a container as its
- * records have it, or `SERVICE/ID` for a single record. Rejects with `not-found` if no record matches, or with `denied`
- * if a matching one may be among those that cannot be read.
+ * Plans to delete records. The plan's result is their paths. `target` is the container name or id that is stored in the
+ * records, or `SERVICE/ID` for a single record. If no record matches, rejects with `not-found`, or with `denied` if
+ * some records cannot be read.
  */
 export async function planDeregistration(
   session: ZooKeeperSession,

@@ -1,6 +1,6 @@
 /**
- * Validates the addresses and ports of records: anybody may write records, and programs use their values unchecked.
- * Pure.
+ * Validates the addresses and ports in service records. Anybody may write records, and other programs use these values
+ * without checking them. Pure.
  */
 import { isIP } from 'node:net';
 
@@ -17,7 +17,8 @@ export const isAddress = (text: string): boolean =>
   isIP(text) !== 0 || (HOST_NAME.test(text) && !NUMBERS_ONLY.test(text));
 
 /**
- * Returns a valid port as a number. Accepts a string too, because some programs write a variable's value unconverted.
+ * Returns the port as a number, or undefined if it is invalid. Accepts a string too, because some programs copy the
+ * port from an environment variable without converting it.
  */
 export function asPort(value: unknown): number | undefined {
   const port = typeof value === 'string' && /^\d{1,5}$/.test(value) ? Number(value) : value;

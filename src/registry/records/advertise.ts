@@ -47,8 +47,8 @@ export function serviceAddress(
   switch (advertise) {
     case 'network': {
       const address = networkAddress(container, network);
-      // In a swarm, other hosts cannot reach an address on a bridge, so a published port is better. Unlike a bridge, an
-      // overlay network has no gateway.
+      // In a swarm, other hosts cannot reach an address on a bridge network, so a published port is preferred. A bridge
+      // network is recognized by its gateway, which an overlay network does not have.
       const isHostLocal = container.networks.some(
         (attachment) => attachment.address === address && attachment.gateway !== undefined,
       );

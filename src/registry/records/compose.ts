@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 
 const PROJECT_LABEL = 'com.docker.compose.project';
 
-/** Returns whether `compose run` created the container. It has the labels of a service, but runs another command. */
+/** Returns whether `compose run` created the container, which then has a service's labels but runs another command. */
 export const isOneOff = (labels: Labels): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
 
 /** Returns the full name of a network in the compose project that these labels name. */
@@ -12,8 +12,8 @@ export const withProjectPrefix = (network: string, labels: Labels = {}): string 
   labels[PROJECT_LABEL] ? `${labels[PROJECT_LABEL]}_${network}` : network;
 
 /**
- * Returns the full name of a network. If no network has this exact name, adds the prefix of a compose project: the only
- * project with such a network, or else the project of the container in which zkd runs.
+ * Returns the full name of a network. If no network has this exact name, adds the prefix of the compose project that
+ * has such a network. If several projects have one, uses the project of the container in which zkd runs.
  */
 export async function fullNetworkName(engine: Engine, network: string): Promise<string> {
   const networks = await engine.listNetworks({});

@@ -12,7 +12,7 @@ export interface RegistrationRules extends LabelRules {
   readonly root: string;
   /** Name of the registry's ensemble, if it is known. Containers of other ensembles are skipped. */
   readonly cluster?: string | undefined;
-  /** The network to register for containers that are on several, unless a label names one. */
+  /** The network whose address is registered if a container is on several networks and no label selects one. */
   readonly network?: string | undefined;
   /** The address at which others reach the engine's host. */
   readonly hostAddress?: string | undefined;
@@ -113,13 +113,16 @@ function recordOf(
   }
 }
 
-/** Returns how to advertise a container. One on the host's network can be reached only at the host's address. */
+/**
+ * Returns the kind of address to register. A container on the host's network is reachable only at the host's address.
+ */
 const effectiveAdvertiseMode = ({ networkMode }: ContainerDetails, advertise: AdvertiseMode): AdvertiseMode =>
   networkMode === 'host' ? 'host' : advertise;
 
 /**
- * Adds the declared ports to a container. On the host's network, they count as published under the same numbers. A
- * container that shares the network of another one gets that container's addresses and published ports.
+ * Returns the container with its declared ports added to the exposed ones. On the host's network, declared ports count
+ * as published under the same numbers. A container that shares the network of another one gets that container's
+ * addresses and published ports.
  */
 function withNetwork(container: ContainerDetails, engine: EngineFacts): ContainerDetails {
   const { networkMode, declaredPorts } = container;

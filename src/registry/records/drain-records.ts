@@ -1,5 +1,6 @@
 /**
- * Takes a container out of service, or puts it back. A mark stores that state, and the records pass it on to clients.
+ * Takes a container out of service, or puts it back. The drained state is stored in a marker znode (a "mark"), and
+ * copied into the service records that clients read.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
@@ -72,7 +73,10 @@ interface RestartMarkChange extends Pick<DrainChange, 'containerId' | 'registrat
   readonly isSet: boolean;
 }
 
-/** Sets or removes the mark of one restart, and no other. Returns whether the container is drained afterwards. */
+/**
+ * Sets or removes the marker znode that drains a container for one restart. The container's other markers stay as they
+ * are. Returns whether the container is drained afterwards.
+ */
 export async function changeRestartMark(
   session: ZooKeeperSession,
   engineId: string,
@@ -93,8 +97,8 @@ export async function changeRestartMark(
   const others = new Set(await readMarks(session, engineId));
   others.delete(mark);
   const staysDrained = isDrained(others, containerId);
-  // Remove the mark last, so that the next run can finish the work of a killed one. An agent corrects its own records
-  // once the mark is gone.
+  // Remove the mark last, so that the next run can finish the work if this one is killed. An agent corrects its own
+  // records once the mark is gone.
   await rewriteAll(staysDrained);
   await removeMark(session, engineId, mark);
   return staysDrained;

@@ -13,8 +13,8 @@ const DEBOUNCE_MS = 5;
 
 /**
  * Yields a full view of the registrations below the root, or of one service: immediately, and after each change. Never
- * ends. It rejects in the same cases as {@link watchTree}, and also survives lost connections and sessions. The next
- * view then includes what has changed in the meantime.
+ * ends. Like {@link watchTree}, it survives lost connections and sessions, and it rejects in the same cases. After an
+ * outage, the next view includes what has changed in the meantime.
  */
 export async function* followRegistry(
   { root, service }: RegistryQuery,

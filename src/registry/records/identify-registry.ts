@@ -1,5 +1,6 @@
 /**
- * Gives each registry an id, because ensembles have none, and different people use different names for the same one.
+ * Gives each registry a unique id. ZooKeeper has no id for an ensemble, and users may refer to the same ensemble by
+ * different names or addresses.
  */
 import { randomUUID } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
@@ -11,8 +12,8 @@ const REGISTRY_ID_PATH = '/zkd/registry';
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /**
- * Returns the id of the registry below the session's chroot. The first caller creates it; it never changes. Rejects
- * with `conflict` if its node contains anything else.
+ * Returns the id of the registry below the session's chroot. The first caller creates the id, which never changes.
+ * Rejects with `conflict` if the id's znode contains anything other than an id.
  */
 export async function identifyRegistry(session: ZooKeeperSession): Promise<string> {
   return (await findRegistryId(session)) ?? (await createRegistryId(session)) ?? (await readAfterSync(session));

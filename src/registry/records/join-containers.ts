@@ -67,7 +67,8 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
     const isMissing = view !== undefined && record.engineId === view.engine.id && record.containerId !== null && !found;
     const isStale = isMissing || (found !== undefined && found.state !== 'running');
     const { name, address, port, format, tags, metadata, weight, problem } = record;
-    // This also applies to a container on another host, because from here its address leads to the local container.
+    // The address also counts as taken if the record's container is on another host, because from this host the address
+    // would reach the local container.
     const isAddressTaken =
       container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
     const isUnhealthy = isStale || container?.health === 'unhealthy' || container?.health === 'starting';

@@ -1,7 +1,7 @@
 /**
- * Determines from a container's labels and variables how to register it. It reads zkd's own labels, and those labels
- * and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and `bridge.go`,
- * v7). Pure.
+ * Determines from a container's labels and variables how to register it. This module reads zkd's own labels. It also
+ * reads labels and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and
+ * `bridge.go`, v7). Pure.
  */
 import type { ContainerDetails, ExposedPort } from '../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
@@ -32,7 +32,8 @@ export const SERVICE_LABEL = {
 export const METADATA_LABEL = 'zkd.metadata.';
 
 /**
- * With `required`, a container is registered only while its health check succeeds. With `ignore`, while it is running.
+ * How a container's health affects its registration. With `required`, the container is registered only while its health
+ * check succeeds. With `ignore`, it is registered as long as it is running.
  */
 export const HEALTH_POLICIES = ['required', 'ignore'] as const;
 export type HealthPolicy = (typeof HEALTH_POLICIES)[number];
@@ -53,7 +54,7 @@ export function labelledService(labels: LabelledContainer['labels']): string | u
 }
 
 export type LabelledContainer = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
-  /** The ports of the container's network and those declared for it. */
+  /** The ports that the container exposes or declares, including those of a container whose network it shares. */
   readonly exposedPorts: readonly ExposedPort[];
 };
 
@@ -91,8 +92,8 @@ export interface DesiredServices {
 const NO_SERVICES: DesiredServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
 
 /**
- * Returns the services to register for a container, one for each published port. If network or host addresses are
- * registered, a port that is only exposed also counts, provided that the container names a service for it.
+ * Returns the services to register for a container, one for each published port. With `--advertise network` or `host`,
+ * a port that is exposed but not published also counts, provided that the container names a service for it.
  */
 export function servicesOf(container: LabelledContainer, rules: LabelRules): DesiredServices {
   const { labels } = container;

@@ -17,7 +17,7 @@ export interface RegistryQuery {
   readonly service?: string | undefined;
 }
 
-/** Reads an engine's identity and containers, with two requests regardless of their number. */
+/** Reads an engine's identity and containers. This takes two requests, regardless of the number of containers. */
 export async function viewEngine(engine: Engine): Promise<EngineView> {
   const [identity, containers] = await Promise.all([engine.identify(), engine.listContainers({})]);
   return { engine: identity, containers };

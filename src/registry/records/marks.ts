@@ -1,10 +1,10 @@
 /**
- * Marks keep containers of an engine out of service. They are empty znodes with all information in their names, so a
- * single request reads them all.
+ * Reads and writes marks, which keep containers of an engine out of service. Marks are empty znodes with all
+ * information in their names, so a single request reads them all.
  * - `drained-CONTAINER` and `replaced-CONTAINER`: the container was drained by a user, or by a rollout.
  * - `restarting-CONTAINER-FILES`: the container is drained while `config sync` restarts it for these files.
  * - `gate-SERVICE-SESSION` (ephemeral): new containers of that service wait for their configuration.
- * - `passed-SESSION-CONTAINER` (ephemeral): the container no longer has to wait for that session's gate.
+ * - `passed-SESSION-CONTAINER` (ephemeral): the `gate-` mark of that session no longer applies to the container.
  */
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../errors.js';

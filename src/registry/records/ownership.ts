@@ -3,9 +3,9 @@ import { parseContainerName } from '../../cluster/index.js';
 import type { ContainerDetails, Labels } from '../../engine/index.js';
 
 /**
- * Label of containers created by `containers run`. Its value is a JSON object with a digest of each setting: it shows
- * which settings differ without revealing their values. Every key counts as a setting, so only formats from version 2
- * on have a `version` key.
+ * Label of containers created by `containers run`. Its value is a JSON object with a digest of each setting, which
+ * shows which settings differ without revealing their values. The first format has no `version` key, because zkd treats
+ * every key as a setting. Only formats from version 2 on have that key.
  */
 export const RUN_LABEL = 'zkd.run';
 
@@ -13,7 +13,9 @@ export const RUN_LABEL = 'zkd.run';
 export const CONNECT_VARIABLE = 'ZOOKEEPER_CONNECT';
 
 export const OWNER_LABEL = {
-  /** The ensemble's name. Ownership goes by name, because a recreated ensemble has a new id but the same addresses. */
+  /**
+   * The ensemble's name. Ensembles are compared by name, because a recreated one has a new id but the same addresses.
+   */
   cluster: 'zkd.run.cluster',
   /** The ensemble's id. */
   ensemble: 'zkd.run.ensemble',
@@ -35,7 +37,10 @@ export function ownerLabels({ cluster, ensembleId, root }: Owner): Labels {
   };
 }
 
-/** Returns the ensemble of a container. Earlier releases set no label, but the connection string names its members. */
+/**
+ * Returns the name of the ensemble for which a container was created. Earlier releases set no label for it, so the name
+ * is then taken from the first host in the connection string.
+ */
 export function ensembleOf({ labels, env }: Pick<ContainerDetails, 'labels' | 'env'>): string | undefined {
   if (!(RUN_LABEL in labels)) return undefined;
   const [host = ''] = (env[CONNECT_VARIABLE] ?? '').split(':');

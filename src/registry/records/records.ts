@@ -1,5 +1,5 @@
 /**
- * Reads and writes the records of service instances. It reads the common formats: Curator's service discovery (which
+ * Reads and writes the records of service instances. The common formats can be read: Curator's service discovery (which
  * zkd writes, and Spring Cloud extends with a payload), registrator and nerve. An invalid record is reported as a
  * problem and never causes an exception, because anybody may write to the registry. Pure.
  */
@@ -89,8 +89,9 @@ function asStringMap(value: unknown): Record<string, string> {
 
 /**
  * Formats the record as the JSON text of Curator's `ServiceInstance` (5.x, `JsonInstanceSerializer`). The payload is
- * null by default, because readers with another payload class fail on any other value; with the Spring payload, plain
- * Curator readers fail for the service. zkd's own data is in the field `zkd`, which Curator ignores.
+ * null by default, because a Curator client fails on a payload of a class that it does not expect. For the same reason,
+ * plain Curator clients cannot read a service that has the Spring payload. zkd's own data is in the field `zkd`, which
+ * Curator ignores.
  */
 export function formatRecord(record: ZkdRecord): string {
   const {
@@ -149,8 +150,9 @@ export function withDrained(json: string, isDrained: boolean): string {
 }
 
 /**
- * Returns the entries of the `zkd` field that this version does not write, but a newer one may. They include the format
- * version, so that the text of an unchanged record stays the same. Returns undefined if there is no `zkd` field.
+ * Returns the entries of the record's `zkd` field that this version does not know, such as those from a newer zkd. The
+ * result also includes the stored format version, so that rewriting an unchanged record gives the same text. Returns
+ * undefined if there is no `zkd` field.
  */
 export function unknownFields(data: Buffer): ZkdRecord['unknown'] {
   const zkdFields = parseStoredObject(data)?.['zkd'];
@@ -209,7 +211,7 @@ function unknownRecord(node: string, problem: string): ServiceRecord {
   return { ...EMPTY_FIELDS, format: 'unknown', name: node, address: null, port: null, problem };
 }
 
-/** Validates an instance's address and port. Invalid values appear in `problem` only. */
+/** Validates an instance's address and port. An invalid value becomes null, and is described in `problem`. */
 function parseEndpoint(address: unknown, port: unknown): Pick<ServiceRecord, 'address' | 'port' | 'problem'> {
   const host = typeof address === 'string' && isAddress(address) ? address : null;
   const number = asPort(port) ?? null;

@@ -25,7 +25,7 @@ export function encodeName(name: string): string {
   );
 }
 
-/** Reverses {@link encodeName}. Returns a name that is not validly encoded unchanged. */
+/** Reverses {@link encodeName}. If the name is not validly encoded, it is returned unchanged. */
 export function decodeName(node: string): string {
   try {
     return decodeURIComponent(node);

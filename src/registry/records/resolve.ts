@@ -16,7 +16,7 @@ export type AddressedRegistration = Registration & { readonly address: string; r
 
 export interface Choice {
   readonly strategy: Strategy;
-  /** The key for `hash`: the same key leads to the same instance for as long as that exists. */
+  /** The key for `hash`. The same key selects the same instance for as long as that instance exists. */
   readonly key?: string | undefined;
 }
 
@@ -56,7 +56,7 @@ export async function chooseInstance(
 
 /**
  * Returns the instance at a round-robin position. Each instance has as many positions as its weight, and at least one.
- * The positions are counted instead of stored in an array, because anybody may write a weight of any size.
+ * The positions are computed instead of stored in an array, because a record may have an arbitrarily large weight.
  */
 function pickByPosition(usable: readonly AddressedRegistration[], position: number): AddressedRegistration {
   const weights = usable.map(({ weight }) => Math.max(1, Math.round(weight)));
@@ -76,7 +76,7 @@ function noUsableInstanceError(service: string, count: number): ZkdError {
   });
 }
 
-/** Returns the instance whose part of the total weight contains `share` (at least 0, below 1). */
+/** Returns the instance at the fraction `share` (at least 0, below 1) of the instances' cumulative weight. */
 function pickByShare(usable: readonly AddressedRegistration[], share: number): AddressedRegistration {
   let remaining = share * usable.reduce((sum, { weight }) => sum + weight, 0);
   for (const instance of usable) {

@@ -9,7 +9,10 @@ interface UriPart {
 const variable = (value: string): UriPart => ({ value, variable: true });
 const literal = (value: string): UriPart => ({ value, variable: false });
 
-/** Returns Spring Cloud's default, `{scheme}://{address}:{port}`. Curator itself adds no brackets for IPv6. */
+/**
+ * Returns Spring Cloud's default template, `{scheme}://{address}:{port}`. For an IPv6 address the template includes
+ * brackets, because Curator does not add them.
+ */
 export function uriSpecOf(address: string): { readonly parts: readonly UriPart[] } {
   const before = isIPv6(address) ? '://[' : '://';
   const after = isIPv6(address) ? ']:' : ':';

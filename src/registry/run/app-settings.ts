@@ -98,12 +98,13 @@ function changeValue(name: SettingName, present: unknown, { set, unset }: Settin
 export const readDigests = (labels: Labels = {}): Readonly<Record<string, unknown>> =>
   parseStoredObject(labels[RUN_LABEL] ?? '') ?? {};
 
-/** The maximum number of variables whose subsets {@link findConnectNames} tries. */
+/** The maximum number of variables that {@link findConnectNames} considers, because it tries all their subsets. */
 const MAX_CANDIDATES = 12;
 
 /**
- * Returns the variables that `--connect-env` has added. Another variable may also have the connection string as its
- * value, so this searches for the subset that matches the stored digest.
+ * Returns the names of the variables that `--connect-env` has added. Other variables may also have the connection
+ * string as their value, so this searches for the subset of names whose digest matches the one in the container's
+ * label.
  */
 function findConnectNames({ env = {}, labels }: ContainerSpec): string[] {
   const expected = readDigests(labels)['--connect-env'];
@@ -180,8 +181,8 @@ const isSettingLabel = (key: string): boolean =>
   !key.startsWith('zkd.') || key.startsWith(METADATA_LABEL) || Object.values<string>(SERVICE_LABEL).includes(key);
 
 /**
- * Returns the specification that `containers run` would have made with the changed settings. Throws `usage` if it would
- * reject them for this number of replicas.
+ * Returns the container spec that `containers run` would have made with the changed settings. Throws `usage` if
+ * `containers run` would reject these settings for this number of replicas.
  */
 export function changeSettings(spec: ContainerSpec, changes: SettingChanges, replicas: number): ContainerSpec {
   const names = changedSettings(changes);
@@ -191,8 +192,8 @@ export function changeSettings(spec: ContainerSpec, changes: SettingChanges, rep
   checkRun(request);
   if (names.length === 0) return spec;
   const changed = appContainer(request, spec.name);
-  // Keep the other digests. Otherwise a limit set by `docker update` would make a later `containers run` report a
-  // conflict.
+  // Update only the digests of the changed settings. If all were recomputed, a limit that was set by `docker update`
+  // would make a later `containers run` report a conflict.
   const fresh = settingDigests(request);
   const updated = Object.fromEntries(names.map(digestKey).map((key) => [key, fresh[key]]));
   const labels = {

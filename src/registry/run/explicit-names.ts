@@ -1,13 +1,14 @@
 /**
  * Records which variables and labels the user has passed to `containers run`. The engine merges them with those of the
- * image, so it cannot show whether a value that the image also has was set explicitly. Pure.
+ * image. So if the image has the same value, the engine cannot show whether the user also set it explicitly. Pure.
  */
 import type { ContainerSpec, Labels } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 
 /**
- * The label that has a JSON object with a list of names for each flag. It never contains values, which may be secrets.
- * The names cannot be part of `zkd.run`, because earlier releases reject unknown keys there.
+ * The label that lists the names passed with `--env` and `--label`, as a JSON object by flag. It never contains values,
+ * which may be secrets. The names cannot be stored in the label `zkd.run`, because earlier releases reject unknown keys
+ * there.
  */
 export const EXPLICIT_LABEL = 'zkd.run.explicit';
 

@@ -64,7 +64,7 @@ function rolloutAdvice(
 type Variables = Readonly<Record<string, string>>;
 
 /**
- * Returns the variables that have changed or were removed. It returns only names, because the values may be secrets.
+ * Returns the names of the variables that were changed or removed. Values are left out, because they may be secrets.
  */
 function compareVariables(desired: Variables, present: readonly Variables[]): { changed: string[]; removed: string[] } {
   const changed = Object.keys(desired).filter((name) => present.some((env) => env[name] !== desired[name]));
@@ -72,7 +72,7 @@ function compareVariables(desired: Variables, present: readonly Variables[]): { 
   return changed.length + removed.length > 0 ? { changed, removed } : { changed: Object.keys(desired), removed };
 }
 
-/** Returns the flags that exclude the service's containers with other names, and that add missing replicas. */
+/** Returns `--name` if the service also has containers with other names, and `--replicas` if replicas are missing. */
 function selectContainers(request: RunRequest, existing: readonly ContainerSummary[]): string[] {
   const { service, name = service, replicas } = request;
   const names = containerNames(request);

@@ -54,7 +54,7 @@ export interface RunContext extends Pick<ActionContext, 'engine' | 'signal' | 'o
   readonly pull: PullPolicy;
 }
 
-/** How long to wait until the engine lists a container whose name is taken. */
+/** How long to wait for a container to appear in the engine after the engine has reported that its name is taken. */
 const LISTING_TIMEOUT_MS = 5000;
 
 type CompletedStep = Omit<RunContainer, 'address'>;
@@ -199,8 +199,8 @@ interface NameTakenContext {
 }
 
 /**
- * Uses the container that has just taken the name, if its settings match. Another zkd process may be running the same
- * command.
+ * Uses a container with this name that another process has just created, if its settings match. That happens if two zkd
+ * processes run the same command.
  */
 async function adoptContainer(
   name: string,

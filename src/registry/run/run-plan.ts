@@ -153,8 +153,8 @@ function registryLabels({
 }
 
 /**
- * The key of the connection string's digest. A different connection string is not a conflict, because members come and
- * go, and the remaining ones still respond.
+ * The key of the connection string's digest in the run label. A container with a different connection string is not a
+ * conflict: after members were added or removed, it can still connect to the remaining members.
  */
 export const CONNECTION_KEY = 'connection';
 

@@ -64,7 +64,8 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
 }
 
 /**
- * Returns the action for a container with the desired settings. A paused one is left alone, because that is deliberate.
+ * Returns the action for an existing container that has the desired settings. A paused container is left alone, because
+ * somebody has paused it deliberately.
  */
 export const actionFor = (container: Pick<ContainerSummary, 'state'>): RunAction =>
   isUp(container) ? 'kept' : 'started';

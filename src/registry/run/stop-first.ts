@@ -4,7 +4,8 @@ import { ZkdError } from '../../errors.js';
 import type { RunPlan } from './run-steps.js';
 
 /**
- * The label with the order of the replacement that created a container. If it is absent, the order was `start-first`.
+ * The label that stores whether a rollout started this container before (`start-first`) or after (`stop-first`) it
+ * stopped the old one. If the label is absent, the order was `start-first`.
  */
 export const ORDER_LABEL = 'zkd.order';
 

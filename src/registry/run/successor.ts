@@ -12,7 +12,7 @@ import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
 import { digest, sortedPairs } from './run-plan.js';
 
-/** Limits the search in {@link findSubset}. */
+/** The maximum number of subsets that {@link findSubset} tries. */
 const MAX_GUESSES = 20_000;
 
 /**

@@ -11,7 +11,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface FeedContext extends UiContext {
   readonly monitor: StatusMonitor;
   readonly signal: AbortSignal;
-  /** Returns a lookup context that uses the tab's session. Its warnings are shown with the feed's next data. */
+  /** Returns a context for reading from ZooKeeper with the tab's session. Warnings appear with the feed's next data. */
   readonly openLookup: () => Promise<LookupContext>;
   /** Returns the ids of the sessions that this process has opened. */
   readonly listOwnSessions: () => Promise<string[]>;
@@ -26,7 +26,7 @@ export interface Feed<Data> {
 const POLL_INTERVAL_MS = 25;
 /** A feed pauses this many times as long as its read took, so that a large or busy tree cannot overload the servers. */
 const PAUSE_FACTOR = 4;
-/** The factor that applies instead if no change was reported. */
+/** If no change was reported, a feed waits at least this many times as long as its read took before it reads again. */
 const IDLE_PAUSE_FACTOR = 20;
 /** The longest pause after a read, in addition to the time that the read took. */
 const MAX_PAUSE_MS = 5000;
@@ -105,7 +105,10 @@ export async function* pollOnTreeChange<Data>(
   }
 }
 
-/** Closes a session once it is connected. Otherwise it would expire instead, which `zkd doctor` would report. */
+/**
+ * Waits for a session to reconnect, and then closes it. A session that is closed while it is disconnected expires on
+ * the servers instead, and `zkd doctor` would report the expiry.
+ */
 export async function closeWhenReconnected(session: ZooKeeperSession): Promise<void> {
   await waitUntil(() => session.state !== 'disconnected', {
     timeoutMs: session.timeoutMs,

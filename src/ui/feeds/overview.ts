@@ -25,7 +25,10 @@ export const samples = {
   },
 };
 
-/** Polls `read`, and reads again when the status changes. It waits for the first status, which `read` would delay. */
+/**
+ * Polls `read`, and reads again when the status changes. Polling starts only after the first status has arrived,
+ * because `read` would delay that status.
+ */
 async function* pollOnStatusChange<Data>(
   read: () => Promise<Data>,
   intervalMs: number,
@@ -80,10 +83,13 @@ export const election = {
 
 const MARGIN_BEFORE_MS = 1000;
 const MARGIN_AFTER_MS = 1000;
-/** An election within this time after a fault is attributed to it. Servers detect a failed peer sooner than that. */
+/** An election within this time after a fault is attributed to that fault. Servers detect a failed peer sooner. */
 const MAX_FAULT_DELAY_MS = 30_000;
 
-/** Returns the last election's events, from the fault or the winner's first vote until just after the new epoch. */
+/**
+ * Returns the events of the last election. They start at the fault that caused it, or else at the winner's first vote,
+ * and end just after the new epoch has started.
+ */
 function findLastElection(events: readonly TraceEvent[]): TraceEvent[] {
   const epoch = events.findLast(({ kind }) => kind === 'epoch');
   if (!epoch) return [];

@@ -56,8 +56,8 @@ export const rows = {
 };
 
 /**
- * Whether the data of a znode is hidden as a secret. A configuration can be below any root, so the rule for secret keys
- * applies to the entire tree.
+ * Whether the data of a znode is hidden as a secret, because not everyone can read the znode or one of its ancestors.
+ * This rule for secret keys applies to the entire tree, because a configuration can be below any root.
  */
 async function isHidden(session: ZooKeeperSession, path: string, { showsSecrets }: FeedContext): Promise<boolean> {
   if (showsSecrets) return false;

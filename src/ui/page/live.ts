@@ -27,7 +27,7 @@ function notifyListeners(key: string): void {
 
 /**
  * Sends a request, and retries if it fails: Chrome drops requests that connect just as a container starts or stops. A
- * retry cannot repeat a write, because each write requires the version that was read, or an unused name.
+ * retry cannot apply a write twice, because each write requires either the version that was read or an unused name.
  */
 export async function post(
   action: string,
@@ -50,7 +50,9 @@ export async function post(
   }
 }
 
-/** Tells the server which feeds are in use. Requests are queued, and each sends the keys that are current by then. */
+/**
+ * Tells the server which feeds are in use. Requests are queued, and each sends the feeds in use when its turn comes.
+ */
 function subscribe(): void {
   subscriptionQueue = subscriptionQueue.then(async () => {
     const tab = connection.greeting?.tab;
@@ -89,7 +91,10 @@ async function listen(signal: AbortSignal): Promise<Problem> {
   return SERVER_UNREACHABLE;
 }
 
-/** Keeps the stream open while the tab is visible. A hidden tab closes it, as browsers allow only six per server. */
+/**
+ * Keeps the update stream open while the tab is visible. A hidden tab closes its stream, because browsers allow only
+ * six connections per server.
+ */
 export async function stayConnected(): Promise<never> {
   for (;;) {
     if (document.hidden)

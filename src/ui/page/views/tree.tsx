@@ -51,7 +51,7 @@ function scrollToRow(element: HTMLElement, index: number): void {
   element.scrollTop = Math.min(maxScrollTop, Math.max(element.scrollTop, minScrollTop));
 }
 
-/** Returns the index of the first row to render, which starts the block before the first visible one. */
+/** Returns the index of the first row to render. Rendering starts one block above the first visible block. */
 function firstRenderedIndex(scrollTop: number): number {
   const visibleBlock = Math.floor(scrollTop / ROW_HEIGHT_PX / BLOCK_ROWS);
   return Math.max(0, visibleBlock - 1) * BLOCK_ROWS;
