@@ -113,10 +113,10 @@ function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend:
     slot.isUsed && (server === null || serverKey(slot) !== serverKey(server));
   const added = steps.filter(({ slot, server }) => server !== null && !slot.isUsed);
   const replaced = steps.filter(isReplaced);
-  const kept = steps.filter((step) => step.slot.isUsed && !isReplaced(step));
+  const retained = steps.filter((step) => step.slot.isUsed && !isReplaced(step));
   return [
     ...added.flatMap(({ name, server }) => fillSlotCommands(name, server)),
-    ...kept.flatMap(({ name, slot, server }) =>
+    ...retained.flatMap(({ name, slot, server }) =>
       server && server.weight !== slot.weight ? [`set server ${name} weight ${server.weight}`] : [],
     ),
     ...replaced.flatMap(({ name, server }) => [`set server ${name} state maint`, ...fillSlotCommands(name, server)]),

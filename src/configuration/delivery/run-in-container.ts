@@ -47,8 +47,8 @@ async function run(
     return { ...(await exec.end()), output: output.trim() };
   };
   try {
-    const end = await waitAtMost(timeoutMs, collectOutput());
-    if (end) return end;
+    const result = await waitAtMost(timeoutMs, collectOutput());
+    if (result) return result;
     await exec.signal('KILL');
   } finally {
     exec.close();

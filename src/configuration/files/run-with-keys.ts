@@ -165,8 +165,8 @@ class CommandSupervisor {
   async runUntilExit(desired: DesiredVariables): Promise<RunWithKeysResult> {
     for (let restarts = 0; ; restarts++) {
       const { variables, configuration } = desired.take();
-      const end = await this.#superviseUntilRestart(this.#start(variables), desired);
-      if (end) return { ...end, revision: configuration.revision, restarts };
+      const exitStatus = await this.#superviseUntilRestart(this.#start(variables), desired);
+      if (exitStatus) return { ...exitStatus, revision: configuration.revision, restarts };
     }
   }
 
@@ -193,8 +193,8 @@ class CommandSupervisor {
         this.#listener.onError('it runs as another user, so it cannot be restarted');
         continue;
       }
-      const end = await this.#waitForExit(child);
-      return this.#shouldExit() ? end : undefined;
+      const exitStatus = await this.#waitForExit(child);
+      return this.#shouldExit() ? exitStatus : undefined;
     }
   }
 

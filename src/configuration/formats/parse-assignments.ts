@@ -64,9 +64,9 @@ function documentOf(assignments: readonly Assignment[], app: string | undefined,
     }
     const entry = entryOf(app === undefined ? name : `${app}/${name}`, line, Buffer.from(value));
     entries.push(entry);
-    for (const { 1: number, index } of entry.key.matchAll(/\[(\d+)\]/g)) {
+    for (const { 1: elementIndex, index } of entry.key.matchAll(/\[(\d+)\]/g)) {
       const list = entry.key.slice(0, index);
-      lists.set(list, Math.max(lists.get(list) ?? 0, Number(number) + 1));
+      lists.set(list, Math.max(lists.get(list) ?? 0, Number(elementIndex) + 1));
     }
   }
   return { line: assignments[0]?.line ?? 1, entries, lists };

@@ -86,18 +86,24 @@ function readQuoted(text: string, { nextLine, warn }: ValueContext): string {
   const parts: string[] = [];
   let hasQuote = false;
   for (let part: string | undefined = text.slice(1); part !== undefined; part = nextLine()) {
-    let end = part.replace(/\\./gs, '..').indexOf(quote);
-    const first = part.indexOf(quote);
+    let closingQuoteIndex = part.replace(/\\./gs, '..').indexOf(quote);
+    const firstQuoteIndex = part.indexOf(quote);
     // A single-quoted value can end with a backslash, as in 'C:\data\'.
-    if (quote === "'" && !hasQuote && first !== end && BLANK_OR_COMMENT.test(part.slice(first + 1))) {
+    if (
+      quote === "'" &&
+      !hasQuote &&
+      firstQuoteIndex !== closingQuoteIndex &&
+      BLANK_OR_COMMENT.test(part.slice(firstQuoteIndex + 1))
+    ) {
       warn(QUOTE_DIFFERS);
-      end = first;
+      closingQuoteIndex = firstQuoteIndex;
     }
-    if (end >= 0) {
-      if (!BLANK_OR_COMMENT.test(part.slice(end + 1))) throw new Error('there is more text after the closing quote');
-      return [...parts, part.slice(0, end)].join('\n');
+    if (closingQuoteIndex >= 0) {
+      if (!BLANK_OR_COMMENT.test(part.slice(closingQuoteIndex + 1)))
+        throw new Error('there is more text after the closing quote');
+      return [...parts, part.slice(0, closingQuoteIndex)].join('\n');
     }
-    hasQuote ||= first >= 0;
+    hasQuote ||= firstQuoteIndex >= 0;
     parts.push(part);
   }
   throw new Error('the quoted value that starts here has no closing quote');

@@ -102,10 +102,10 @@ export async function readStaged(
  * the commit is left. Pure.
  */
 export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, { zxid }: VersionedState): boolean {
-  const isLater = ({ stat }: TreeNode): boolean => BigInt(stat.mzxid) > zxid;
-  if (value === null) return tree.nodesNamed(key).every((node) => isLater(node) || !isKeyNode(node));
+  const isModifiedAfterCommit = ({ stat }: TreeNode): boolean => BigInt(stat.mzxid) > zxid;
+  if (value === null) return tree.nodesNamed(key).every((node) => isModifiedAfterCommit(node) || !isKeyNode(node));
   const node = tree.find(key) ?? tree.nodesNamed(key)[0];
-  return node ? isLater(node) : existed;
+  return node ? isModifiedAfterCommit(node) : existed;
 }
 
 /** Removes the staged values of a change, and the ephemeral znode of the process that staged them. */

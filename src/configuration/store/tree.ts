@@ -86,11 +86,11 @@ export class KeyTree {
 
   /** Returns this tree with all nodes of the given names replaced by those of a newer one. */
   withReplacedNodes(names: ReadonlySet<string>, newer: KeyTree): KeyTree {
-    const kept = [...this.#nodes]
+    const retainedNodes = [...this.#nodes]
       .filter(([name]) => name !== ROOT_NAME && !names.has(name))
       .flatMap(([, nodes]) => nodes);
     const replacements = [...newer.#nodes.values()].flat();
-    return new KeyTree(this.root, [...kept, ...replacements], [...new Set([...this.denied, ...newer.denied])]);
+    return new KeyTree(this.root, [...retainedNodes, ...replacements], [...new Set([...this.denied, ...newer.denied])]);
   }
 }
 

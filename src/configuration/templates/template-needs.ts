@@ -28,8 +28,8 @@ function commonFolder(keys: readonly (string | undefined)[]): string | null | un
   const [first = [], ...others] = keys.map(partsOfValidKey);
   let common = first;
   for (const parts of others) {
-    const end = common.findIndex((part, index) => part !== parts[index]);
-    if (end !== -1) common = common.slice(0, end);
+    const mismatchIndex = common.findIndex((part, index) => part !== parts[index]);
+    if (mismatchIndex !== -1) common = common.slice(0, mismatchIndex);
   }
   return common.length === 0 ? undefined : parseKey(common.join('/'));
 }

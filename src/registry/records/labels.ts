@@ -226,9 +226,9 @@ function portSettings({ env, labels }: LabelledContainer, port: string): PortSet
     if (!variable.startsWith('SERVICE_')) continue;
     const key = variable.slice('SERVICE_'.length).toLowerCase();
     if (portSpecificKeys.has(key)) continue;
-    const [, number, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
-    if (number === undefined || rest === undefined) settings.set(key, value);
-    else if (number === port) {
+    const [, portInName, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
+    if (portInName === undefined || rest === undefined) settings.set(key, value);
+    else if (portInName === port) {
       settings.set(rest, value);
       portSpecificKeys.add(rest);
     }

@@ -214,12 +214,12 @@ function unknownRecord(node: string, problem: string): ServiceRecord {
 /** Validates an instance's address and port. An invalid value becomes null, and is described in `problem`. */
 function parseEndpoint(address: unknown, port: unknown): Pick<ServiceRecord, 'address' | 'port' | 'problem'> {
   const host = typeof address === 'string' && isAddress(address) ? address : null;
-  const number = asPort(port) ?? null;
+  const validPort = asPort(port) ?? null;
   const problems = [
     ...(host === null ? [describeInvalid('address', address)] : []),
-    ...(number === null ? [describeInvalid('port', port)] : []),
+    ...(validPort === null ? [describeInvalid('port', port)] : []),
   ];
-  return { address: host, port: number, problem: problems.length === 0 ? null : `has ${problems.join(' and ')}` };
+  return { address: host, port: validPort, problem: problems.length === 0 ? null : `has ${problems.join(' and ')}` };
 }
 
 function describeInvalid(field: string, value: unknown): string {

@@ -84,15 +84,15 @@ function changeValue(name: SettingName, present: unknown, { set, unset }: Settin
   const isKept = (key: string): boolean =>
     !removals.some((removal) => removal.key === undefined || removal.key === key);
   if (MAP_SETTINGS.includes(name)) {
-    const kept = Object.entries(present as Labels).filter(([key]) => isKept(key));
-    return { ...Object.fromEntries(kept), ...(value as Labels | undefined) };
+    const remaining = Object.entries(present as Labels).filter(([key]) => isKept(key));
+    return { ...Object.fromEntries(remaining), ...(value as Labels | undefined) };
   }
   if (!LIST_SETTINGS.includes(name)) return value;
   const added = (value ?? []) as readonly Item[];
-  const kept = (present as readonly Item[]).filter((item) => isKept(keyOf(item)));
+  const remaining = (present as readonly Item[]).filter((item) => isKept(keyOf(item)));
   // The order of tags matters, so a tag that is passed again keeps its position.
-  if (name === 'tag') return [...kept, ...added.filter((item) => !kept.includes(item))];
-  return [...kept.filter((item) => !added.map(keyOf).includes(keyOf(item))), ...added];
+  if (name === 'tag') return [...remaining, ...added.filter((item) => !remaining.includes(item))];
+  return [...remaining.filter((item) => !added.map(keyOf).includes(keyOf(item))), ...added];
 }
 
 export const readDigests = (labels: Labels = {}): Readonly<Record<string, unknown>> =>
