@@ -12,7 +12,10 @@ import { tryProbe, type ExaminationContext } from './examine-server.js';
 import type { NonMemberFacts } from './facts.js';
 import type { ServerFacts } from './server-facts.js';
 
-/** Returns the non-members that follow the leader, or undefined if its counts or its list of members are unknown. */
+/**
+ * Returns the non-members that follow the leader. Returns undefined if the leader's follower counts or its list of
+ * members are unknown.
+ */
 export async function examineNonMembers(
   { view, status, lockOut }: StatusCheck,
   servers: readonly ServerFacts[],
@@ -28,7 +31,7 @@ export async function examineNonMembers(
   // If zkd manages the ensemble, only `status` knows which members are joining or leaving.
   if (view.members.some(({ external }) => !external)) return noNonMembers;
 
-  // Unlike `status`, this also gets the counts from an AdminServer.
+  // Unlike `cluster status`, the doctor can also get the counts from an AdminServer.
   const readCounts = async ({ name }: ServerFacts): Promise<LearnerCounts | undefined> =>
     readLearnerCounts(parseMonitor((await tryProbe(addressOf(name), 'mntr', context)) ?? ''));
   const counts = servers.map(({ metrics }) => metrics && readLearnerCounts(metrics.fields));

@@ -109,7 +109,10 @@ async function queryServer(
   };
 }
 
-/** Returns the monitoring words that the client port rejects. It bypasses the fallback to the AdminServer. */
+/**
+ * Returns the four-letter words of monitoring tools that the client port rejects. Queries the port directly, without
+ * falling back to the AdminServer.
+ */
 async function findRejectedWords(address: Address, { connection, signal }: ExaminationContext): Promise<string[]> {
   const rejected: string[] = [];
   for (const word of MONITORING_WORDS) {
@@ -124,8 +127,9 @@ async function findRejectedWords(address: Address, { connection, signal }: Exami
 }
 
 /**
- * Returns whether the AdminServer has counted the connections that the client port has just closed. A proxy without a
- * server behind it would close them too. ZooKeeper 3.5 has no such counter, so there any metrics are enough.
+ * Returns whether the server's metrics, read from the AdminServer, confirm that the server itself rejected zkd's
+ * connections. A closed connection alone does not show this, because a proxy without a server behind it also closes
+ * connections. ZooKeeper 3.5 does not count rejected connections, so for that version any metrics are enough.
  */
 function showsRejections({ metrics, interval }: Activity): boolean {
   if (!metrics) return false;

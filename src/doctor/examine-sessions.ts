@@ -7,7 +7,10 @@ import { wireBytes } from './survey-tree.js';
 
 type Dump = ReturnType<typeof parseDump>;
 
-/** The delay before a second dump confirms the first, during which a session may have started or ended. */
+/**
+ * The delay before a second dump confirms the first. The first dump may be inconsistent, because a session may have
+ * started or ended while it was taken.
+ */
 const SECOND_DUMP_DELAY_MS = 1000;
 const SESSION_TIMEOUT_MS = 3000;
 
@@ -42,8 +45,9 @@ async function readDump(address: Address, context: ExaminationContext): Promise<
 }
 
 /**
- * Returns the znodes that still belong to suspected sessions which the dump does not list. Returns undefined if the
- * dump does not even list the live `session`: the AdminServer of a follower lists ephemeral znodes, but no sessions.
+ * Returns the ephemeral znodes whose session no longer exists. `suspects` are the ids of the sessions to check, and a
+ * session counts as gone if `dump` does not list it. Returns undefined if the dump does not even list zkd's own live
+ * `session`. That happens with the AdminServer of a follower, which lists ephemeral znodes but no sessions.
  */
 export async function confirmOrphans(
   suspects: readonly string[],

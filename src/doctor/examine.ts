@@ -52,7 +52,8 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
   if (hasOnlyBalancers) for (const { address } of balancers) inspector.ignoreContainer(addressOf(address));
   const servers = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
 
-  // The leader comes last. It knows all sessions, while a follower has more time for reading the tree.
+  // The leader is sorted last. The sessions are read from the last server, because only the leader knows all of them.
+  // The tree is read from the first, because a follower is less busy.
   const healthy = servers
     .filter(({ hasCommitted }) => hasCommitted)
     .sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));

@@ -3,7 +3,7 @@ import type { NonMembers } from '../cluster/index.js';
 import type { Advice, Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerFacts } from './server-facts.js';
 
-/** The highest value of something, and the znode that has it. */
+/** The highest value of a measurement, such as a size or a counter, and the znode that has that value. */
 export interface Peak {
   readonly path: string;
   readonly value: number;

@@ -33,7 +33,10 @@ export const NO_RESPONSE = unknown('no response');
 /** Returns whether a finding says nothing except that the servers do not respond. */
 export const isNoResponse = (finding: Finding): boolean => finding === NO_RESPONSE;
 
-/** Merges findings into one with the worst status. It keeps the messages of that status, and of all warnings. */
+/**
+ * Merges findings into one that has the worst of their statuses. Keeps the messages of the findings with that status,
+ * and those of all warnings.
+ */
 export function combineFindings(findings: readonly Finding[]): Finding {
   if (findings.length > 0 && findings.every(isNoResponse)) return NO_RESPONSE;
   const status = STATUSES.find((candidate) => findings.some((finding) => finding.status === candidate)) ?? 'unknown';
@@ -45,7 +48,10 @@ export function combineFindings(findings: readonly Finding[]): Finding {
   };
 }
 
-/** Prefixes each message with the names of the servers that have it, unless all servers do. */
+/**
+ * Prefixes each message with the names of the servers for which it was reported. A message that was reported for all
+ * servers gets no prefix.
+ */
 export function prefixServerNames(results: readonly { readonly name: string; readonly finding: Finding }[]): Finding[] {
   return results.map(({ finding }) => {
     const names = results.filter((other) => other.finding.message === finding.message).map(({ name }) => name);
@@ -81,7 +87,8 @@ export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit
 const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
 
 /**
- * Returns whether the official image would apply the variables in a text. It ignores `ZOO_*` if zoo.cfg is provided.
+ * Returns whether the official image would apply the environment variables that `text` mentions. The image ignores
+ * `ZOO_*` variables if the user provides a zoo.cfg.
  */
 export function appliesVariables({ container, settings }: ServerFacts, text: string): boolean {
   if (!container?.env['ZOO_CONF_DIR']) return false;
@@ -127,7 +134,8 @@ const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
 /** Suggests a whitelist that keeps the words that are allowed now. */
 export function suggestWhitelist(server: ServerFacts): Suggestion {
   const { settings, isKeeper } = server;
-  // The current whitelist can only be read inside the container. If that was possible, the disks are known too.
+  // The current whitelist can be read only inside the container. If `disks` is set, zkd was able to run a command
+  // there.
   if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
   const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
   return suggestSetting(

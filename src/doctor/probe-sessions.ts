@@ -11,7 +11,7 @@ import { logIgnoredError } from '../runtime/ignore-error.js';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_WRITES = 3;
-/** After a write that takes this long, no more writes are needed as evidence. */
+/** If a write takes this long, it is enough evidence of a slow disk, and the doctor avoids further writes. */
 const VERY_SLOW_WRITE_MS = 1000;
 const HOUR_MS = 3600_000;
 
@@ -26,7 +26,10 @@ export class ProbeSessions {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Runs a task that opens a session, which is a write. The task is skipped once a write has been very slow. */
+  /**
+   * Runs one task at a time. This is for tasks that open a session, because opening a session is a write. The task is
+   * skipped if an earlier write was very slow.
+   */
   runExclusively<T>(task: () => Promise<T>): Promise<T | undefined> {
     return this.#queue.run(async () => (this.#isVerySlow ? undefined : task()));
   }
@@ -60,7 +63,10 @@ export class ProbeSessions {
   }
 }
 
-/** Returns the time of the fastest of a few writes, minus that of a read, which measures the network. */
+/**
+ * Returns the duration of the fastest of a few writes. The duration of a read is subtracted, to exclude the time spent
+ * on the network.
+ */
 async function timeWrite(session: ZooKeeperSession): Promise<number> {
   const readMs = await timeRequest(() => session.exists('/'));
   let fastestMs = Infinity;
@@ -78,7 +84,8 @@ async function timeRequest(send: () => Promise<unknown>): Promise<number> {
   try {
     await send();
   } catch (error) {
-    // A transaction that fails because of an ACL or a missing chroot is logged too.
+    // A transaction that fails because of an ACL or a missing chroot is also written to the transaction log, so its
+    // duration is still valid.
     if (!hasReason(error, 'no-auth', 'no-node')) throw error;
   }
   return performance.now() - startedAtMs;

@@ -14,7 +14,10 @@ export const SLOW_WRITE_MS = 200;
 export interface OwnSession {
   /** How much longer a write took than a read. */
   readonly writeMs: number;
-  /** The longest session timeout that the server grants, if the doctor has tried it. */
+  /**
+   * The longest session timeout that the server grants. Set only if the doctor has requested a very long session to
+   * find out.
+   */
   readonly longestTimeoutMs: number | undefined;
 }
 

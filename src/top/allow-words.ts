@@ -3,7 +3,7 @@ import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/index.js';
 import type { Ensemble } from './targets.js';
 
-/** Returns a suggestion that allows these words, and keeps those that the user has allowed before. */
+/** Returns a suggestion for allowing these four-letter words, in addition to those that the user has allowed before. */
 export async function suggestAllowingWords(words: readonly string[], { own }: Ensemble): Promise<Suggestion> {
   if (!own) return adviseWhitelist(words);
   const { inspectEnsemble } = await import('../cluster/index.js');

@@ -13,7 +13,7 @@ export interface Measurement {
   /** The change of the metrics, or undefined if there is no comparable earlier sample. */
   readonly interval: MetricsInterval | undefined;
   readonly requests: number | undefined;
-  /** The sessions that have sent a request, or undefined unless both samples list the connections. */
+  /** The sessions that have sent a request. Undefined if either sample does not list the connections. */
   readonly sessions: readonly BusySession[] | undefined;
 }
 
@@ -22,7 +22,10 @@ export interface BusySession extends SessionActivity {
   readonly requestsPerSecond: number;
 }
 
-/** The load of one member. Each value is null if it is unknown. A latency is also null without such a request. */
+/**
+ * The load of one member. Each value is null if it is unknown. A latency is also null if there was no request of that
+ * kind in the interval.
+ */
 export interface MemberLoad {
   readonly id: number | null;
   readonly address: string;
@@ -71,7 +74,10 @@ export function measureServer(target: Target, earlier: Sample | undefined, later
   return { ...unmeasured, interval, requests, sessions: findBusySessions(target, earlier, later) };
 }
 
-/** Returns whether there was an election. `srvr` has no uptime, and the server may have the same mode afterwards. */
+/**
+ * Returns whether there was an election between two samples. The epochs are compared, because `srvr` reports no uptime,
+ * and the server may have the same mode after an election.
+ */
 function hasNewEpoch({ status: earlier }: Sample, { status: later }: Sample): boolean {
   if (!earlier || !later) return false;
   return epochOf(earlier.zxid ?? 0n) !== epochOf(later.zxid ?? 0n);
@@ -126,7 +132,10 @@ function countConnections({ connections, metrics, isKeeper }: Sample): number | 
   return isKeeper ? all : Math.max(0, all - 1);
 }
 
-/** Returns the sessions of all servers, the busiest first; null if no server has listed them twice. */
+/**
+ * Returns the sessions of all servers, the busiest first. Returns null if no server has listed its sessions in both
+ * samples.
+ */
 export function rankSessions(measurements: readonly Measurement[]): BusySession[] | null {
   if (measurements.every(({ sessions }) => sessions === undefined)) return null;
   const all = measurements.flatMap(({ sessions }) => sessions ?? []);
@@ -134,8 +143,8 @@ export function rankSessions(measurements: readonly Measurement[]): BusySession[
 }
 
 /**
- * Returns whether a server has metrics per path. These appear only at first use, so it checks for a summary that was
- * added in the same release.
+ * Returns whether a server has metrics per path. The metrics of a path appear only after the path has been used, so
+ * this function checks for `readlatency` instead, which ZooKeeper added in the same release.
  */
 export const countsPaths = ({ metrics }: Sample): boolean => metrics.summary('readlatency') !== undefined;
 
@@ -147,7 +156,8 @@ export function rankPaths(measurements: readonly Measurement[]): PathLoad[] | nu
   const counting = measurements.filter(({ sample }) => sample !== undefined && countsPaths(sample));
   const intervals = counting.flatMap(({ interval }) => interval ?? []);
   if (intervals.length === 0) return null;
-  // Each member serves its own reads, but applies every write. So writes are taken from one, preferably the leader.
+  // Each member serves only its own clients' reads, but applies every write. So the reads of all members are added up,
+  // and the writes are taken from one member, preferably the leader.
   const leaders = intervals.filter(({ later }) => isLeader(later));
   const reads = sumRates(intervals, 'read_per_namespace');
   const writes = sumRates(leaders.length > 0 ? leaders : intervals.slice(0, 1), 'write_per_namespace');

@@ -4,7 +4,10 @@ import { countsPaths, isLeader, type Measurement } from './measure.js';
 import { noteOtherMembers } from './other-members.js';
 import { nameOf } from './targets.js';
 
-/** The counts of `mntr` and `cons` are taken milliseconds apart, so a smaller difference is not significant. */
+/**
+ * The minimum number of requests without a session that zkd mentions. Smaller numbers are not significant, because
+ * `mntr` and `cons` are read milliseconds apart.
+ */
 const MIN_UNATTRIBUTED_REQUESTS = 10;
 
 type Condition = (measurement: Measurement) => boolean;
@@ -70,7 +73,10 @@ function noteSeveralLeaders(measurements: readonly Measurement[]): string[] {
   return [`These servers are not one ensemble: each of ${listNames(leaders)} is a leader or standalone.`];
 }
 
-/** Suggests how to allow the rejected words. This concerns only external servers, because zkd's members allow them. */
+/**
+ * Suggests how to allow the rejected four-letter words. This concerns only external servers, because the members of an
+ * ensemble that zkd manages always allow these words.
+ */
 function adviseOnForbiddenWords(measurements: readonly Measurement[]): string[] {
   const words = ['mntr', 'cons'].filter((word) => measurements.some((measurement) => forbids(measurement, word)));
   if (words.length === 0) return [];

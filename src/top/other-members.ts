@@ -25,7 +25,10 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
   return ['zkd cannot determine whether there are other members, whose sessions and reads would be missing.'];
 }
 
-/** Returns the minimum number of members according to the metrics, or 0. Keeper reports followers, not learners. */
+/**
+ * Returns the minimum number of members according to the metrics, or 0 if they do not show it. ClickHouse Keeper
+ * reports `followers` instead of `learners`.
+ */
 function countMembers({ sample }: Measurement): number {
   const learners = sample?.metrics.value('learners') ?? sample?.metrics.value('followers');
   const voters = sample?.metrics.value('quorum_size') ?? 0;

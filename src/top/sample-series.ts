@@ -1,4 +1,7 @@
-/** Samples one set of servers. Each search for servers starts a new series, so that no interval counts its probes. */
+/**
+ * Samples one set of servers. zkd regularly searches for the servers again, and starts a new series after each search,
+ * so that the probes of the search are not counted as load.
+ */
 import { loadServerInspector, type InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
@@ -57,14 +60,20 @@ export class SampleSeries {
     return undefined;
   }
 
-  /** Measures the next interval. A slow server is reported in a later interval, so only the last one waits for it. */
+  /**
+   * Measures the next interval. A slow server is normally not waited for, and is reported in a later interval. Only the
+   * last interval (`isLast`) waits for slow servers.
+   */
   async measure(isLast: boolean): Promise<Measurement[]> {
     await this.#sample(this.servers);
     if (isLast) await Promise.all(this.servers.map((server) => this.#completeInterval(server)));
     return this.servers.map((server) => server.report());
   }
 
-  /** Samples the servers. It waits for the first result, and then briefly for the others, except known slow ones. */
+  /**
+   * Samples the servers. Waits for the first result, and then briefly for the other servers, except for those that are
+   * known to be slow.
+   */
   async #sample(servers: readonly WatchedServer[]): Promise<void> {
     const startedAtMs = performance.now();
     this.sampledAtMs = startedAtMs;
@@ -87,13 +96,17 @@ export class SampleSeries {
     await server.pending;
   }
 
-  /** Returns the watcher for the next series. That of a slow server is reused, or it might never get two samples. */
+  /**
+   * Returns the watcher of a server for the next series. The watcher of a slow server is reused, because a new watcher
+   * might never get the two samples that it needs.
+   */
   #carryOver(target: Target, watch: (target: Target) => WatchedServer): WatchedServer {
     const earlier = this.servers.find((server) => server.target.address === target.address);
     if (!earlier) return watch(target);
     const isSlow = earlier.pending !== undefined || earlier.tookMs >= gracePeriodOf(this.ensemble);
     if (isSlow && target.unavailableReason === null) return earlier;
-    // A server that is down cannot report its id, but its row should keep its name.
+    // A server that is down cannot report its id, so the previous id is kept, and the server keeps its name in the
+    // table.
     return watch(target.isServing === false ? { ...target, id: earlier.target.id } : target);
   }
 }

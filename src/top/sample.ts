@@ -1,4 +1,4 @@
-/** Takes the samples of one server. It sends one word at a time, so it needs only one connection. */
+/** Takes the samples of one server. Sends one four-letter word at a time, and so needs only one connection. */
 import { hasReason, ZkdError } from '../errors.js';
 import {
   KEEPER_VERSION,
@@ -13,11 +13,17 @@ import {
 type SendWord = (word: string) => Promise<string>;
 
 export interface Sample {
-  /** The response to `mntr`, or the few metrics of `srvr` under the same names. */
+  /**
+   * The response to `mntr`. If the server does not allow `mntr`, these are the few metrics of `srvr`, under the names
+   * that `mntr` uses.
+   */
   readonly metrics: Metrics;
   /** The response to `srvr`, if the server does not allow `mntr`. */
   readonly status: ServerStatus | undefined;
-  /** How many words zkd had sent to the server up to `metrics`. ZooKeeper counts each of them as a packet. */
+  /**
+   * How many four-letter words zkd had sent to the server when `metrics` was read. ZooKeeper counts each of them as a
+   * packet.
+   */
   readonly ownPackets: number;
   /** The server's connections, or undefined if it did not list them. */
   readonly connections: readonly ClientConnection[] | undefined;

@@ -1,4 +1,6 @@
-/** Finds the containers of the busiest sessions. It queries the engine only for connections that are new to it. */
+/**
+ * Finds the containers of the busiest sessions. Queries the engine only for connections whose owner is not cached yet.
+ */
 import type { InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { hostOf, identifyConnection, readClients, type Clients, type Owner } from '../sessions/index.js';

@@ -38,7 +38,7 @@ export interface Target {
 const GRACE_PERIOD_MS = 2000;
 const TLS_GRACE_PERIOD_MS = 4000;
 
-/** Returns how long one server may delay the others. */
+/** Returns how long zkd waits for a slow server before it continues with the others. */
 export const gracePeriodOf = ({ connection }: Ensemble): number =>
   connection.addresses.some(({ tls }) => tls) ? TLS_GRACE_PERIOD_MS : GRACE_PERIOD_MS;
 
@@ -59,7 +59,7 @@ export async function findTargets(ensemble: Ensemble, probe: FourLetterProbe, si
   return withoutSharedIds(withoutUnusedAddresses(servers).map(toTarget));
 }
 
-/** Queries the servers without an id once more, because the search does not wait for slow servers. */
+/** Queries the servers without an id once more, because {@link findTargets} does not wait for slow servers. */
 export async function identifySlowTargets(
   targets: readonly Target[],
   probe: FourLetterProbe,
@@ -97,7 +97,7 @@ function parseIds(configuration: string): Pick<FoundServer, 'id' | 'memberIds'> 
   return { id, memberIds: [...servers.keys()] };
 }
 
-/** Drops the unresponsive addresses of a name, if all members have responded at the other addresses. */
+/** Drops the addresses of a DNS name that do not respond, if all members have responded at other addresses. */
 function withoutUnusedAddresses(servers: readonly FoundServer[]): readonly FoundServer[] {
   const used = servers.filter(({ mayBeUnused }) => !mayBeUnused);
   const ids = used.map(({ id }) => id);
@@ -113,7 +113,8 @@ async function findMembers(engine: Engine, name: string): Promise<Target[]> {
   const { listMembers } = await import('../cluster/index.js');
   const members = await listMembers(engine, name);
   return members.flatMap(({ id, address, state }) => {
-    // Another server may have taken the port of a stopped member, but not that of a member on a lost host.
+    // Another server may have taken the port of a stopped member. A member on a lost swarm host (`unavailable`) may
+    // still be running, so it is queried.
     const hasPort = state === 'running' || state === 'unavailable';
     const unavailableReason = hasPort ? null : `its container is ${state}`;
     return parseConnectString(address).servers.map((server) => ({ id, address, server, unavailableReason }));

@@ -22,9 +22,9 @@ export interface LoadReport {
   /** The end of the interval. */
   readonly time: string;
   readonly members: readonly MemberLoad[];
-  /** The top-level paths, the busiest first, or null if no member reports them. */
-  readonly sessions: readonly SessionLoad[] | null;
   /** The sessions, the busiest first, or null if no member reports them. */
+  readonly sessions: readonly SessionLoad[] | null;
+  /** The top-level paths, the busiest first, or null if no member reports them. */
   readonly paths: readonly PathLoad[] | null;
   /** Notes on which data is missing, and how to get it. */
   readonly notes: readonly string[];
@@ -41,7 +41,10 @@ export interface WatchLoadRequest extends SeriesOptions {
 }
 
 const SEARCH_INTERVAL_MS = 30_000;
-/** Searches are more frequent during an outage, because a member may come back at another address. */
+/**
+ * How often zkd searches for the servers again during an outage. It searches more often than usual, because a member
+ * may come back at another address.
+ */
 const SEARCH_INTERVAL_IN_OUTAGE_MS = 4000;
 /** One failed search is tolerated, because an ensemble has no container while its only member is being replaced. */
 const MAX_FAILED_SEARCHES = 2;

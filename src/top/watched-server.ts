@@ -35,11 +35,15 @@ export class WatchedServer {
     if (this.pending) return;
     this.requestedAtMs = performance.now();
     const measuring = pool.run(() => this.#measure());
-    // An unexpected error is reported to whoever waits for the sample, but nobody may be waiting yet.
+    // An unexpected error is thrown to the caller that waits for the sample. The promise is marked as handled, because
+    // no caller may be waiting yet.
     this.pending = markHandled(measuring.then((measurement) => this.#record(measurement)));
   }
 
-  /** Returns each measurement only once. A failure is repeated until the server responds again. */
+  /**
+   * Returns the latest measurement, or a failure if that measurement has already been reported. A failed measurement is
+   * repeated until the server responds again.
+   */
   report(): Measurement {
     const isCurrent = this.hasUnreportedResult || this.hasFailed;
     this.hasUnreportedResult = false;

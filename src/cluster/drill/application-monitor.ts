@@ -16,7 +16,10 @@ export interface QueryOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Which sessions existed: at least one that is newer than the command (`new`), only older ones (`old`), or none. */
+/**
+ * Which sessions existed: at least one that was opened after the tested command had started (`new`), only older ones
+ * (`old`), or none.
+ */
 export type Presence = 'new' | 'old' | 'none';
 
 /** After this many short sessions, a client counts as one that keeps opening short sessions. */
@@ -49,7 +52,7 @@ export class ApplicationMonitor {
 
   /** Which sessions existed during the fault. */
   get presence(): Presence {
-    // A writer learns its session id after the server has listed it, so the writers' sessions are filtered out late.
+    // A server lists a session before its writer learns the id, so the writers' sessions are filtered out again here.
     const sessions = [...this.#sessionsDuringFault].filter((session) => !this.#writers.sessions.has(session));
     if (this.#openedCounts.during > 0 || sessions.some((session) => !this.#oldSessions.has(session))) return 'new';
     return sessions.length > 0 ? 'old' : 'none';
@@ -73,7 +76,7 @@ export class ApplicationMonitor {
     return isLasting || this.#openedCounts.before >= MIN_SHORT_SESSIONS;
   }
 
-  /** Records the sessions right before the fault. After it, members that are paused or in an election list none. */
+  /** Records the sessions right before the fault. Later, paused members and members in an election list no sessions. */
   async recordStartOfFault(): Promise<void> {
     await this.restartCount();
     this.addSessions(await this.#listSessions());

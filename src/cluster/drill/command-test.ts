@@ -50,8 +50,8 @@ export class CommandTest {
   }
 
   /**
-   * Waits until the fault may start. Returns a failure if it must not. Rejects with `usage` if the command cannot be
-   * run.
+   * Waits until the fault may start. Returns a failed outcome if the fault must not start. Rejects with `usage` if the
+   * command cannot be run.
    */
   async waitForStart(): Promise<CommandOutcome | undefined> {
     const { timeoutMs, waitsForReady, program } = this.#options;
@@ -61,7 +61,8 @@ export class CommandTest {
     this.#hasTimedOut = isReady === undefined;
     const end = this.#command.getEnd();
     if (end?.startError) throw new ZkdError('usage', `Cannot run ${JSON.stringify(program)}: ${end.startError}`);
-    // The command may have started a program that connects later, or may use one that is connected already.
+    // Without --wait-ready, the fault starts even if no session was seen. The command may have started a program that
+    // connects later, or may use a program that is already connected.
     if (isReady || !waitsForReady) return undefined;
     const cause = end
       ? `the command exited with code ${end.exitCode} before it created $ZKD_DRILL_READY`
@@ -148,7 +149,10 @@ export class CommandTest {
     return `nothing was tested: no application session existed during the fault. ${reason}`;
   }
 
-  /** Returns whether a client opens short sessions again after the outage. Without a leader, it could not open any. */
+  /**
+   * Returns whether a client opens short sessions again after the outage. Such a client could not open any session
+   * while the ensemble had no leader.
+   */
   async #resumesAfterOutage(): Promise<boolean> {
     const { scenario } = this.#options;
     const causesOutage = scenario.kind !== 'expire' && scenario.target !== 'follower';

@@ -182,8 +182,9 @@ async function tryScenario(
 }
 
 /**
- * Takes the lock that prevents two drills from healing each other's faults. The lock is a volume: creating one that
- * exists keeps its labels, so only one drill finds its own label.
+ * Takes the lock that prevents two drills from healing each other's faults. The lock is a volume whose label names the
+ * owning process. Creating a volume that already exists does not change its labels, so only the first drill reads its
+ * own name back.
  */
 async function acquireDrillLock(engine: Engine, name: string): Promise<void> {
   const self = JSON.stringify(await describeCurrentProcess(engine));

@@ -140,7 +140,10 @@ async function injectAndHeal(
   return { members, outageMs, wholeAfterMs, causes: [...causes, tooLong] };
 }
 
-/** Runs the scenario `expire`. The writers pause during the fault, because they may share the clients' address. */
+/**
+ * Runs the scenario `expire`. The drill's writers pause during the fault, because the fault blocks the clients' IP
+ * addresses, and the writers may have one of these addresses.
+ */
 async function runExpiry(
   writeLog: WriteLog,
   setup: DrillSetup,
@@ -151,7 +154,8 @@ async function runExpiry(
   await write();
   await test?.recordStartOfFault();
   const fault = await expireSessions({ name: setup.observed.name }, context).catch((error: unknown) => {
-    // If the command has no session, the scenario fails. In all other cases it is reported as not run.
+    // If the tested command has no session, the scenario fails. If there is no session to expire for another reason,
+    // the error is rethrown, and the scenario is reported as not run.
     if (hasReason(error, 'no-session') && test?.application.presence === 'none') return undefined;
     throw error;
   });

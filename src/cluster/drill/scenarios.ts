@@ -12,7 +12,10 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'expire', kind: 'expire' },
 ];
 
-/** The kills come last, because a write that a member has not logged goes missing only when that member restarts. */
+/**
+ * The scenarios that run by default. Those that kill members come last, because a write that a member holds only in
+ * memory goes missing only when that member restarts.
+ */
 const DEFAULT_SCENARIOS = [
   'pause-leader',
   'isolate-follower',
@@ -61,7 +64,10 @@ export interface ScenarioResult {
   readonly acknowledged: number;
   /** The number of writes without a response. They may or may not have been applied. */
   readonly unknown: number;
-  /** The number of acknowledged writes that were first missing after this scenario, or null if that is unknown. */
+  /**
+   * The number of acknowledged writes that are missing after this scenario, not counting those that an earlier scenario
+   * reported. Null if the number is unknown.
+   */
   readonly lost: number | null;
   readonly commandExitCode: number | null;
   readonly tookMs: number;

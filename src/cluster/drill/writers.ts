@@ -46,7 +46,10 @@ export class Writers {
   readonly #members: ReadonlyMap<number, Address>;
   readonly #network: Network;
   readonly #acknowledged = new Set<string>();
-  /** The session of each member's writer, and since when it is that writer's only one. Undefined while it connects. */
+  /**
+   * The current session of each member's writer, and the time since which the writer has had no other session. The
+   * value is undefined while the writer is connecting.
+   */
   readonly #active = new Map<number, { readonly session: ZooKeeperSession; readonly sinceMs: number } | undefined>();
   #lastId = 0;
 
@@ -83,7 +86,7 @@ export class Writers {
     return writer?.session.state === 'connected' && writer.sinceMs < timeMs;
   }
 
-  /** Returns the acknowledged writes that are missing on each member. Only one call reports each lost write. */
+  /** Returns the acknowledged writes that are missing on each member. Later calls do not report these writes again. */
   async findMissingWrites(): Promise<MissingWrites[]> {
     const paths = [...this.#acknowledged];
     const read = async (session: ZooKeeperSession): Promise<string[]> => {
@@ -109,7 +112,10 @@ export class Writers {
     return results;
   }
 
-  /** Removes the znodes of this and any killed drill. It tries each member, because one that lost writes may fail. */
+  /**
+   * Removes the znodes of this drill, and those that a killed drill left behind. Tries one member after another,
+   * because the removal may fail on a member that has lost writes.
+   */
   async clear(): Promise<void> {
     let failure: unknown;
     for (const address of this.#members.values())
@@ -141,7 +147,8 @@ export class Writers {
         await pause(WRITE_INTERVAL_MS, signal);
         continue;
       }
-      // Earlier sessions may reconnect in order to close, so the writer counts as active only after that.
+      // An earlier session may reconnect in order to close itself, so the writer counts as active only after all its
+      // earlier sessions are closed.
       void Promise.allSettled(closing).then(() => {
         if (session.state === 'connected') this.#active.set(member, { session, sinceMs: performance.now() });
       });
@@ -152,7 +159,10 @@ export class Writers {
     await Promise.all(closing);
   }
 
-  /** Connects as soon as the member serves. It probes first, because a session would retry with growing delays. */
+  /**
+   * Opens a session if the member serves requests, and returns undefined otherwise. The member is probed first, because
+   * a session would retry with growing delays.
+   */
   async #connect(address: Address, signal: AbortSignal): Promise<ZooKeeperSession | undefined> {
     const serves = await isServing(address, { probe: this.#network.probe, timeoutMs: RESPONSE_TIMEOUT_MS, signal });
     return serves ? this.#open([address], RESPONSE_TIMEOUT_MS) : undefined;

@@ -88,7 +88,10 @@ async function chooseClients(
   });
 }
 
-/** Returns whether the members have logged the expiry of all sessions. zkd itself may be cut off from their ports. */
+/**
+ * Returns whether the members have logged the expiry of all sessions. zkd reads the logs instead of querying the
+ * members, because the fault may also cut zkd off from their ports.
+ */
 async function areExpiriesLogged(
   observed: LocalEnsemble,
   sessions: readonly string[],

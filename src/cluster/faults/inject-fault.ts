@@ -78,7 +78,8 @@ async function isolate(
   await context.beforeFault?.();
   signal.throwIfAborted();
   const partition = existing ?? { kind: 'isolate', target: String(target), members, until: timestampAfter(forMs) };
-  // Both sides get routes, because routes on one side would still let the other side's packets through.
+  // Both sides of the partition get blocking routes. With routes on only one side, the packets of the other side would
+  // still arrive.
   await partitionMembers(engine, observed, partition, ({ id }) =>
     active
       .filter((other) => other.id !== id && (members.includes(id) || members.includes(other.id)))

@@ -30,7 +30,10 @@ export function activeFaultError({ name }: LocalEnsemble, partition: Partition):
   return new ZkdError('refused', message, { suggestions: [cmd`zkd cluster heal ${name}`], details: { cluster: name } });
 }
 
-/** Starts the missing sidecar containers, and returns them. Those that already run belong to the same partition. */
+/**
+ * Starts the missing sidecar containers, and returns them. Sidecars that are already running are kept, because they
+ * belong to the same partition.
+ */
 export async function partitionMembers(
   engine: Engine,
   observed: LocalEnsemble,

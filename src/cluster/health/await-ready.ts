@@ -43,14 +43,17 @@ const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 40 : 250
 const TLS_INTERVAL_MS = 200;
 /** How often zkd queries the engine to see whether the containers are still running. */
 const OBSERVE_INTERVAL_MS = 1000;
-/** The number of failed verifications after which zkd verifies only once a second, because each one writes. */
+/**
+ * The number of failed verifications after which zkd verifies only once a second, because each verification writes to
+ * the ensemble.
+ */
 const MAX_QUICK_VERIFICATIONS = 5;
 
 /**
  * Waits until the members are ready, a member is in a crash loop (and crashes once more during the wait), containers
- * have exited or disappeared, or the timeout expires. None of these outcomes throws an error.
- * Starting servers need the CPU, so zkd queries as little as possible: until all members serve, it sends one
- * four-letter word to those that do not, and rarely queries the engine.
+ * have exited or disappeared, or the timeout expires. None of these outcomes throws an error. Servers need the CPU
+ * while they start, so zkd queries as little as possible. Until all members serve requests, each poll sends only one
+ * four-letter word to each remaining member, and zkd rarely queries the engine.
  */
 export async function awaitReady(engine: Engine, first: ObservedEnsemble, options: AwaitOptions): Promise<AwaitResult> {
   const poller = new ReadinessPoller(engine, first, options);
@@ -70,12 +73,12 @@ class ReadinessPoller {
   readonly #criteria: ReadinessCriteria;
   readonly #viewOptions: ViewOptions;
   readonly #keepsCrashing: (member: MemberView) => boolean;
-  /** The members that have been seen serving since the last full check. */
+  /** The members that have been seen serving requests since the last full check. */
   readonly #serving = new Set<number>();
   #observed: ObservedEnsemble;
   #observedAt = performance.now();
   #failedVerifications = 0;
-  /** The view of the last full check, if a write timed out in it. */
+  /** The result of the last full check, if one of its writes timed out. */
   #timedOutView: EnsembleView | undefined;
 
   constructor(engine: Engine, first: ObservedEnsemble, options: AwaitOptions) {
@@ -92,7 +95,7 @@ class ReadinessPoller {
     const isDue = performance.now() - this.#observedAt > OBSERVE_INTERVAL_MS || this.#isGone();
     if (!isDue && this.#failedVerifications > MAX_QUICK_VERIFICATIONS) return undefined;
     if (!isDue && !(await areAllServing(this.#engine, this.#observed, this.#serving, this.#options))) return undefined;
-    // Members that serve now may have been started after the engine's last response.
+    // The containers of members that now serve requests may have been started since zkd last queried the engine.
     if (isDue || this.#options.untilStarted) await this.#observeAgain();
 
     const ensemble = await this.#readView();
@@ -151,7 +154,7 @@ class ReadinessPoller {
     const { only, untilStarted } = this.#options;
     // If all members are in sync, the remaining problem is in their data, and waiting does not change that.
     if (!untilStarted && evaluateReadiness(members, { level: 'in-sync', only }).ready) return true;
-    // This must see all members each time, because it compares restart counts.
+    // `keepsCrashing` must be called for every member in every poll, because it tracks their restart counts.
     const crashing = members.filter(this.#keepsCrashing);
     const withoutHost = members.filter(({ id }) => isHostGone(observed, id));
     const needingRestart = untilStarted ? [] : members.filter(needsRestart);
@@ -168,14 +171,17 @@ class ReadinessPoller {
   }
 }
 
-/** Removes the causes of members that serve and have only not been verified yet. */
+/** Removes the causes of members that serve requests, and whose only problem is that zkd has not verified them yet. */
 function withoutUnverifiedCauses(readiness: ReadinessResult): ReadinessResult {
   const isUnverified = ({ member }: MemberCause): boolean =>
     readiness.evaluations.some(({ id, serves, inSync }) => id === member && serves && inSync === null);
   return { ...readiness, causes: readiness.causes.filter((cause) => !isUnverified(cause)) };
 }
 
-/** Queries the members that did not serve before, and remembers those that do now. */
+/**
+ * Returns whether all selected members serve requests. Queries only the members that are not in `serving` yet, and adds
+ * those that now serve requests to that set.
+ */
 async function areAllServing(
   engine: Engine,
   observed: ObservedEnsemble,

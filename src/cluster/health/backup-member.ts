@@ -18,11 +18,14 @@ export interface BackupMember {
   readonly record: EnsembleRecord;
   /** The member's ZooKeeper version. */
   readonly version: string | null;
-  /** The member's last zxid. Every write that was acknowledged before the search has this zxid or a lower one. */
+  /**
+   * The member's last zxid. Every write that was acknowledged before the member was chosen has this zxid or a lower
+   * one.
+   */
   readonly zxid: bigint;
   /**
-   * Whether the member has the majority's data, but logged transactions with the digests of a leader that had different
-   * data.
+   * Whether the member's transaction log contains digests from a leader that had different data. The member itself has
+   * the same data as the majority.
    */
   readonly hasDisputedDigests: boolean;
 }

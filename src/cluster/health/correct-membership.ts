@@ -1,6 +1,7 @@
 /**
- * Corrects an ensemble's record with the list of servers that its leader uses. The two differ after a manual
- * `reconfig`, and after `docker volume prune`, which up to Docker 22 removes the volume that records a resize.
+ * Corrects the members in an ensemble's record, based on the list of servers that the leader uses. The record and the
+ * list differ after a manual `reconfig`. They can also differ after `docker volume prune`: up to Docker 22, that
+ * command removes the volume in which zkd records a resize.
  */
 import type { Engine } from '../../engine/index.js';
 import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';

@@ -1,6 +1,6 @@
 /**
- * Distinguishes a continuing crash loop from one whose cause may be fixed. This is necessary because engines count
- * restarts since the last explicit start.
+ * Distinguishes a continuing crash loop from one whose cause may have been fixed. The engine's restart count alone does
+ * not show the difference, because it includes all restarts since the last explicit start.
  */
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { isCrashLoop } from './problems/container-problems.js';

@@ -13,8 +13,8 @@ export function findClaimedLeader(members: readonly MemberView[]): MemberView | 
 }
 
 /**
- * Returns the claimed leader if a majority follows it, which a successful write in its epoch confirms. If no write was
- * attempted, it is enough that no majority is in a later epoch.
+ * Returns the member that claims to lead if a write has succeeded in its epoch, which shows that a majority follows it.
+ * If no write was attempted, returns that member unless a majority is in a later epoch.
  */
 export function findLeader(members: readonly MemberView[]): MemberView | undefined {
   const claimant = findClaimedLeader(members);

@@ -38,17 +38,26 @@ export interface MemberView {
   readonly otherNetworks?: readonly string[];
   /** Why zkd cannot reach the member, or null if it can. */
   readonly unreachableReason: string | null;
-  /** The member's part in an unfinished resize. It may be the leader, but the others do not depend on it. */
+  /**
+   * Whether an unfinished resize is adding or removing the member. Such a member may be the leader, but the health of
+   * the other members does not depend on it.
+   */
   readonly change?: 'joining' | 'leaving';
   /** The result of a write through the member, or undefined if none was attempted. */
   readonly roundTrip?: RoundTrip;
-  /** Whether its digest mismatch count grows with each write. A constant count may date from a former leader. */
+  /**
+   * Whether the member's count of digest mismatches grows with each write. A count that stays the same may have been
+   * caused by a former leader.
+   */
   readonly isMismatching?: boolean;
   /** The number of znodes, if it is known to correspond to the zxid in the member's status. */
   readonly znodes?: number;
   /** A recent digest of the member's tree. It is read only if the members' data differs. */
   readonly digest?: Digest;
-  /** Whether it has received a full snapshot since the members last agreed. Set only if their data differs. */
+  /**
+   * Whether the member has received a full snapshot since all members last had the same data. Set only if the members'
+   * data differs now.
+   */
   readonly isFreshCopy?: boolean;
   /** The address that the round trip used, as `host:port`. */
   readonly address?: string;

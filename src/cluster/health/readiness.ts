@@ -33,7 +33,10 @@ export interface ReadinessResult {
 }
 
 export interface ReadinessCriteria {
-  /** The required level. Each level includes the previous ones. Repairs require less, so that they are not blocked. */
+  /**
+   * The required level of health. Each level includes the previous ones. Repairs require a lower level, so that the
+   * problem that they fix does not block them.
+   */
   readonly level?: 'in-sync' | 'same-data' | 'stable';
   /** The members that count for `ready` and `causes`. The default is all members. */
   readonly only?: readonly number[] | undefined;
@@ -72,7 +75,10 @@ export function evaluateReadiness(
   };
 }
 
-/** Returns `inSync` for a member without a successful check: null if it may be serving but could not be checked. */
+/**
+ * Returns the value of `inSync` for a member that zkd has not confirmed to be in sync. The value is null if the member
+ * may be serving requests but could not be checked, and false otherwise.
+ */
 function evaluateUnverifiedSync(member: MemberView, serves: boolean | null): false | null {
   const isUnchecked = !member.roundTrip || isAtConnectionLimit(member);
   return serves !== false && isUnchecked ? null : false;
@@ -87,7 +93,10 @@ function isInSync(member: MemberView, leader: MemberView | undefined, all: reado
   return !leader || health.epoch === null || effectiveEpoch(leader.health, health) === leader.health.epoch;
 }
 
-/** Returns whether a member serves clients, or null if zkd cannot query a server that may be serving others. */
+/**
+ * Returns whether a member serves clients. Returns null if zkd cannot query the member, but other clients may still
+ * reach it.
+ */
 function servesClients(member: MemberView): boolean | null {
   const { health, observed, isAttached, unreachableReason, otherNetworks = [] } = member;
   if (health.status) return health.status.mode !== null;

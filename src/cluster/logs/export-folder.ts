@@ -29,8 +29,8 @@ export class ExportFolder {
   }
 
   /**
-   * Checks whether an export may be written there, without changing anything. Rejects with `conflict` if the path is
-   * not a folder or contains anything other than an earlier export.
+   * Checks whether an export may be written to `path`, without changing anything. Rejects with `conflict` if the path
+   * is not a folder or contains anything other than an earlier export.
    */
   static async check(path: string): Promise<void> {
     const obstacle = await findObstacle(path);
@@ -110,7 +110,7 @@ export class ExportFolder {
   }
 }
 
-/** Returns the reason why no export may be written there, or undefined if it may. */
+/** Returns the reason why no export may be written to `path`, or undefined if there is no such reason. */
 async function findObstacle(path: string): Promise<string | undefined> {
   let entries: string[];
   try {

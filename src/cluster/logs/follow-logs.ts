@@ -1,7 +1,8 @@
 /**
- * Follows the logs of all containers of an ensemble. Each running container has one reader, which is reopened when it
- * ends while the container still runs; containers that replace others get a new one. Engine events only speed this up:
- * the containers are also listed every few seconds, so a missed event does no harm.
+ * Follows the logs of all containers of an ensemble. Each running container has one reader. A reader that ends while
+ * its container is still running is reopened, and a container that replaces another gets a new reader. Engine events
+ * only make zkd notice changes sooner: the containers are also listed every few seconds, so a missed event does no
+ * harm.
  */
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, hasReason } from '../../errors.js';

@@ -18,7 +18,8 @@ const JOURNAL_TIME = String.raw`(?:(?<timestamp>${TIMESTAMP})|\p{L}{3,4}\.? [ \d
 const PREFIXES: readonly RegExp[] = [
   // journalctl and syslog
   new RegExp(String.raw`^${JOURNAL_TIME} (?<source>(?![A-Z]{4,5} )[\w.-]+ [\w.@/()-]+)\[\d+\]:(?: |$)`, 'u'),
-  // Docker Desktop. A server's own time is followed by its id, a thread or a level.
+  // Docker Desktop. The lookahead excludes the server's own timestamp, which is followed by the server's id, a thread
+  // or a log level.
   /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?(?: (?!\[(?!\d{4}-)|- |(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b)|$)/,
   // kubectl logs --prefix
   /^\[pod\/(?<source>[^\]\s]+)\](?: |$)/,

@@ -54,7 +54,7 @@ const LAYOUTS = [
 
 const NUMBER = /^\d+$/;
 const ID_IN_THREAD = /^\w+\[myid=(\d+)\]/;
-/** Matches the server's id only at the start of a message, because clients can inject text into a log. */
+/** Matches the server's id. The match must be at the start of a message, because clients can inject text into a log. */
 const ID_IN_MESSAGE = /^(?:New election\. My id = +|Starting quorum peer, myid=)(\d+)/;
 
 /**
@@ -77,7 +77,7 @@ export function parseLogEntry(line: string): LogEntry | undefined {
 }
 
 const SERVER_PACKAGE = /\bo(?:rg)?\.a(?:pache)?\.z(?:ookeeper)?\.s(?:erver)?\./;
-/** Matches the server's classes by name, because the usual layout before 3.8 omits the package. */
+/** Matches the server's classes by name, because the usual log layout before ZooKeeper 3.8 omits the package. */
 const SERVER_CLASS =
   /^(?:Quorum|Leader|Learner|Follower|Observer|FastLeaderElection|ZooKeeperServer|N(?:IO|etty)ServerCnxn|File(?:Txn|Snap)|SessionTrackerImpl|(?:Prep|Sync|Final)RequestProcessor|DatadirCleanupManager|PurgeTxnLog)/;
 

@@ -14,8 +14,9 @@ export interface MemberLine extends LogLine {
 export const byTime = (a: LogLine, b: LogLine): number => compare(a.time, b.time);
 
 /**
- * Merges sources by time, and keeps only one line of each in memory. Lines of one source stay in order even if their
- * times are not. If times are equal, the earlier source comes first. Ending the generator ends all sources.
+ * Merges sources by time, and keeps only one line of each source in memory. The lines of one source stay in order, even
+ * if their timestamps are out of order. If timestamps are equal, the source that is listed first comes first. Ending
+ * the generator ends all sources.
  */
 export async function* mergeByTime<T extends LogLine>(
   sources: readonly AsyncIterable<T>[],

@@ -1,7 +1,7 @@
 /**
- * Queues log lines from several members for one reader. Its size is limited, so a slow reader slows down the engine
- * instead of filling the memory. Lines that arrive within one time window are sorted by time; otherwise they stay in
- * order of arrival.
+ * Queues log lines from several members for one reader. The size of the queue is limited, so a slow reader slows down
+ * the engine's log streams instead of filling the memory. Lines that arrive within the same time window are sorted by
+ * time. The windows themselves are delivered in order of arrival.
  */
 import type { Clock } from '../../runtime/async/retry-until.js';
 import { byTime, type MemberLine } from './log-merge.js';

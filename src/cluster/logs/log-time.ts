@@ -1,7 +1,8 @@
 /** Parses the timestamps of logs. Pure. */
 
 /**
- * The source of a pattern without groups that matches ISO 8601 timestamps, including log4j's with a space and a comma.
+ * The source of a regular expression that matches ISO 8601 timestamps, and log4j's variant with a space and a comma.
+ * The expression has no capturing groups.
  */
 export const TIMESTAMP = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)?`;
 
@@ -28,11 +29,14 @@ export function parseLogTime(timestamp: string | undefined): LogTime | undefined
   return { time: `${seconds}.${fraction.padEnd(9, '0')}Z`, hasZone: zone !== '', hasFraction: fraction !== '' };
 }
 
-/** Returns the best time of a line that may have two: that of the tool that collected it, and that of the server. */
+/**
+ * Returns the most accurate time of a line that may have two timestamps: one from the tool that collected the line, and
+ * one from the server that logged it.
+ */
 export function chooseTime(collected: LogTime | undefined, logged: LogTime | undefined): LogTime | undefined {
   if (collected === undefined || logged === undefined) return collected ?? logged;
   if (collected.hasFraction) return collected;
-  // The journal has the time zone, and the server has the milliseconds.
+  // Combine the two: the journal's timestamp has the time zone, and the server's timestamp has the milliseconds.
   const loggedMs = Date.parse(logged.time);
   const offsetMs = Math.round((loggedMs - Date.parse(collected.time)) / ZONE_STEP_MS) * ZONE_STEP_MS;
   return { ...logged, time: formatSeconds(loggedMs - offsetMs) + logged.time.slice(19), hasZone: collected.hasZone };

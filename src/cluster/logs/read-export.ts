@@ -11,7 +11,10 @@ export const EVENTS_FILE = 'events.txt';
 export const formatEngineLine = ({ time, member, kind, text }: EngineLine): string =>
   `${time} ${member} ${kind} ${text}\n`;
 
-/** Reads the engine's events. Returns none if the export has no such file, or with a warning if it cannot be read. */
+/**
+ * Reads the engine's events. Returns an empty list if the export has no events file. If the file cannot be read, warns
+ * and also returns an empty list.
+ */
 export async function readExportedEvents(folder: string, warn: (text: string) => void): Promise<EngineLine[]> {
   let content: string;
   try {

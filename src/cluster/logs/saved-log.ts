@@ -1,4 +1,4 @@
-/** Reads logs as people save them: from kubectl, Docker, Compose, the journal, or a server's own files. */
+/** Reads log files that users have saved from kubectl, Docker, Compose or the journal, and a server's own log files. */
 import { ZkdError } from '../../errors.js';
 import { openInput, type InputChunks } from '../../runtime/streams/open-input.js';
 import { unwrapLine } from './line-prefix.js';
@@ -23,7 +23,10 @@ export interface SavedSource {
   readonly name: string;
   /** Whether a ZooKeeper server wrote any line. If not, the log is no evidence of a server's health. */
   readonly isZooKeeper: boolean;
-  /** The ids that the server reports as its own. There are several if logs were joined without prefixes. */
+  /**
+   * The member ids that the log shows for its own server. There are several ids if the logs of several servers were
+   * joined without prefixes.
+   */
   readonly memberIds: readonly number[];
   /** Whether all timestamps have a time zone. Those without one are interpreted as UTC. */
   readonly hasTimeZone: boolean;
@@ -112,7 +115,10 @@ class Source implements SavedSource {
     return added;
   }
 
-  /** Drops the oldest quarter of the lines if they exceed the size. Dropping single lines would be too slow. */
+  /**
+   * Drops the oldest quarter of the lines if their total size exceeds `maxSize`. Dropping one line at a time would be
+   * too slow.
+   */
   limitSize(maxSize: number): void {
     if (this.#size <= maxSize) return;
     const dropped = this.lines.splice(0, Math.ceil(this.lines.length / 4));

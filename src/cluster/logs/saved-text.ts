@@ -9,11 +9,14 @@ import { splitLines, detectUtf16 } from '../../runtime/text/decode-text.js';
 const MAX_LINE_LENGTH = 16 * 1024;
 /** The format is detected from this many bytes. */
 const HEAD_BYTES = 4096;
-/** Matches characters that are not ASCII text. Logs have few of them, unlike binary data that is valid UTF-16. */
+/**
+ * Matches characters that are not ASCII text. A log has few such characters, whereas binary data that happens to be
+ * valid UTF-16 has many.
+ */
 const NOT_ASCII_TEXT = /[^\t\n\r\x1b -~]/g;
 const MAX_NON_ASCII_SHARE = 0.3;
 
-/** Signatures of files that are mistaken for logs. */
+/** The signatures of file formats that users may pass by mistake instead of a log, each with a description. */
 const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^ZK(?:LG|SN)\0/, 'a transaction log or a snapshot, not the text that a server logs'],
   [/^PK\x03\x04|^[^]{257}ustar[\0 ]/, 'an archive: extract it first'],

@@ -48,7 +48,10 @@ export class Timeline {
     }
   }
 
-  /** Adds an event, unless it predates all logs: it is then of a removed container, perhaps of an earlier ensemble. */
+  /**
+   * Adds an event, unless it is older than all logs. Such an event belongs to a removed container, perhaps one of an
+   * earlier ensemble.
+   */
   add(event: TimelineStep): void {
     if (event.time >= (this.#firstLineTime ?? '')) this.#steps.push(event);
   }

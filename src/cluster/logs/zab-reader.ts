@@ -16,8 +16,8 @@ interface Vote {
 }
 
 /**
- * Matches a vote. A member also sends its votes to itself, and another thread logs them on arrival. The election may be
- * over by then, so `my state` can be any state.
+ * Matches a vote. A member also sends its votes to itself, and a separate thread logs each vote when it arrives. The
+ * election may be over by then, so `my state` can be any state.
  */
 const VOTE =
   /^Notification: my state:\w+; n\.sid:(\d+), n\.state:LOOKING, n\.leader:(\d+), n\.round:(0x[\da-f]+), n\.peerEpoch:(0x[\da-f]+), n\.zxid:(0x[\da-f]+),/;
@@ -66,7 +66,8 @@ export class ZabReader {
     [
       /^(LEADING|FOLLOWING) - LEADER ELECTION TOOK - (\d+)/,
       ([role, ms]) => {
-        // After a hand-over without an election, the number is the uptime of the host.
+        // If the leadership was handed over without an election, the logged number is the uptime of the host, not the
+        // duration of an election.
         const took = this.#isElecting ? `, after an election of ${ms} ms` : '';
         this.#isElecting = false;
         return { kind: 'discovery', text: `discovery: ${role === 'LEADING' ? 'leads' : 'follows'}${took}` };
@@ -115,7 +116,10 @@ export class ZabReader {
     [/^Shutdown called\. For the reason ([^,]+)/, ([reason]) => ({ kind: 'lost', text: `stops leading: ${reason}` })],
   ];
 
-  /** All patterns combined. Most lines match nothing, and one pattern detects that much faster than many. */
+  /**
+   * All patterns combined into one. Most lines match no pattern, and one combined test rules them out much faster than
+   * testing each pattern.
+   */
   readonly #anyPattern = new RegExp(
     `^(?:${[PEER, ...this.#rules.map(([pattern]) => pattern)].map(({ source }) => source).join('|')})`,
   );
@@ -128,7 +132,7 @@ export class ZabReader {
   read(entry: LogEntry | undefined): ZabStep | undefined {
     if (entry === undefined) return undefined;
     const { level, thread, logger, message, memberId } = entry;
-    // Without these fields it is unknown where the message starts.
+    // Without a thread or a logger field, zkd cannot know where the message starts.
     this.#hasKnownLayout ||= thread !== '' || logger !== '';
     this.#hasInfo ||= level === 'INFO';
     this.#id ??= memberId;
@@ -142,15 +146,18 @@ export class ZabReader {
     return undefined;
   }
 
-  /** Returns why steps may be missing, as the end of a sentence about the log. */
+  /**
+   * Returns why the log may not show all steps, or undefined if there is no such reason. The text completes "The log of
+   * member 1 ...".
+   */
   describeGap(): string | undefined {
     if (!this.#hasKnownLayout) return 'has no lines in a layout that zkd recognizes';
     return this.#hasInfo ? undefined : 'has no INFO lines, so its log level may hide elections';
   }
 
   /**
-   * Returns a step if the member has changed its vote. Votes are repeated, and old ones arrive late. In each new round,
-   * a member starts again from its own data.
+   * Returns a step if the member has changed its vote. Repeated votes are ignored, and so are votes of earlier rounds
+   * that arrive late. In each new round, a member first votes for itself again.
    */
   #readVote(vote: Vote): ZabStep | undefined {
     const last = this.#lastVote;
@@ -172,7 +179,8 @@ function explainVote(vote: Vote, other: Vote | undefined): string {
 }
 
 /**
- * Describes the server at an address. On a swarm, the address contains the name of the host instead of the member's.
+ * Describes the server at an address. On a swarm, the address contains the name of the host instead of the name of the
+ * member.
  */
 function describeServer(address: string): string {
   const [, id] = /^zkd-[^/]+-(\d+)\//.exec(address) ?? [];

@@ -29,8 +29,8 @@ interface Signer extends Pick<CertificateRequest, 'subject' | 'publicKey'> {
 }
 
 /**
- * Returns the extensions of a CA. The ensemble's CA has no `pathLength`, because some clients count the links between
- * generations against it.
+ * Returns the extensions of a CA certificate. The ensemble's CA has no `pathLength`. After a key rotation, the chain
+ * contains certificates that link the old CA to the new one, and some clients count these toward that limit.
  */
 const caExtensions = (pathLength?: number): x509.Extension[] => [
   new x509.BasicConstraintsExtension(true, pathLength, true),
@@ -95,9 +95,9 @@ export async function issueKeys(cluster: string, generation = FIRST_GENERATION):
 }
 
 /**
- * Creates the next generation of the keys. A chain of link certificates leads from the new CA to the current one, and
- * on to the older ones that are `inUse`. All have the same subject, so that the links do not count against a path
- * length limit.
+ * Creates the next generation of the keys. The current CA signs the new CA, which results in a link certificate.
+ * Further link certificates extend that chain to the older generations that are `inUse`. All these CAs have the same
+ * subject, so that the links do not count toward a path length limit.
  */
 export async function issueNextKeys(current: Keys, inUse: ReadonlySet<number>): Promise<Keys> {
   const { subjectName: subject } = new x509.X509Certificate(current.authority.certificate);

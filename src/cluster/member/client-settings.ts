@@ -29,7 +29,8 @@ export const formatJavaSettings = ({ identity, ca }: ClientFiles): string =>
     'ssl.keyStore.location': identity,
     'ssl.trustStore.location': ca,
     // Even without a login, SASL replaces an address by its reverse DNS name. The client then checks the certificate
-    // against that name, which zkd cannot know. Kafka's brokers set this property themselves.
+    // against that name, which zkd cannot know. Kafka's settings omit this property, because its brokers set it
+    // themselves.
     'sasl.client': 'false',
   });
 

@@ -46,8 +46,8 @@ export interface ConfigureRequest {
 }
 
 /**
- * Makes sure the member can be started: writes missing files and verifies them. Returns the keys that were edited by
- * hand. Rejects with `refused` for a wrong myid, and with `failure` if the files were not written completely.
+ * Makes sure the member can be started: writes missing files and verifies them. Returns the zoo.cfg keys that were
+ * edited by hand. Rejects with `refused` for a wrong myid, and with `failure` if the files were not written completely.
  */
 export async function configureMember(engine: Engine, request: ConfigureRequest): Promise<readonly string[]> {
   const { member, members } = request;
@@ -105,8 +105,8 @@ async function verifyWritten(engine: Engine, request: ConfigureRequest, credenti
 }
 
 /**
- * Writes all files of a first start, and replaces those that the member has. Of the files in `present`, it keeps the
- * image's files that were edited by hand.
+ * Writes all files that a member needs for its first startup, and replaces any existing ones. The exception is a file
+ * in `present` that came from the image and was edited by hand: such a file is kept.
  */
 export async function writeMemberFiles(
   engine: Engine,
@@ -119,8 +119,9 @@ export async function writeMemberFiles(
 }
 
 /**
- * Adds a running member's port to its own zoo.cfg. Otherwise the member would have no client port if it restarted after
- * the client addresses were removed from the server list, but before it was replaced.
+ * Adds a running member's client port to its own zoo.cfg. This protects a member that restarts after the client
+ * addresses have been removed from the server list, but before its container is replaced. Without the port in zoo.cfg,
+ * that member would have no client port.
  */
 export async function pinClientPort(engine: Engine, containerId: string, port: number): Promise<void> {
   const folder = await engine.readFiles(containerId, posix.dirname(ZOO_CFG));
@@ -190,7 +191,10 @@ async function inspectConfiguration(
     zooCfg,
     update,
     updateFiles: zooCfgFiles(update.text, desired),
-    /** `java.security` is written only if it is missing, as after an earlier release, because the user may edit it. */
+    /**
+     * The files that have to be written. An existing `java.security` is kept, because the user may have edited it. That
+     * file is missing if an earlier release created the member.
+     */
     pendingFiles: [
       ...imageConf.files,
       ...(record.security?.keys ? [credentialFile(credential)] : []),
@@ -201,7 +205,10 @@ async function inspectConfiguration(
   };
 }
 
-/** Returns a member's server lists without client addresses, in case it was down when the others removed them. */
+/**
+ * Returns a member's server list files with the client addresses removed. The files still contain these addresses if
+ * the member was down when the other members removed them.
+ */
 const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry[] =>
   [...folder]
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))

@@ -21,8 +21,8 @@ const COLLECTOR_OPTION = /-XX:\+Use(Serial|Parallel(Old)?|G1|Z|Shenandoah|Epsilo
 const MAX_HEAP_OPTION = /-Xmx|-XX:MaxHeapSize=/;
 
 /**
- * Returns Java options for a fast start. It leaves out those that conflict with the user's, because Java does not start
- * with two garbage collectors, or with an initial heap above the maximum.
+ * Returns Java options for a fast startup. Options that conflict with `userOptions` are left out, because Java does not
+ * start with two garbage collectors, or with an initial heap above the maximum.
  */
 function quickStartOptions(heapMib: number, userOptions: string): string[] {
   return [
@@ -72,8 +72,8 @@ export function memberContainerSpec(
       ZOO_SERVERS: serverLines(members, omitsClientParts(record)).join(' '),
       ZK_SERVER_HEAP: String(heapMib),
       SERVER_JVMFLAGS: javaOptions(settings, heapMib),
-      // Otherwise zkServer.sh opens a JMX port to other hosts, with options that override those of the user. Java still
-      // starts JMX if the user's options ask for it.
+      // Without this variable, zkServer.sh opens a JMX port to other hosts, with Java options that override the user's.
+      // Java still starts JMX if the user's options ask for it.
       JMXDISABLE: 'true',
     },
     labels: memberLabels(record, member),

@@ -25,9 +25,9 @@ export const WRITTEN_ZOO_CFG = '/conf/zoo.cfg.zkd';
 export const JAVA_SECURITY = '/conf/java.security';
 
 /**
- * Settings that limit Java's DNS cache. Two members may swap addresses in a restart, and a server with the old ones
- * would follow the wrong leader and permanently reject the right one. Java also caches a failed lookup for ten seconds,
- * which can be changed only in a file.
+ * Settings that limit Java's DNS cache. Two members may swap IP addresses in a restart. A server that has cached the
+ * old addresses would follow the wrong leader, and permanently reject the right one. Java also caches a failed lookup
+ * for ten seconds, and that time can be changed only in a file.
  */
 const DNS_CACHE_SETTINGS = 'networkaddress.cache.ttl=0\nnetworkaddress.cache.negative.ttl=1\n';
 
@@ -43,8 +43,8 @@ const secretFile = (path: string, content: string): ConfFile => ({
 });
 
 /**
- * Returns the files that a member needs in /conf besides zoo.cfg and those of its image, on one engine or on a swarm. A
- * secure member gets a new certificate on each call.
+ * Returns the files that a member needs in /conf, except for zoo.cfg and the files from its image. The result applies
+ * both to a single engine and to a swarm. A secure member gets a new certificate on each call.
  */
 export async function confFiles(
   member: DesiredMember,

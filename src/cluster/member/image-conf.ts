@@ -38,7 +38,10 @@ function isManaged(path: string, { security }: EnsembleRecord): boolean {
   return security !== undefined && Object.values<string>(TLS_FILE).includes(path);
 }
 
-/** Returns whether a file overwrites the variable that has zkd's Java options, instead of appending to it. */
+/**
+ * Returns whether a file is a start script that overwrites `SERVER_JVMFLAGS` instead of appending to it. That variable
+ * contains zkd's Java options.
+ */
 const replacesJavaOptions = (path: string, content: Buffer): boolean =>
   START_SCRIPTS.includes(path) && /^[^#\n]*\bSERVER_JVMFLAGS=(?!.*\$\{?SERVER_JVMFLAGS)/m.test(content.toString());
 
@@ -56,7 +59,7 @@ export interface ImageConfUpdate {
   readonly warnings: readonly string[];
 }
 
-/** Returns what has to be written into a member's /conf, which now has the files `present`. */
+/** Returns the files that have to be written into a member's /conf. `present` are the files that are there now. */
 export function planImageConf(
   imageFiles: ConfContents,
   present: ConfContents,
@@ -81,7 +84,7 @@ export function planImageConf(
     } else if (content) {
       files.push(privateFile(path, content));
     } else if (oldContent.length > 0) {
-      // An engine cannot delete a file of a stopped container.
+      // The file is emptied instead of deleted, because an engine cannot delete a file in a stopped container.
       files.push(privateFile(path, EMPTY));
       warnings.push(`${path} is emptied in the members, because image ${record.image.used} does not provide it`);
     }
@@ -110,7 +113,10 @@ function foldersOf(files: readonly FileEntry[]): string[] {
 
 const KEEP_JAVA_OPTIONS_ADVICE = 'append to $SERVER_JVMFLAGS there, or use --java-options';
 
-/** Returns warnings about files of the image that members do not get, or that hide lines that zkd reads. */
+/**
+ * Returns warnings about the image's files: those that members do not get, and those that suppress log lines that zkd
+ * needs.
+ */
 export function imageConfWarnings(imageFiles: ConfContents, record: EnsembleRecord): string[] {
   const image = record.image.used;
   return [...imageFiles].flatMap(([path, content]) => {
@@ -119,7 +125,8 @@ export function imageConfWarnings(imageFiles: ConfContents, record: EnsembleReco
       return [`${path} of image ${image} is not used, because zkd manages that file${advice}`];
     }
     if (replacesJavaOptions(path, content)) {
-      // zkd can leave out a file of the image only if it writes the members' files itself.
+      // On a single engine, zkd copies the image's files into each member, and can leave this one out. On a swarm, it
+      // cannot.
       const { hasFileAccess } = topologyOf(record.settings);
       const result = hasFileAccess ? 'members do not get that file' : "members lose zkd's Java options";
       return [`${path} of image ${image} overwrites SERVER_JVMFLAGS, so ${result}; ${KEEP_JAVA_OPTIONS_ADVICE}`];

@@ -1,4 +1,7 @@
-/** Provides the logging configuration of members whose image has none, and checks that of an image. Pure. */
+/**
+ * Provides a logging configuration for members whose image has none, and checks the logging configuration of other
+ * images. Pure.
+ */
 import { parseProperties } from './zoo-cfg.js';
 
 /** The Logback configuration for ZooKeeper 3.8 and later. It logs to stdout at level INFO, like the official image. */
@@ -53,8 +56,8 @@ interface LoggingConfiguration {
 }
 
 /**
- * Returns why a file keeps the INFO lines of an election out of the container's log. Returns undefined if it does not,
- * or if it is not a logging configuration. Includes and conditions are not evaluated.
+ * Returns why a logging configuration keeps the INFO lines of an election out of the container's log. Returns undefined
+ * if these lines are logged, or if the file is not a logging configuration. Includes and conditions are not evaluated.
  */
 export function findLoggingProblem(path: string, content: Buffer): string | undefined {
   if (!DEFAULT_LOGGING.has(path)) return undefined;

@@ -14,8 +14,8 @@ export type ConfContents = ReadonlyMap<string, Buffer>;
 type ImageOfEnsemble = Pick<EnsembleRecord, 'cluster' | 'image'>;
 
 /**
- * Matches the releases of the official image, and those that `bin/setup` builds. They have only samples and a logging
- * configuration like zkd's own, so reading them would only delay the start.
+ * Matches the releases of the official image, and the images that `bin/setup` builds. Their /conf contains only sample
+ * files and a logging configuration like zkd's own, so reading it would only delay the startup.
  */
 const STOCK_IMAGE = /^(zkd\/)?zookeeper:\d+\.\d+(\.\d+)?$/;
 
@@ -57,7 +57,7 @@ async function readThroughContainer(engine: Engine, { cluster, image }: ImageOfE
       image: image.id,
       network: 'none',
       labels: { [TEMPORARY_LABEL]: cluster },
-      // The engine would create an anonymous volume for each of these.
+      // Without a tmpfs, the engine would create an anonymous volume for each of these folders.
       tmpfs: { '/data': '', '/datalog': '', '/logs': '' },
     });
   } catch (error) {

@@ -1,4 +1,7 @@
-/** Provides the secrets that all members of an ensemble share. The first process that writes them determines them. */
+/**
+ * Provides the secrets that all members of an ensemble share. If several zkd processes create secrets, those that are
+ * written first are used.
+ */
 import { createHmac, randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';

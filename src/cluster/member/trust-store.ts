@@ -12,7 +12,10 @@ const CONCURRENT_CHANGE_EXIT_CODE = 9;
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-/** Replaces the file of a running member atomically. Returns false, and changes nothing, unless it contains `from`. */
+/**
+ * Atomically replaces the trust store of a running member with `to`. If the current content is not `from`, changes
+ * nothing and returns false.
+ */
 export async function replaceTrustStore(
   engine: Engine,
   container: string,

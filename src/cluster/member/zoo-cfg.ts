@@ -72,7 +72,8 @@ const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, 
   'client.certReload': 'true',
   'ssl.quorum.keyStore.location': TLS_FILE.member,
   'ssl.quorum.trustStore.location': TLS_FILE.ca,
-  // The ensemble's CA signs no user certificates, so members do not need to verify host names.
+  // The ensemble's CA signs no user certificates, so a user cannot pose as a member, and members do not need to verify
+  // host names.
   'ssl.quorum.hostnameVerification': 'false',
   // Without these two settings, a partitioned leader blocks writes for twice as long.
   'leader.closeSocketAsync': 'true',
@@ -104,7 +105,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['admin.enableServer', 'false'],
     [WHITELIST_KEY, formatWhitelist(settings.set[WHITELIST_KEY])],
     [DIGEST_KEY, superDigest(credential, digestAlgorithm(settings.set))],
-    // Without an alias, the plain port is in the member's line of the server list.
+    // With an alias, the plain client port is set here. Without one, it is part of the member's `server.N` line.
     ...(hasAlias(settings) && !isTlsOnly(settings) ? [[PORT_KEY, String(settings.internalPort)] as const] : []),
     ...Object.entries(settings.security ? tlsSettings(settings.security, settings.internalPort) : {}),
     ...Object.entries(settings.set).filter(([key]) => key !== WHITELIST_KEY && !isJavaProperty(key)),
@@ -162,7 +163,8 @@ export function updateZooCfg(
   const last = parseProperties(written);
   const next = parseProperties(desired);
   const isInDynamicFile = (key: string): boolean => key.startsWith('server.') && !actual.has(key);
-  // ZooKeeper itself removes the port while the server list names one, so its absence is not a manual edit.
+  // ZooKeeper itself removes `clientPort` if the server list contains the port, so a missing `clientPort` is not a
+  // manual edit.
   const isEdited = (key: string): boolean => key !== PORT_KEY && actual.get(key) !== last.get(key);
   const changed = [...new Set([...last.keys(), ...next.keys()])].filter(
     (key) => !isEdited(key) && actual.get(key) !== next.get(key) && !isInDynamicFile(key),

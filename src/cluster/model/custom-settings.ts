@@ -32,8 +32,9 @@ export const SECRET_KEY = /(password|passwd|secret|credential|token)(?!s?path)/i
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
 /**
- * Parses one `key=value` for zoo.cfg. Rejects keys managed by zkd, keys of secrets, and values with line breaks with
- * `usage`. Errors never repeat the value or anything else after the key, because it may be a mistyped secret.
+ * Parses one `key=value` for zoo.cfg. Throws `usage` for a key that zkd manages, for the key of a secret, and for a
+ * value with a line break. Errors never repeat the value or anything else after the key, because that text may be a
+ * mistyped secret.
  */
 export function parseZooSetting(input: string): readonly [string, string] {
   const match = /^([A-Za-z0-9][\w.-]*)=([^\r\n\0]*)$/.exec(input);
@@ -57,7 +58,8 @@ export function parseZooSetting(input: string): readonly [string, string] {
 }
 
 /**
- * Parses `--java-options`. Rejects anything but plain options, and rejects secrets, as settings are stored in labels.
+ * Parses `--java-options`. Throws `usage` for anything but unquoted options. Also throws `usage` for secrets, because
+ * settings are stored in labels.
  */
 export function parseJavaOptions(input: string): string | null {
   const text = input.trim();

@@ -6,7 +6,8 @@ export const LOG_FOLDER = '/datalog/version-2';
 const NAME = /^(snapshot|log)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/;
 
 /**
- * Returns the zxid in a file name: the last one before a snapshot, or the first one in a log. Returns 0 for no file.
+ * Returns the zxid in a file name. For a snapshot, this is the last transaction before the snapshot. For a log, it is
+ * the first transaction in the log. Returns 0 if there is no name.
  */
 export const zxidOfFile = (name: string | null | undefined): bigint => BigInt(`0x${NAME.exec(name ?? '')?.[2] ?? 0}`);
 
@@ -19,7 +20,8 @@ export const filesOfKind = (kind: 'snapshot' | 'log', names: readonly string[]):
 const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
 /**
- * Returns whether a zxid belongs to a transaction. The first zxid of an epoch, which a new leader reports, does not.
+ * Returns whether a zxid belongs to a transaction. The first zxid of an epoch, which a new leader reports, belongs to
+ * no transaction.
  */
 export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 

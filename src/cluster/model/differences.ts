@@ -46,7 +46,8 @@ export function zooCfgKeyOf({ setting }: SettingDifference): string | undefined 
 
 function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record: EnsembleRecord): boolean {
   if (key === 'clientPort') return explicit.clientPort === 'auto' || explicit.clientPort === firstPort(record);
-  // If the ensemble runs a fallback image, both its name and the requested one count as unchanged.
+  // If the ensemble runs a fallback image, the user may specify either the fallback or the originally requested image
+  // without causing a difference.
   if (key === 'image') return explicit.image === record.image.wanted || explicit.image === record.image.used;
   return formatSetting(key, explicit[key] as never) === formatSetting(key, record.settings[key] as never);
 }

@@ -7,14 +7,18 @@ interface EnsembleDescription {
   readonly name: string;
   readonly settings: Settings;
   /**
-   * The resulting zoo.cfg. Keys that are not in `set` become comments, because passing them would replace the members.
+   * All settings of the members' zoo.cfg. Keys that are not in `settings.set` are written as comments, because adding
+   * them to `set` would make `up` replace the members.
    */
   readonly zooCfg: Readonly<Record<string, string>>;
 }
 
 export interface FormattedSpec {
   readonly text: string;
-  /** Fields that are commented out because the reader rejects their values. Flags accept more, such as `${NAME}`. */
+  /**
+   * The fields that are commented out, because their values are not allowed in a file. Flags allow more values than a
+   * file does, such as `${NAME}`.
+   */
   readonly rejected: readonly string[];
 }
 
@@ -25,7 +29,7 @@ export async function formatSpecFile({ name, settings, zooCfg }: EnsembleDescrip
   const { stringify } = await import('yaml');
   const rejected: string[] = [];
   const formatField = async (field: string, value: unknown, parent = ''): Promise<string> => {
-    // The reader takes every value as text, except for null, so only that word needs quotes.
+    // `spec-file.ts` reads every value except null as text, so only the string "null" needs quotes.
     const line = stringify({ [field]: value }, { lineWidth: 0, schema: 'failsafe', customTags: ['null'] }).trimEnd();
     if (await isAccepted(parent === '' ? line : `${parent}:\n  ${line}`)) return line;
     rejected.push(field);

@@ -15,6 +15,9 @@ export const ignoredByFirstRelease = ({ set, javaOptions }: Settings): string[] 
   ...(digestAlgorithm(set) === digestAlgorithm({}) ? [] : [`${digestAlgorithm(set)} for the super user`]),
 ];
 
-/** Returns whether the first release created a container. All later releases set this Java option in every member. */
+/**
+ * Returns whether zkd's first release created a container. All later releases set `-Djava.security.properties` in every
+ * member.
+ */
 export const isOfFirstRelease = (env: Readonly<Record<string, string>>): boolean =>
   !(env['SERVER_JVMFLAGS'] ?? '').includes('-Djava.security.properties=');

@@ -31,8 +31,8 @@ export function variableWarnings(reference: string, { env = {} }: ImageSummary):
 }
 
 /**
- * Returns a warning if nothing in the image's settings mentions ZooKeeper, or null. Throws `usage` for an image that is
- * known to have another layout.
+ * Returns a warning if nothing in the image's settings mentions ZooKeeper, and null otherwise. Throws `usage` for an
+ * image that is known to have another layout.
  */
 export function checkLayout(reference: string, { env = {}, command = [] }: ImageSummary): string | null {
   const [, vendor] = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined) ?? [];

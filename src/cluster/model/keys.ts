@@ -23,14 +23,15 @@ export interface Keys {
   readonly authority: Identity;
   /** The identity with which zkd connects. */
   readonly client: Identity;
-  /** The previous CA, and then the older ones that users may still trust. */
+  /** The CAs of earlier generations: first the previous CA, and then the older ones that users may still trust. */
   readonly former: readonly FormerCa[];
 }
 
 export const TLS_FILE = {
   keys: '/conf/zkd-keys',
   /**
-   * The new keys during a rotation. They are written before the record changes, and are needed until `keys` has them.
+   * The file with the new keys during a rotation. It is written before the ensemble's record changes, and is needed
+   * until the file `keys` contains the new keys.
    */
   nextKeys: '/conf/zkd-next-keys',
   member: '/conf/member.pem',
@@ -62,7 +63,10 @@ export function parseKeys(text = ''): Keys | undefined {
   return authority && client?.certificate ? { generation: FIRST_GENERATION, authority, client, former: [] } : undefined;
 }
 
-/** Returns the certificate of the CA that members trust. They trust only one, as Java keeps one for each subject. */
+/**
+ * Returns the certificate of the CA that members trust. Members trust only one generation of the CA, because all
+ * generations have the same subject, and Java keeps only one certificate for each subject.
+ */
 export function trustedCaCertificate({ authority, former }: Keys, security: Security | undefined): string {
   const { trusted } = keyStateOf(security);
   return (former.find(({ generation }) => generation === trusted) ?? authority).certificate;

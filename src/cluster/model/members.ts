@@ -27,7 +27,10 @@ export interface DesiredMember extends MemberEntry {
   readonly container: string;
   /** The published client port. */
   readonly port: number;
-  /** The client port inside its container: the published one (docs/adr/0003), unless the ensemble has an alias. */
+  /**
+   * The client port inside the member's container. It is the same as the published port (docs/adr/0003), unless the
+   * ensemble has an alias.
+   */
   readonly internalPort: number;
   /** The member's host, set only on a swarm. The member then uses the host's name on the ensemble's network. */
   readonly host?: MemberHost;
@@ -38,7 +41,7 @@ export type Ports = Readonly<Record<number, number>>;
 
 /** The members of an ensemble that was resized. Ids are never reused, so they cannot be derived from its size. */
 export interface Membership {
-  /** The members that stay, if a resize is in progress. */
+  /** The members. During a resize, these are only the members that stay. */
   readonly members: readonly MemberEntry[];
   readonly nextId: number;
   /** The members that a resize adds. Empty unless one is in progress or was interrupted. */
@@ -56,7 +59,10 @@ export interface MemberSource {
   readonly membership?: Membership;
 }
 
-/** Returns the membership of an ensemble; without a stored one, participants come first, observers after them. */
+/**
+ * Returns the membership of an ensemble. If none is stored, it is derived from the settings: participants get the first
+ * ids, and observers the following ones.
+ */
 export function membershipOf({ settings, membership }: Pick<MemberSource, 'settings' | 'membership'>): Membership {
   if (membership) return membership;
   const count = settings.size + settings.observers;
@@ -104,9 +110,10 @@ export const QUORUM_PORT = 2888;
 export const ELECTION_PORT = 3888;
 
 /**
- * Formats the `server.N=` lines of an ensemble. They contain each member's name, never 0.0.0.0, because ZooKeeper sends
- * them to every server and client. On a swarm they contain the name of the member's host, which is valid both on the
- * ensemble's network and outside it, and servers listen on all their addresses.
+ * Formats the `server.N=` lines of an ensemble. The lines contain each member's name, never 0.0.0.0, because ZooKeeper
+ * sends them to every server and client. On a swarm, the lines contain the name of the member's host instead, which is
+ * valid both on the ensemble's network and outside it. The client address is then only a port, so the servers listen on
+ * all their addresses.
  */
 export function serverLines(members: readonly DesiredMember[], omitsClientPart = false): string[] {
   return members.map(({ id, role, container, port, host }) => {
@@ -149,5 +156,5 @@ export const initialServerList = (member: DesiredMember, members: readonly Desir
 export const formatMemberIds = (ids: readonly number[]): string =>
   `${pluralize(ids.length, 'member')} ${ids.join(', ')}`;
 
-/** Removes the client part from each line of a list of servers. */
+/** Removes the client address, which follows the semicolon, from each line of a list of servers. */
 export const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

@@ -15,8 +15,8 @@ export const SECURE_SCHEMA = '4';
 export const ALIAS_SCHEMA = '5';
 /**
  * The format version of a secure ensemble whose keys were rotated, or whose members may trust users that are not in
- * their labels. An older zkd would replace such keys with new ones, and would report such a user as removed without
- * restarting the members.
+ * their labels. An older zkd would replace rotated keys with new ones. It would also report the removal of such a user
+ * as complete without restarting the members that still trust the user.
  */
 export const SECURE_V2_SCHEMA = '6';
 
@@ -28,7 +28,10 @@ export const LABEL = {
   ensemble: 'zkd.ensemble',
   member: 'zkd.member',
   role: 'zkd.role',
-  /** On a container that replaced one that was never started: the creation time of the first of them. */
+  /**
+   * Set on a container that replaced one or more containers that were never started. The value is the creation time of
+   * the first of those.
+   */
   since: 'zkd.since',
   /** The settings of the whole ensemble as JSON, without secrets. */
   settings: 'zkd.settings',
@@ -57,12 +60,13 @@ export const LABEL = {
 } as const;
 
 /**
- * The label of temporary containers, as for a backup or restore, which may hold data. Its value is the ensemble's name.
+ * The label of temporary containers, such as those of a backup or a restore. These containers may hold data. The
+ * label's value is the ensemble's name.
  */
 export const TEMPORARY_LABEL = 'zkd.backup-check';
 /**
- * The label of a volume that the engine recreated because it was removed just before a temporary container mounted it.
- * Its value is the name of that container.
+ * The label of a volume that was removed just before a temporary container mounted it, so that the engine created it
+ * again. The label's value is the name of that container.
  */
 export const RECREATED_LABEL = 'zkd.recreated-by';
 
@@ -119,8 +123,8 @@ export const settingsVolumeName = (cluster: string, revision: number): string =>
 /** Returns the name of the empty volume that exists while the ensemble is being restored from a backup. */
 export const restoreVolumeName = (cluster: string, restore: string): string => `zkd-${cluster}-restore-${restore}`;
 /**
- * Returns the temporary name of a container that replaces a running member's. There is one such name for each ensemble,
- * so only one member can be replaced at a time.
+ * Returns the temporary name of a container that replaces the container of a running member. There is one such name for
+ * each ensemble, so only one member can be replaced at a time.
  */
 export const rollContainerName = (cluster: string): string => `zkd-${cluster}-roll`;
 /** Returns the mount point of a member's volume, which is the same as in the official image. */
@@ -134,7 +138,10 @@ export const filesContainerName = (cluster: string): string => `zkd-${cluster}-f
 /** Returns the name of the temporary container through which zkd reads the files of an image. */
 export const imageReaderName = (cluster: string, imageId: string): string =>
   `zkd-${cluster}.image-${imageId.replaceAll(/^sha256:|\W/g, '').slice(0, 12)}`;
-/** The label of a volume with the former files of a member. Its value is the ensemble's name. */
+/**
+ * The label of a volume that keeps the files that a member had before it was rebuilt. The label's value is the
+ * ensemble's name.
+ */
 export const OLD_FILES_LABEL = 'zkd.old-files';
 /** Returns the name of the sidecar that partitions a member. The dot prevents a collision with any ensemble's names. */
 export const partitionContainerName = (container: string): string => `${container}.cut`;

@@ -10,7 +10,8 @@ import type { EnsembleRecord } from './record.js';
 export const PROGRESS_FILE = '/conf/zkd-progress';
 const VERSION = 1;
 /**
- * The increase of the epoch that indicates a restore or rescue, which skip at least twice as many. Elections skip none.
+ * An epoch that has grown by at least this much indicates a restore or a rescue. Both skip at least twice as many
+ * epochs, whereas elections skip none.
  */
 const EPOCH_JUMP = 500;
 const ZXID = /^0x[0-9a-f]{1,16}$/;
@@ -44,9 +45,15 @@ export interface Progress {
   readonly members: Readonly<Record<number, MemberProgress>>;
   /** A data loss, which stays in the record until the user accepts it. */
   readonly loss?: Loss | undefined;
-  /** The last zxid at which all voters had the same data, in hex. Only later snapshots count as fresh copies. */
+  /**
+   * The last zxid at which all voters had the same data, in hex. A member that has received a snapshot from a leader
+   * since then does not count toward a majority when the members' data is compared.
+   */
   readonly agreedZxid?: string | undefined;
-  /** The members whose data differed from that of a majority, until all agree again. */
+  /**
+   * The members whose data differed from that of a majority. The list is cleared when all voters have the same data
+   * again.
+   */
   readonly suspects?: readonly number[] | undefined;
 }
 
@@ -65,8 +72,8 @@ export const isNewerProgress = (copy: Uint8Array | string): boolean =>
   newerFormatError(PROGRESS_FILE, { version: parseStoredObject(copy)?.['version'], known: VERSION }) !== undefined;
 
 /**
- * Returns the valid record, without former members. Ignores copies that are damaged or of another ensemble. Undefined
- * if none is left, or if a newer zkd keeps the record.
+ * Returns the progress record with the highest revision, without the entries of former members. Ignores copies that are
+ * damaged or belong to another ensemble. Returns undefined if no copy is left, or if a newer zkd has written one.
  */
 export function latestProgress(copies: readonly (Uint8Array | string)[], record: EnsembleRecord): Progress | undefined {
   if (copies.some(isNewerProgress)) return undefined;

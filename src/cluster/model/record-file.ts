@@ -1,6 +1,6 @@
 /**
- * Defines the copy of a changed record that each member has in its data volume (docs/adr/0001). The file contains the
- * labels of the settings volume, including their format version. Pure.
+ * Defines the file in each member's data volume that holds a copy of the ensemble's record after the settings have been
+ * changed (docs/adr/0001). The file contains the labels of the settings volume, including their format version. Pure.
  */
 import type { Labels } from '../../engine/index.js';
 import { LABEL } from './names.js';
@@ -21,7 +21,8 @@ export function parseRecordFile(text: string, { ensemble }: EnsembleRecord): Lab
 }
 
 /**
- * The revision of the settings volume that exists while the record files are written. Every real revision is higher.
+ * The revision of a temporary settings volume, which exists while the record files are being written. Every real
+ * revision is higher.
  */
 export const PENDING_REVISION = 0;
 

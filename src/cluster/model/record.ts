@@ -1,6 +1,6 @@
 /**
- * Stores an ensemble's settings in labels. They are written on every container and volume when it is created, and later
- * commands read them from there; there is no state file. Pure.
+ * Stores an ensemble's settings in labels. zkd sets the labels on every container and volume that it creates, and later
+ * commands read the settings from there. There is no state file. Pure.
  */
 import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -42,7 +42,8 @@ export interface EnsembleRecord {
 /** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
 function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): string {
   const isRotated = (security?.keys?.generation ?? 1) > 1;
-  // Only versions that add users without a restart write `caGenerations`. On a swarm, members always restart.
+  // A member may have loaded users that are not in its labels. Only versions of zkd that add users without a restart
+  // write `caGenerations`, so that field shows the risk. On a swarm, members always restart.
   const mayHaveReloaded = !hosts && security?.users.some(({ caGenerations }) => caGenerations !== undefined);
   if (isRotated || mayHaveReloaded) return SECURE_V2_SCHEMA;
   if (hasAlias(settings)) return ALIAS_SCHEMA;
@@ -99,7 +100,10 @@ export function memberLabels(record: EnsembleRecord, member: DesiredMember): Lab
   return { ...ensembleLabels(record), [LABEL.member]: String(member.id), [LABEL.role]: member.role };
 }
 
-/** Returns the labels of a member's container that only a newer zkd knows. They are copied to its replacement. */
+/**
+ * Returns the labels of a member's container that only a newer zkd knows. They are copied to the container that
+ * replaces it.
+ */
 export const unknownMemberLabels = (labels: Labels): Labels => unknownLabels(labels, Object.values(LABEL));
 
 /** Returns the labels of a member's volume. They contain the whole record, because volumes outlive containers. */
@@ -143,8 +147,8 @@ export function checkSchema(labels: Labels): void {
 }
 
 /**
- * The marker of a restore that is in progress. No member may start until all have their data, because those without
- * data could elect a leader among themselves.
+ * The marker of a restore that is in progress. No member may start until all members have their data, because the
+ * members without data could elect a leader among themselves.
  */
 export interface RestoreMark {
   /** A random id. The members' containers have it in {@link LABEL.restore}. */
@@ -153,11 +157,14 @@ export interface RestoreMark {
   readonly backup: string;
   /** An epoch that is higher than any the ensemble had before. */
   readonly epoch: number;
-  /** The backup of the data that is replaced. A command that resumes the restore could not create it again. */
+  /**
+   * The backup of the data that the restore replaces. It is recorded here, because a command that resumes the restore
+   * could not create that backup again.
+   */
   readonly saved?: string | null;
-  /** A backup of the data that is restored, if that came from the ensemble itself. */
+  /** A backup of the data that is being restored. Set only if that data came from the ensemble itself. */
   readonly source?: string | undefined;
-  /** The zxid or time that the data is restored up to, exclusive. */
+  /** The zxid or time at which the restored data ends. Transactions from this point on are not restored. */
   readonly before?: string | undefined;
   /** See `RestoreTarget.kept`. */
   readonly kept?: ExplicitSettings | undefined;
@@ -172,7 +179,9 @@ export interface StoppedMembers {
   readonly quorum: readonly number[];
 }
 
-/** The format version of a restore marker. It keeps versions of zkd that do not know it from changing the ensemble. */
+/**
+ * The format version of a restore marker. Versions of zkd that do not know this format refuse to change the ensemble.
+ */
 const RESTORE_MARK_SCHEMA = '3';
 
 export const restoreMarkLabels = (cluster: string, mark: RestoreMark): Labels => ({
@@ -213,8 +222,8 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
 }
 
 /**
- * Returns the ports that the members' containers have now. They differ from those of the record while a change of ports
- * has not reached every member.
+ * Returns the ports that the members' containers have now. They differ from the ports in the record until a change of
+ * ports has reached every member.
  */
 export function portsInUse({ ports }: EnsembleRecord, containers: Iterable<{ readonly labels: Labels }>): Ports {
   const containerPorts = Array.from(containers, ({ labels }): Ports => {

@@ -18,12 +18,12 @@ const ASSIGNMENT = new RegExp(
 /** The password in `scheme://user:password@host`. */
 const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{1,200}:)[^\s/@]+(?=@)/g;
 
-/** Shorter secrets are ignored, because they would match ordinary text. */
+/** Secrets that are shorter than this are not redacted, because they would match ordinary text. */
 const MIN_SECRET_LENGTH = 8;
 
 /**
- * Replaces known secrets wherever they appear, such as an ensemble's credential `user:password` and its digest
- * `user:hash`, and the values of secret keys.
+ * Redacts the values of secret keys, and replaces known secrets wherever they appear. Examples of known secrets are an
+ * ensemble's credential `user:password` and its digest `user:hash`.
  */
 export class Redactor {
   readonly #secrets: readonly string[];

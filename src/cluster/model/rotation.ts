@@ -6,20 +6,29 @@ import type { EnsembleRecord } from './record.js';
 import type { KeyState, Security, UserCertificate } from './security.js';
 
 export const FIRST_GENERATION = 1;
-/** How many former CAs a member's chain can reach. Java servers accept a chain of at most eight certificates. */
+/**
+ * The maximum number of former CAs that a member's certificate chain can link to. Java servers accept a chain of at
+ * most eight certificates.
+ */
 export const MAX_LINKS = 7;
 
 export const keyStateOf = (security: Security | undefined): KeyState =>
   security?.keys ?? { generation: FIRST_GENERATION, trusted: FIRST_GENERATION };
 
-/** Returns the record with its keys marked as exposed, for when a server that has them leaves the ensemble. */
+/**
+ * Returns the record with its keys marked as exposed. This is necessary when a server that has the keys leaves the
+ * ensemble.
+ */
 export function withExposedKeys(record: EnsembleRecord): EnsembleRecord {
   const { security } = record;
   if (!security) return record;
   return { ...record, security: { ...security, keys: { ...keyStateOf(security), isExposed: true } } };
 }
 
-/** Corrects a record that is older than the members' keys, which happens if newer records were lost with the data. */
+/**
+ * Corrects a record whose key generation is older than the keys that the members have. This happens if the newer
+ * records were lost together with the data.
+ */
 export function withKeyGeneration(record: EnsembleRecord, generation: number): EnsembleRecord {
   const { security } = record;
   if (!security || keyStateOf(security).generation >= generation) return record;
@@ -46,7 +55,10 @@ export const describeKeyChanges = (from: KeyState, to: KeyState): string[] => [
 
 const caGenerationsOf = (user: UserCertificate): readonly number[] => user.caGenerations ?? [FIRST_GENERATION];
 
-/** Returns a user's entry after `ca.pem` of this generation was written. Copies of the previous file may be in use. */
+/**
+ * Returns a user's entry after zkd has written the user's `ca.pem` for this generation. The previous generation stays
+ * in the entry, because copies of the previous file may still be in use.
+ */
 export function withCaGeneration(user: UserCertificate, generation: number): UserCertificate {
   const writtenGenerations = caGenerationsOf(user);
   if (writtenGenerations.includes(generation)) return user;

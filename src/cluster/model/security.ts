@@ -1,5 +1,6 @@
 /**
- * Defines the TLS state and users in the record of a secure ensemble (docs/adr/0026). It holds no private keys. Pure.
+ * Defines the TLS state and users in the record of a secure ensemble (docs/adr/0026). The record holds no private keys.
+ * Pure.
  */
 import { invalidValue, ZkdError } from '../../errors.js';
 
@@ -18,11 +19,17 @@ export interface UserCertificate {
   readonly id: string;
   /** The expiry time, in ISO 8601 format and UTC. */
   readonly expiresAt: string;
-  /** The certificate of the CA that signed only this one, in PEM format. Members trust it. */
+  /**
+   * The certificate of the user's issuing CA, in PEM format. That CA has signed only this user certificate, and the
+   * members trust it.
+   */
   readonly issuer: string;
   /** The last two key generations for which the user's `ca.pem` was written. The default is the first generation. */
   readonly caGenerations?: readonly number[];
-  /** The `--out` folder of a renewal, until the new key has replaced the old one there. Members do not need it. */
+  /**
+   * The `--out` folder of a renewal. Set until the new key has replaced the old key in that folder. The members do not
+   * need this field.
+   */
   readonly pendingIn?: string;
 }
 
@@ -56,7 +63,10 @@ type RecordWithSecurity = { readonly security?: Security | undefined } | undefin
 
 export const isTlsOnly = (record: RecordWithSecurity): boolean => record?.security?.step === 'only';
 
-/** Returns whether every member accepts TLS, even one that is a step behind. Until then, all accept plain clients. */
+/**
+ * Returns whether zkd connects with TLS. That is the case from the step `both` on, when every member accepts TLS even
+ * if it is a step behind. Before that step, all members accept plain clients.
+ */
 export const usesTls = (record: RecordWithSecurity): boolean => (record?.security?.step ?? 'prepared') !== 'prepared';
 
 export const DAY_MS = 86_400_000;

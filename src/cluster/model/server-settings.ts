@@ -1,6 +1,6 @@
 /**
- * Knows the settings of ZooKeeper 3.5 to 3.9: where each one takes effect, and which release introduced it. Taken from
- * the sources of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
+ * Lists the settings of ZooKeeper 3.5 to 3.9: where each one takes effect, and which release introduced it. The lists
+ * are taken from the source code of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
  */
 import { getHashes } from 'node:crypto';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
@@ -63,10 +63,16 @@ const KEYS_BY_RELEASE: Readonly<Record<string, string>> = {
   '3.9.3': 'IPAuthenticationProvider.usexforwardedfor',
 };
 
-/** Keys that a later minor release received only in one of its patch releases. */
+/**
+ * Keys that are missing from the first patch releases of a later minor release, each with the patch release that added
+ * it there.
+ */
 const BACKPORTS: ReadonlyMap<string, string> = new Map([['client.certReload', '3.8.5']]);
 
-/** Headings in ZooKeeper's guide that look like keys but that no server reads, each with the key that it describes. */
+/**
+ * Names that ZooKeeper's guide lists as if they were keys, although no server reads them. Each name maps to the real
+ * key.
+ */
 const GUIDE_NAMES: ReadonlyMap<string, string> = new Map([
   ['advancedFlowControlEnabled', 'netty.advancedFlowControl.enabled'],
   ['connectionDecreaseRatio', 'connection_throttle_decrease_ratio'],
@@ -92,8 +98,8 @@ const GUIDE_NAMES: ReadonlyMap<string, string> = new Map([
 const KEY_PREFIXES = ['authProvider.', 'metricsProvider.', 'ssl.'];
 
 /**
- * Properties that ZooKeeper reads without the prefix `zookeeper.`. It adds this prefix to every unknown key of zoo.cfg,
- * so there these would have no effect.
+ * The Java properties that ZooKeeper reads without the prefix `zookeeper.`. ZooKeeper adds this prefix to every unknown
+ * key of zoo.cfg, so these properties would have no effect in that file.
  */
 const JAVA_PROPERTIES = [
   'follower.nodelay',
@@ -112,20 +118,23 @@ export const isJavaProperty = (key: string): boolean => JAVA_PROPERTIES.includes
 const DIGEST_KEY = 'DigestAuthenticationProvider.digestAlg';
 const DEFAULT_DIGEST = 'sha1';
 
-/** Returns node's name of a hash algorithm that Java calls e.g. `SHA-256`; undefined if there is none. */
+/**
+ * Returns the Node.js name of a hash algorithm, given its Java name, such as `SHA-256`. Returns undefined if Node.js
+ * does not support the algorithm.
+ */
 function hashName(algorithm: string): string | undefined {
   const name = algorithm.toLowerCase().replace(/^sha-/, 'sha');
   return getHashes().includes(name) ? name : undefined;
 }
 
-/** Returns the hash algorithm with which servers check passwords, by node's name. */
+/** Returns the Node.js name of the hash algorithm with which servers check passwords. */
 export const digestAlgorithm = (set: Readonly<Record<string, string>>): string =>
   hashName(set[`zookeeper.${DIGEST_KEY}`] ?? set[DIGEST_KEY] ?? DEFAULT_DIGEST) ?? DEFAULT_DIGEST;
 
 /** Returns why a setting cannot take effect with this value, or undefined. */
 export function findValueProblem(key: string, value: string): string | undefined {
   if (isJavaProperty(key) && /\s/.test(value)) return 'as a Java option, its value must not contain spaces';
-  // Servers do not start with such a number, or silently use the default.
+  // If a number has separators, servers either do not start, or silently use the default.
   if (/^\d{1,3}([,_]\d{3})+$/.test(value)) return 'write the number without separators';
   const isDigest = key.replace(/^zookeeper\./, '') === DIGEST_KEY && value !== '';
   return isDigest && hashName(value) === undefined

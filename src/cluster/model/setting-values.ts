@@ -104,7 +104,10 @@ export const HOST_NAMES = nameList(
 );
 
 const DNS_NAME = /^(?=.{1,253}$)\w([\w-]{0,61}\w)?(\.\w([\w-]{0,61}\w)?)*$/;
-/** Matches names that never reach the engine's DNS server, and the names of members, which must stay unique. */
+/**
+ * Matches the names that cannot be an alias: those that are resolved without the engine's DNS server, and the names of
+ * members, which must stay unique.
+ */
 const RESERVED_NAME = /^([\d.]+|localhost|zkd-.+-\d+)$/;
 
 export const ALIASES = nameList(

@@ -1,6 +1,6 @@
 /**
- * Defines the settings of an ensemble, one row each. Their types, flags, variables, `zkd.yaml` keys and labels are
- * derived from this table, and so is how they are compared and restored. Pure.
+ * Defines the settings of an ensemble, in a table with one row for each. The table determines the settings' types,
+ * flags, variables, `zkd.yaml` keys and labels. It also determines how they are compared and restored. Pure.
  */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
@@ -39,7 +39,8 @@ export interface Setting<T> extends ValueKind<T> {
    */
   readonly onChange: 'replace' | 'refuse' | 'store' | 'planned';
   /**
-   * Whether a new ensemble inherits the setting from a backup. Settings that depend on the location are not inherited.
+   * Whether an ensemble that is created from a backup inherits the setting. Settings that depend on where the ensemble
+   * runs, such as its ports and network, are not inherited.
    */
   readonly isRestored: boolean;
 }
@@ -220,7 +221,10 @@ const ROWS = {
     onChange: 'refuse',
     isRestored: false,
   }),
-  /** A node label of the swarm. New members are placed on hosts whose value the fewest members share. */
+  /**
+   * A node label of the swarm. A new member is placed on a host whose value of this label is shared by the fewest
+   * members.
+   */
   spread: row<string | null>({
     flag: 'spread',
     ...patternValue('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),

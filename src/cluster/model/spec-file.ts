@@ -1,6 +1,7 @@
 /**
- * Reads `zkd.yaml`, which describes one ensemble. Only the settings in the file count as explicit. Errors list every
- * invalid field with its line and the allowed values. The YAML library is loaded only if there is a file.
+ * Reads `zkd.yaml`, which describes one ensemble. Only the settings in the file count as specified by the user, so no
+ * defaults are added. Errors list every invalid field with its line and the allowed values. The YAML library is loaded
+ * only if there is a file.
  */
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
@@ -111,7 +112,10 @@ function findLine({ yaml, document, lineCounter }: ParsedFile, path: readonly st
   return 1;
 }
 
-/** Recognizes a compose file by its services, which the old format has at the top level. */
+/**
+ * Returns whether the document is a compose file, which is recognized by its services. The old compose format has no
+ * `services` key, and lists the services at the top level.
+ */
 function isComposeFile({ isMap }: typeof Yaml, { contents }: Yaml.Document): boolean {
   if (!isMap(contents)) return false;
   return contents.items.some(({ key, value }) => {

@@ -1,6 +1,6 @@
 /**
- * Reads and edits a member's `users.pem` (docs/adr/0026). While a server is running, zkd only adds users to that file,
- * so it always lists everybody who may be connected to that server. Pure.
+ * Reads and edits a member's trust store, `users.pem` (docs/adr/0026). While a server is running, zkd adds users to
+ * that file but never removes any. So the file always lists every user who may be connected to the server. Pure.
  */
 import { X509Certificate } from 'node:crypto';
 import { findPemBlocks } from '../../runtime/text/pem.js';
@@ -9,7 +9,10 @@ import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** Precedes the certificates that the server is not yet known to have loaded. */
 const UNVERIFIED_MARKER = '# zkd: not verified\n';
-/** Precedes a temporary certificate that belongs to no user. zkd connects with it to verify the reload. */
+/**
+ * Precedes a temporary certificate that belongs to no user. zkd connects with that certificate to verify that the
+ * server has reloaded the file.
+ */
 const PROBE_MARKER = '# zkd: probe\n';
 /** Records that the server did not load the unverified certificates, so it has to be restarted. */
 const IGNORED_MARKER = '# zkd: not reloaded\n';
@@ -50,7 +53,8 @@ interface Entry {
 function entriesOf(text: string): Entry[] {
   const certificates = certificatesIn(text);
   const subjects = certificates.map(subjectOf);
-  // The CA comes first. In an ensemble called "user", its subject looks like that of a user's issuer.
+  // The ensemble's CA is the first certificate. It is excluded explicitly, because in an ensemble called "user", its
+  // subject looks like the subject of a user's issuer.
   const [caSubject] = subjects;
   return certificates.map((certificate, index) => {
     const subject = subjects[index] ?? '';
@@ -88,7 +92,10 @@ export function addToTrustStore(text: string, users: readonly UserCertificate[],
   };
 }
 
-/** Returns the trust store with exactly these users, for a stopped member. Its CAs stay. */
+/**
+ * Returns the trust store with exactly these users, for a stopped member. Certificates that belong to no user, such as
+ * the ensemble's CA, are kept.
+ */
 export function withOnlyUsers(text: string, users: readonly UserCertificate[]): string {
   const caEntries = entriesOf(text).filter(({ userId }) => userId === undefined);
   return [...caEntries.map(({ certificate }) => certificate), ...users.map(({ issuer }) => issuer)].join('');

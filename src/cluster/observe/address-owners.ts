@@ -13,8 +13,8 @@ export interface AddressOwner {
 }
 
 /**
- * Returns the ensembles that have a running member at one of these addresses. The port of a stopped member may lead to
- * any other server, for example through a tunnel.
+ * Returns the ensembles that have a running member at one of these addresses. Stopped members do not count, because
+ * their ports may now lead to any other server, for example through a tunnel.
  */
 export async function findAddressOwners(engine: Engine, servers: readonly ServerAddress[]): Promise<AddressOwner[]> {
   const [containers, ownContainer] = await Promise.all([

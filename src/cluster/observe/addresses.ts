@@ -21,8 +21,8 @@ export function ensembleReachability(
 }
 
 /**
- * Returns the address at which zkd reaches a member, or undefined if it cannot. Uses the labels of the member's own
- * container, because a settings change may not have reached it yet.
+ * Returns the address at which zkd reaches a member, or undefined if zkd cannot reach it. Uses the labels of the
+ * member's own container, because a change of the settings may not have reached that container yet.
  */
 export async function addressOf(
   engine: Engine,
@@ -55,8 +55,8 @@ export const recordInUse = ({ record, members }: ObservedEnsemble): EnsembleReco
   };
 
 /**
- * Returns the record that determines a member's current addresses. A member listens on the alias port only after its
- * container has been replaced.
+ * Returns the record that determines a member's current addresses. The aliases are taken from the member's own
+ * container, because a member listens on the port for aliases only after its container has been replaced.
  */
 export function recordOfMember(inUse: EnsembleRecord, member: ObservedMember | undefined): EnsembleRecord {
   const memberRecord = member && readRecord(member.container.labels);

@@ -20,13 +20,17 @@ export interface Environment {
   readonly ZOOKEEPER_INTERNAL_CONNECT: string;
   /** A line for /etc/hosts that makes the members' names resolvable on this machine. Empty if no client needs it. */
   readonly HOSTS_ENTRY: string;
-  /** The name of the ensemble, if it is secure. It saves zkd a connection attempt without TLS. */
+  /**
+   * The name of the ensemble, if it is secure. With this variable, zkd uses TLS at once instead of first trying a plain
+   * connection.
+   */
   readonly ZKD_TLS_CLUSTER?: string;
 }
 
 /**
- * Determines how zkd's environment can reach an ensemble, whether it runs or not. Rejects with `zookeeper-unavailable`
- * if it cannot, or if another container has its port: a wrong address would only cause a failure much later.
+ * Returns the variables with which a client in zkd's environment can reach an ensemble. The ensemble need not be
+ * running. Rejects with `zookeeper-unavailable` if the ensemble cannot be reached from here, or if another container
+ * has its port. A wrong address would otherwise cause a failure much later.
  */
 export async function readEnvironment(engine: Engine, name: string): Promise<Environment> {
   const observed = await observe(engine, name, { readsVolumes: true });
@@ -50,7 +54,8 @@ async function readAddresses(engine: Engine, observed: ObservedEnsemble): Promis
 }
 
 /**
- * Returns how zkd's own sessions connect. For a secure ensemble, zkd uses its own keys unless the user passes others.
+ * Returns the servers and TLS options for zkd's own sessions. For a secure ensemble, zkd uses its own keys unless the
+ * user passes others.
  */
 export async function readAccess(
   engine: Engine,
@@ -65,8 +70,8 @@ export async function readAccess(
 }
 
 /**
- * Returns the members' published addresses, without those of stopped members whose port another container has now:
- * clients would read and change the data of another ensemble there.
+ * Returns the members' published addresses. A stopped member is left out if another container now has its port, because
+ * clients that connect to that port would read and change the data of another ensemble.
  */
 async function listPublishedAddresses(
   engine: Engine,

@@ -24,8 +24,8 @@ export interface ClusterSummary {
 
 /**
  * Lists all ensembles on the engine, sorted by name, including those with only data volumes left. Ensembles whose
- * record this zkd cannot read are skipped and reported to `onUnreadable`. Creates no container, so an ensemble that has
- * none is described by the labels of its volumes.
+ * record this zkd cannot read are skipped and reported to `onUnreadable`. This function creates no temporary container,
+ * so an ensemble without containers is described only by the labels of its volumes.
  */
 export async function listClusters(
   engine: Engine,

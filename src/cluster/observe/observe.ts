@@ -45,8 +45,8 @@ export interface ObservedMember {
   readonly role: Role;
   readonly container: ContainerSummary;
   /**
-   * The result of an inspection. Set on request, and if the container is not running or may have an old release's
-   * defect.
+   * The result of inspecting the container. Set if the caller requests it, if the container is not running, or if the
+   * container may have a defect from an earlier release of zkd.
    */
   readonly details?: ContainerDetails;
 }
@@ -72,9 +72,12 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly oldFiles: readonly VolumeSummary[];
   /** The restore from a backup, if one is unfinished. */
   readonly restore: ObservedRestore | undefined;
-  /** Volumes that are no longer used: anonymous ones of removed ephemeral containers, marks of restores and drills. */
+  /**
+   * Volumes that are no longer used: the anonymous volumes of removed ephemeral containers, and the marker volumes of
+   * restores and drills.
+   */
   readonly leftovers: readonly VolumeSummary[];
-  /** Volumes and networks that have names this ensemble needs but do not belong to it. */
+  /** Volumes and networks that do not belong to this ensemble, but whose names would conflict with its own. */
   readonly conflicts: { readonly volumes: readonly string[]; readonly networks: readonly string[] };
   /** The container in which zkd itself runs, if any. Its networks determine how zkd reaches the members. */
   readonly ownContainer: ContainerDetails | undefined;
@@ -99,13 +102,17 @@ export interface ObserveOptions {
   readonly details?: boolean;
   readonly networkName?: string | undefined;
   /**
-   * Whether to read the record from the volumes through a temporary container if no other is left. Do not use this for
-   * polling, because that container would keep another zkd process from removing the volumes.
+   * Whether to read the record from the volumes through a temporary container if the ensemble has no containers left.
+   * Do not use this for polling, because the temporary container would keep another zkd process from removing the
+   * volumes.
    */
   readonly readsVolumes?: boolean;
 }
 
-/** Reads everything that belongs to an ensemble, or has a name it needs. */
+/**
+ * Reads the ensemble's containers, networks and volumes, and any other networks and volumes whose names would conflict
+ * with them.
+ */
 export async function observe(engine: Engine, name: string, options: ObserveOptions = {}): Promise<ObservedEnsemble> {
   const labelFilter = { [LABEL.cluster]: name };
   const [containers, networks, volumes, ownContainer] = await Promise.all([
@@ -206,7 +213,10 @@ function observeRestore(
   return mark && { ...mark, volumes: marks, isFilled: filled !== undefined };
 }
 
-/** Finds unused anonymous volumes. Engines keep them if a container is not removed by zkd. */
+/**
+ * Finds the ensemble's unused anonymous volumes, and the lock volume of a drill. The engine keeps anonymous volumes if
+ * something other than zkd removes their container.
+ */
 function findLeftovers(
   volumes: readonly VolumeSummary[],
   containers: readonly ObservedMember[],
@@ -259,8 +269,8 @@ async function observeMembers(
 }
 
 /**
- * Reads the record from the containers. Throws if they belong to different ensembles, because zkd must not change them
- * then.
+ * Reads the record from the containers. Throws `refused` if the containers belong to different ensembles, because zkd
+ * must not change such containers.
  */
 function recordOfContainers(containers: readonly ContainerSummary[], name: string): EnsembleRecord {
   const [first] = containers;
@@ -280,8 +290,8 @@ function recordOfContainers(containers: readonly ContainerSummary[], name: strin
 }
 
 /**
- * Returns the ensemble's latest record, from the labels of its containers and volumes. Without containers, remaining
- * volumes are enough, unless the ensemble was ephemeral.
+ * Returns the ensemble's latest record, from the labels of its containers and volumes. If there are no containers, the
+ * record is read from the volumes alone, unless the ensemble was ephemeral.
  */
 function recordOf(
   members: ReadonlyMap<number, ObservedMember>,
@@ -310,7 +320,10 @@ export function noSuchEnsemble(name: string): ZkdError {
   });
 }
 
-/** Returns the creation time of a member's container, or of the first never-started container that it replaced. */
+/**
+ * Returns the creation time of a member's container. If the container replaced others that were never started, returns
+ * the creation time of the first of those.
+ */
 export const createdAtOf = ({ container }: Pick<ObservedMember, 'container'>): string =>
   container.labels[LABEL.since] ?? container.createdAt;
 
@@ -322,6 +335,7 @@ export function isNeverStarted(observed: ObservedEnsemble): boolean {
   if (containers.length === 0 || containers.some(({ details }) => details === undefined || details.startedAt !== null))
     return false;
   const oldest = Math.min(...containers.map((member) => Date.parse(createdAtOf(member))));
-  // Volumes older than all containers were kept from an earlier ensemble. Engines report whole seconds.
+  // Volumes that are older than all containers were kept from an earlier ensemble, and may contain data. The margin is
+  // needed because engines report whole seconds.
   return [...observed.volumes.values()].every(({ createdAt }) => Date.parse(createdAt) >= oldest - 2000);
 }

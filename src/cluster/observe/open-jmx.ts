@@ -14,17 +14,22 @@ interface InspectedMember {
   readonly details?: Pick<ContainerDetails, 'env' | 'labels'>;
 }
 
-/** Returns whether a container with these settings has to be inspected to know if it has the port. */
+/** Returns whether a container with these settings may have the JMX port, and so has to be inspected. */
 export const mayHaveOpenJmx = ({ heapBytes }: Settings): boolean => heapBytes > MAX_HEAP_WITHOUT_JMX;
 
-/** Returns whether a member has the port. Without JMXDISABLE, zkServer.sh opens a random JMX port to other hosts. */
+/**
+ * Returns whether a member has an open JMX port. Without JMXDISABLE, zkServer.sh opens a random JMX port to other
+ * hosts.
+ */
 function hasOpenJmx({ details }: InspectedMember): boolean {
   const record = details && readRecord(details.labels);
   if (!record || !mayHaveOpenJmx(record.settings)) return false;
   return ['', 'false'].includes(details.env['JMXDISABLE'] ?? '');
 }
 
-/** Returns a warning if any of these members has the port, with a command that closes it. */
+/**
+ * Returns a warning if any of these members has an open JMX port. The warning includes a command that closes the port.
+ */
 export function openJmxWarnings(record: EnsembleRecord, members: readonly InspectedMember[]): Advice[] {
   const ids = members.filter(hasOpenJmx).map(({ id }) => id);
   if (ids.length === 0) return [];
@@ -34,7 +39,7 @@ export function openJmxWarnings(record: EnsembleRecord, members: readonly Inspec
 
 /** Suggests the smallest change of a setting that replaces all containers. */
 function suggestReplacement({ cluster, settings }: EnsembleRecord): Advice {
-  // A larger heap may not fit into the memory limit.
+  // The heap is made smaller, because a larger heap might not fit into the memory limit.
   const otherHeapMib = Math.floor(settings.heapBytes / MIB) - 1;
   const flags = ['--heap', `${otherHeapMib}m`];
   if (settings.ephemeral && settings.size === 1) {

@@ -1,4 +1,4 @@
-/** Identifies this process in a label, so that a later zkd process can verify that it has exited. */
+/** Identifies the current process in a label, so that a later zkd process can check whether this one has exited. */
 import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
@@ -42,7 +42,8 @@ export async function describeCurrentProcess(engine: Engine): Promise<ProcessOwn
 }
 
 /**
- * Returns whether the process in a label has certainly exited. That is unknown for another machine or an invalid label.
+ * Returns whether the process in a label has certainly exited. Returns false if zkd cannot know, because the process is
+ * on another machine or the label is invalid.
  */
 export async function isCertainlyDead(label: string, self: ProcessOwner, engine: Engine): Promise<boolean> {
   const owner = parseOwner(label);

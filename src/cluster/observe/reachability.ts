@@ -41,13 +41,13 @@ export const hostOf = (
   { container, host }: Pick<DesiredMember, 'container' | 'host'>,
 ): string => (reachability.kind === 'internal' ? (host?.name ?? container) : (host?.address ?? reachability.host));
 
-/** Returns the port that belongs to the host of {@link hostOf}. */
+/** Returns the port part of a member's address. It goes with the host that {@link hostOf} returns. */
 export const portOf = (reachability: Reachability, record: MemberSource, id: number): number =>
   reachability.kind === 'internal' ? internalPortOf(record, id) : (record.ports[id] ?? 0);
 
 /**
- * Explains why a member cannot be reached, and names a command that changes this if there is one; null if it can be
- * reached.
+ * Explains why a member cannot be reached, and suggests a command that makes it reachable if there is one. Returns null
+ * if the member can be reached.
  */
 export function describeUnreachable(reachability: Reachability): string | null {
   if (reachability.kind !== 'none') return null;

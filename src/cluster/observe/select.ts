@@ -15,7 +15,10 @@ export interface Selection {
   readonly isFlagExplicit: boolean;
   /** Prompts the user to choose an ensemble. Undefined if prompting is not possible. */
   readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
-  /** Whether the user must pass any name but the default one if there is no TTY. Destructive commands set this. */
+  /**
+   * Whether the user must pass the ensemble's name if there is no TTY, unless it is the default name. Destructive
+   * commands set this.
+   */
   readonly requiresExplicitName: boolean;
 }
 

@@ -5,7 +5,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { parseVolumeName, LABEL } from '../model/names.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-/** Rejects with `refused` if an ensemble without a visible record has left signs that it runs on a swarm. */
+/**
+ * Rejects with `refused` if the engine's networks or volumes suggest that the ensemble runs on a swarm, where this
+ * engine cannot see its record.
+ */
 export async function assertNotHidden(
   engine: Engine,
   name: string,

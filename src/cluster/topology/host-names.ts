@@ -15,8 +15,8 @@ export const resolvesTo = async (name: string, address: string): Promise<boolean
   (await resolveAddresses(name)).includes(address);
 
 /**
- * Resolves a host name, because /etc/hosts accepts only addresses. Returns the name if that fails, so that the user
- * sees what is missing.
+ * Resolves a host name, because /etc/hosts accepts only addresses. If the lookup fails, returns the name unchanged, so
+ * that the user sees which name did not resolve.
  */
 export async function resolveIp(host: string): Promise<string> {
   if (isIP(host) !== 0) return host;

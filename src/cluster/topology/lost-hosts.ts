@@ -7,7 +7,10 @@ import type { EnsembleRecord } from '../model/record.js';
 export interface LostHost {
   readonly member: DesiredMember;
   readonly host: MemberHost;
-  /** Whether the host was removed from the swarm. One that is only down may come back, or may just be partitioned. */
+  /**
+   * Whether the host was removed from the swarm. Otherwise the host is only down: it may come back, or may still be
+   * running behind a network partition.
+   */
   readonly isGone: boolean;
 }
 
@@ -30,7 +33,10 @@ export function findLostHosts({ record, hosts }: ObservedHosts): LostHost[] {
 export const isHostGone = (observed: ObservedHosts, id: number): boolean =>
   findLostHosts(observed).some(({ member, isGone }) => isGone && member.id === id);
 
-/** Chooses a free host for each lost one, if possible: one with the same name, or else the best one for `--spread`. */
+/**
+ * Chooses a free host for each lost host, if possible. Prefers a host with the same name, and otherwise takes the one
+ * that best spreads the members according to `--spread`.
+ */
 export function chooseReplacementHosts(
   lost: readonly MemberHost[],
   { record, hosts = [] }: ObservedHosts,
@@ -54,7 +60,8 @@ export function chooseReplacementHosts(
 }
 
 /**
- * Returns the commands that remove the hosts that are down. They use ids, because a new host may have the same name.
+ * Returns the commands that remove the hosts that are down. The commands use host ids, because a new host may have the
+ * same name as a lost one.
  */
 export function suggestRemovingLostHosts(observed: ObservedHosts): Suggestion[] {
   const downHosts = findLostHosts(observed)

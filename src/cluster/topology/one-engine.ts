@@ -67,7 +67,8 @@ function reachPublishedPorts(location: ClientLocation, { network, bind }: Publis
 
 async function hostsEntry(record: EnsembleRecord, reachability: Reachability): Promise<string> {
   if (reachability.kind === 'internal') return '';
-  // With an alias, the members' names belong to port 2181. On the host, that may be the port of another ensemble.
+  // With an alias, clients use the members' names with port 2181. On the host, that port may belong to another
+  // ensemble, so the names must not resolve there.
   if (hasAlias(record.settings)) return '';
   const address = await resolveIp(reachability.host);
   const names = desiredMembers(record).map(({ container }) => container);

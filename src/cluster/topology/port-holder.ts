@@ -20,8 +20,9 @@ export function findPortHolder(
 }
 
 /**
- * Suggests how an existing ensemble can run again. A new port is suggested only for a single persistent member: several
- * members can change ports only while all are running, and an ephemeral one would lose its data.
+ * Suggests how an existing ensemble can run again after its port was taken. A new port is suggested only for an
+ * ensemble with a single member that is not ephemeral. An ensemble with several members can change its ports only while
+ * all members are running, and an ephemeral member would lose its data.
  */
 export function suggestPortConflictFixes(record: EnsembleRecord, holder: ContainerSummary | undefined): Advice[] {
   const { cluster, settings } = record;

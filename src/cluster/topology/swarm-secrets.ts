@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { VOLUME_KINDS, volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 
-/** Reads a secret in a short job with the ensemble's image. */
+/** Reads a secret by running a short swarm job with the ensemble's image. */
 export function readSwarmSecret(engine: Engine, record: EnsembleRecord, name: string): Promise<string | undefined> {
   const job = {
     image: record.image.everywhere ?? record.image.id,

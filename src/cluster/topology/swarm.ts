@@ -13,7 +13,7 @@ import { pluralize } from '../../runtime/text/plural.js';
 export const SWARM: Topology = {
   // The files are on other hosts, and a stopped member has no container.
   hasFileAccess: false,
-  // Records are stored in configs, which no prune removes.
+  // Records are stored in swarm configs, which no prune command removes.
   canLoseRecord: false,
 
   listHosts: (engine) => engine.swarm.listHosts(),
@@ -61,7 +61,10 @@ async function findLocalMembers(engine: Engine, record: EnsembleRecord): Promise
   });
 }
 
-/** The internal addresses contain the names of the hosts, so they work wherever those names resolve. */
+/**
+ * Returns whether the names of all hosts resolve on this machine. The internal addresses contain these names, so they
+ * work wherever the names resolve.
+ */
 async function canResolveHostNames({ hosts = {} }: EnsembleRecord): Promise<boolean> {
   const results = await Promise.all(Object.values(hosts).map(({ name, address }) => resolvesTo(name, address)));
   return results.every(Boolean);

@@ -1,6 +1,7 @@
 /**
  * The read-only operations that differ between an ensemble on one engine and one on a swarm. The operations that change
- * an ensemble are in `Placement`, which is above `observe/` in the import order.
+ * an ensemble are in `Placement`. They are separate because `observe/` needs the read-only ones, and must not import
+ * `Placement`.
  */
 import type { ContainerSummary, Engine, SwarmHost } from '../../engine/index.js';
 import type { Keys } from '../model/keys.js';

@@ -91,7 +91,7 @@ export const checkQuorum: Check = (facts) => {
   return checkVoterCount(facts);
 };
 
-/** Checks that all voting members serve, and that their number tolerates a failure. */
+/** Checks that all voting members serve requests, and that there are enough of them to tolerate a failure. */
 function checkVoterCount({ servers, voters }: Facts): Finding {
   const synced = servers
     .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
@@ -170,7 +170,10 @@ export const checkElections = checkEachServer((server, { servers }) => {
   return warn(`${count} elections since it started, the last one ${formatDurationMs(agoMs)} ago${effect}`, ...fixes);
 });
 
-/** Returns the peak of a metric, or else its average: the Prometheus provider drops its quantiles after ten minutes. */
+/**
+ * Returns the peak of a metric, or its average if there is no peak. The peak may be missing because the Prometheus
+ * provider drops its quantiles after ten minutes.
+ */
 function longestDurationOf({ metrics }: ServerFacts, name: string): number | undefined {
   const summary = metrics?.summary(name);
   return metrics?.peak(name) ?? (summary && summary.sum / Math.max(summary.count, 1));

@@ -54,7 +54,10 @@ export const checkOneEnsemble: Check = ({ servers, identity }) => {
 /** The checks whose evidence does not depend on which server responds. */
 const SERVER_INDEPENDENT_CHECKS = ['one-ensemble', 'large-znodes', 'counters', 'open-access', 'certificates'];
 
-/** Reports what is wrong behind a balancer, and names the balancer as the reason why a check cannot be made. */
+/**
+ * Adjusts the finding of a check for load balancers. Adds the problems of the servers behind a balancer. If a check
+ * cannot be made because of a balancer, gives the balancer as the reason.
+ */
 export function explainBalancers(id: string, finding: Finding, { servers, identity }: Facts): Finding {
   const balancers = identity?.balancers ?? [];
   const failing = balancers.filter(({ cause, isMixed }) => cause !== undefined && !isMixed);
@@ -69,7 +72,8 @@ export function explainBalancers(id: string, finding: Finding, { servers, identi
 
 export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, chroot }) => {
   const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
-  // A member of another ensemble also has different data, and must keep it.
+  // If the servers may belong to different ensembles, their data may differ for a good reason, so zkd does not suggest
+  // discarding it.
   const fix =
     identity && !identity.ensembles
       ? 'Check that the servers are members of the same ensemble'
@@ -87,7 +91,9 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
     : combineFindings(servers.map((server) => unknownWithoutWord(server, 'dump')));
 };
 
-/** Suggests how to remove a znode. The command runs with the user's chroot, so the path must be relative to that. */
+/**
+ * Suggests how to remove a znode. The command runs with the user's chroot, so the path must be relative to the chroot.
+ */
 function suggestRemoval(path: string, chroot = ''): Suggestion {
   return path.startsWith(`${chroot}/`)
     ? cmd`zkd znode rm ${path.slice(chroot.length)}`

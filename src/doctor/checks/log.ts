@@ -39,7 +39,7 @@ export const checkLog = checkEachServer((server, facts) => {
 /** Evaluates a saved log, without any other information about its server. */
 export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
   const evaluated = findings.map((logFinding) => {
-    // At log level WARN, a successful start looks like the first part of one that fails again.
+    // At log level WARN, a successful startup cannot be told from a startup that has not failed yet.
     if (state === undefined && logFinding.explainsOutage && logFinding.precedesLastStart)
       return warn(
         `before its last start, ${logFinding.cause}; the log does not show whether it is serving now`,
@@ -66,7 +66,10 @@ export interface Explanation {
   readonly fixes: readonly Suggestion[];
 }
 
-/** Returns why a server does not serve, with the fixes, if its log shows that. */
+/**
+ * Returns why a server does not serve requests, and how to fix that. Returns undefined if its log does not show a
+ * reason.
+ */
 export function explainOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
   // A server that has run out of a resource may still report that it is serving.
   const logFinding = server.log?.findings.find(

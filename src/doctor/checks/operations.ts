@@ -79,7 +79,10 @@ function toFinding(warning: Advice): Finding {
   return warn(text.replace(/: $/, ''), new Advice([command]));
 }
 
-/** Bugs that can make members lose acknowledged writes, each with the first affected and the first fixed release. */
+/**
+ * Bugs that can make members lose acknowledged writes. Each entry has the first affected release, and the first release
+ * with the fix.
+ */
 const DATA_LOSS_BUGS = [
   { id: 3911, from: '3.4', fixed: '3.5.9' },
   { id: 3911, from: '3.6', fixed: '3.6.3' },

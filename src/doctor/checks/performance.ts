@@ -22,11 +22,17 @@ const SLOW_REQUEST_MS = 100;
 const LONG_STALL_MS = 1000;
 const RECENT_START_MS = 600_000;
 const MAX_QUEUE_LENGTH = 10;
-/** The minimum number of requests for a meaningful average. Fewer may be just the doctor's own. */
+/**
+ * The minimum number of requests for a meaningful average. If there are fewer, they may all be the doctor's own
+ * requests.
+ */
 const MIN_REQUESTS = 10;
 const USE_FASTER_DISK = 'Put the transaction logs (dataLogDir) on a fast, dedicated disk';
 
-/** Returns the peak of a metric, unless it may be old: a maximum is not reset until the server restarts. */
+/**
+ * Returns the peak of a metric, or undefined if that peak may be old. A server keeps its maximum values until it
+ * restarts.
+ */
 function findRecentPeak(server: ServerFacts, name: string): number | undefined {
   const { metrics, interval } = server;
   const peak = metrics?.peak(name);

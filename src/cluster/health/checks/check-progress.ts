@@ -1,4 +1,7 @@
-/** Compares the running members with the ensemble's progress record, and keeps that record up to date. */
+/**
+ * Compares the running members with the ensemble's progress record, and keeps that record up to date. The progress
+ * record is a file in each container that stores the zxid and the data files that each member had at the last check.
+ */
 import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex } from '../../../zookeeper/index.js';
@@ -98,7 +101,7 @@ export async function checkProgress(
   };
 }
 
-/** Writes the record to all running members. Never rejects. */
+/** Writes the progress record to all running members. Never rejects. */
 export async function saveProgress(
   engine: Engine,
   { progress, containers }: ProgressCheck = EMPTY_CHECK,
@@ -109,8 +112,8 @@ export async function saveProgress(
 }
 
 /**
- * Saves the record unless the update is minor. This is for read-only commands, where writing the record takes as long
- * as all their queries together.
+ * Saves the progress record unless the update is minor. Read-only commands use this function, because writing the
+ * record takes as long as all their queries together.
  */
 export async function refreshProgress(engine: Engine, check: ProgressCheck = EMPTY_CHECK): Promise<void> {
   const { stored, progress } = check;
@@ -124,7 +127,10 @@ async function listMemberFiles(engine: Engine, view: MemberView): Promise<Runnin
   return files ? [{ view, container: container.id, files }] : [];
 }
 
-/** Checks whether a server has started with missing data since the record was written, and whether writes were lost. */
+/**
+ * Checks whether a server has started with missing data since the progress record was written, and whether writes were
+ * lost.
+ */
 async function checkStarts(
   engine: Engine,
   member: RunningMember,
@@ -155,8 +161,8 @@ function formatStartZxid(start: ServerStart | undefined): string | null {
 }
 
 /**
- * Returns the data loss, if there is one. A minority of members with a gap can be rebuilt from the others, but a quorum
- * with a gap counts as a loss, because its data would be taken for correct.
+ * Returns the data loss, if there is one. If only a minority of the members has a gap in its data, these members can be
+ * rebuilt from the others. A quorum with a gap counts as a loss, because its data would be treated as correct.
  */
 function findLoss(checked: readonly CheckedMember[], members: readonly MemberView[]): Loss | undefined {
   const withGap = checked.filter(({ view, hasGap }) => hasGap && isVoter(view));
@@ -177,7 +183,7 @@ function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: b
   return missing.length > 0 ? [{ id: view.id, isLeader: view.health.status?.mode === 'leader', missing }] : [];
 }
 
-/** Returns the next revision of the record. It does not advance past a loss. Pure. */
+/** Returns the next revision of the progress record. After a data loss, the recorded zxids no longer advance. Pure. */
 function advanceProgress(baseline: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
   const revision = baseline.revision + 1;
   const loss = baseline.loss ?? found;

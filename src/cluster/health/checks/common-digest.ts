@@ -21,8 +21,9 @@ export function parseDigests(text: string): Digest[] {
 }
 
 /**
- * Adds a digest to each member that differs from the leader, if there are several such members and they all allow the
- * four-letter word `hash`. Reuses the digests of the `earlier` views if nothing has been written since.
+ * Adds a digest to each member whose data differs from the leader's. Does nothing unless there are several such
+ * members, and they all allow the four-letter word `hash`. Reuses the digests of the `earlier` views if nothing has
+ * been written since.
  */
 export async function withDigests(
   members: readonly MemberView[],

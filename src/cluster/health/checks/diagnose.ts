@@ -28,7 +28,10 @@ export const isUnloadable = (member: MemberView): boolean => findProblemInEviden
 export const findLostVoters = (view: EnsembleView): number[] =>
   findLostMembers({ ...view, members: view.members.filter(isVoter) });
 
-/** Returns the members whose data is gone, emptied, or cannot be loaded. Pure. */
+/**
+ * Returns the members whose volumes or host are gone, whose data files are missing, or whose data cannot be loaded.
+ * Pure.
+ */
 export function findLostMembers({ observed, members }: EnsembleView): number[] {
   const lost = members.filter((member) => {
     if (member.change || member.health.status?.mode) return false;

@@ -23,7 +23,7 @@ export interface EmptiedMember {
   readonly id: number;
   /** The last zxid in the member's files, or undefined if it has no snapshot. */
   readonly zxid: bigint | undefined;
-  /** Whether its transaction logs have a gap, so that a server cannot use the later ones. */
+  /** Whether the member's transaction logs have a gap, so that a server cannot use the logs after the gap. */
   readonly hasGap: boolean;
 }
 
@@ -76,7 +76,8 @@ async function examineVoter(voter: VoterFiles, epoch: number, progress: Progress
   }
   if (!recorded && !(await files.hasSnapshot())) return withState('no-snapshot');
   if (!recorded?.logs.length && !(await files.hasLog())) return withState('no-log');
-  // A snapshot that is newer than the record contains the recorded data, but not what was written afterwards.
+  // A snapshot that is newer than the progress record contains the recorded data. The writes after that snapshot are
+  // only in the last transaction log, so that log must exist.
   if (recorded && (await files.isLastLogMissing(recorded.logs.at(-1)))) return withState('incomplete');
   const hasUnrecordedEpoch = epoch > epochOf(BigInt(recorded?.zxid ?? 0));
   return withState(hasUnrecordedEpoch && (await files.isEpochLogMissing(epoch)) ? 'incomplete' : 'complete');

@@ -1,4 +1,7 @@
-/** Collects evidence from the engine of why a member is unhealthy. Read errors only make the result less detailed. */
+/**
+ * Reads a member's log and files through the engine, to find out why the member is unhealthy. Read errors only make the
+ * result less detailed.
+ */
 import type { Engine, LogLine } from '../../../engine/index.js';
 import { MYID_FILE } from '../../model/names.js';
 import { hasCrashedRecently } from '../problems/container-problems.js';
@@ -15,7 +18,7 @@ const MAX_LOG_LINES = 20_000;
 /** Matches stack frames and the lines caused by zkd's own queries, which would crowd out everything else. */
 const NOISE =
   /^\s+at \S+\(|(?:ServerCnxn|FourLetterCommands)\b.*(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
-/** The age up to which a rejected connection in the log may have been zkd's own. */
+/** A rejected connection in the log may have been zkd's own connection if it is more recent than this. */
 const RECENT_REJECTION_MS = 10_000;
 /** The space that a server preallocates for each transaction log. */
 const MIN_FREE_KIB = 64 * 1024;
@@ -23,7 +26,10 @@ const MIN_FREE_KIB = 64 * 1024;
 const needsEvidence = (member: MemberView): boolean =>
   member.health.probeFailure !== null || !hasRoundTrip(member) || hasCrashedRecently(member);
 
-/** Returns whether a member may have closed zkd's connection because of a limit. Only the user sets such a limit. */
+/**
+ * Returns whether a member may have closed zkd's connection because of a connection limit. Such a limit exists only if
+ * the user has set it.
+ */
 export const mayBeAtConnectionLimit = ({ record }: ObservedEnsemble, { health, roundTrip }: MemberView): boolean =>
   (health.probeFailure === 'closed' || roundTrip?.outcome === 'closed') &&
   Object.keys(record?.settings.set ?? {}).some((key) => /max(Client)?Cnxns$/.test(key));
@@ -73,8 +79,8 @@ async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evi
 
 async function readLog(engine: Engine, { container, details }: ObservedMember): Promise<LogLine[]> {
   const lines: LogLine[] = [];
-  // After an explicit start, older lines explain an earlier failure, so skip them. After automatic restarts, keep
-  // them: the cause is the same.
+  // After an explicit start, the older lines belong to an earlier failure, so they are skipped. After automatic
+  // restarts, the older lines are kept, because each restart has the same cause.
   const since =
     details?.startedAt && !details.restarts ? { since: Math.floor(Date.parse(details.startedAt) / 1000) } : {};
   for await (const line of engine.logs(container.id, { tail: MAX_LOG_LINES, ...since }))

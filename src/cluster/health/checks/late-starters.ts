@@ -1,6 +1,7 @@
 /**
- * Finds the members that have to start late when an ensemble has no quorum. zkd can compare only running members, so a
- * quorum of the other members starts first, and shows whether its leader can be trusted.
+ * Finds the members that have to start after the others when an ensemble has no quorum. zkd can compare the data of
+ * running members only. So a quorum of the other members starts first, and zkd checks whether the leader of that quorum
+ * can be trusted.
  */
 import type { Engine } from '../../../engine/index.js';
 import { containerName } from '../../model/names.js';
@@ -45,9 +46,10 @@ export async function findLateStarters(
 }
 
 /**
- * Chooses the members that start late: those that had fallen behind and are likely to receive a snapshot, and suspects,
- * which must not be elected. But `needed` voters have to start first to form a quorum, preferably trusted ones with the
- * most recent data. Pure.
+ * Chooses the members that start late. These are the members that had fallen behind and are likely to receive a
+ * snapshot, and the suspects: members whose data differed from the majority's, and which must not be elected. However,
+ * `needed` voters have to start first to form a quorum. These are preferably the voters that are not suspects and have
+ * the most recent data. Pure.
  */
 export function chooseLateStarters(
   progress: Progress,

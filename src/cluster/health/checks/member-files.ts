@@ -22,9 +22,9 @@ export function hasQuorum(view: EnsembleView): boolean {
 }
 
 /**
- * Returns the voting members that have lost data files. The check is skipped if a quorum is serving, because it
- * restores the data of the others, and on a swarm, where the files are on other hosts. Volumes without a container are
- * read through a temporary container, if `mayCreate` is set.
+ * Returns the voting members that have lost data files. The check is skipped if a quorum is serving requests, because
+ * its leader sends the data to the other members. It is also skipped on a swarm, where the files are on other hosts. If
+ * `mayCreate` is set, volumes without a container are read through a temporary container.
  */
 export async function findEmptiedMembers(
   engine: Engine,

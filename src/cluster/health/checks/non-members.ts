@@ -24,21 +24,24 @@ export interface NonMembers {
 }
 
 /**
- * The delay before the counts are read a second time. They are not read atomically, and include a member twice while
- * its old connection is being closed.
+ * The delay before the numbers of followers and observers are read a second time. One reading is not reliable: the
+ * numbers are not read atomically, and they include a member twice while its old connection is being closed.
  */
 const CONFIRM_DELAY_MS = 1000;
 
 type ServerList = ReadonlyMap<number, string>;
 
 /**
- * Returns whether several members claim to be the leader. Their counts cannot be added up then, because a deposed
- * leader still counts its former followers.
+ * Returns whether several members claim to be the leader. In that case, the follower counts of the members cannot be
+ * added up, because a deposed leader still counts its former followers.
  */
 export const hasSeveralLeaders = (members: readonly MemberView[]): boolean =>
   members.filter(({ health }) => health.status?.mode === 'leader').length > 1;
 
-/** Returns the number of learners that are not in the server list, confirmed by a second reading after a delay. */
+/**
+ * Returns the number of followers and observers that are not in the server list. Reads the counts again after a delay,
+ * and returns the lower result.
+ */
 export async function confirmUnlisted(
   counts: readonly (LearnerCounts | undefined)[],
   servers: ServerList,
@@ -51,8 +54,9 @@ export async function confirmUnlisted(
 }
 
 /**
- * Finds the non-members of an ensemble that zkd manages. Sends no query unless the counts in `view` indicate one. A
- * watch passes its `earlier` result, which is reused as long as the count stays the same.
+ * Finds the non-members of an ensemble that zkd manages. Sends no query unless the follower counts in `view` indicate a
+ * non-member. `status --watch` passes its `earlier` result, which is reused as long as the number of non-members stays
+ * the same.
  */
 export async function findNonMembers(
   engine: Engine,
@@ -132,7 +136,7 @@ export function describeNonMembers({ count, learners = [] }: NonMembers): string
   return learners.length > 0 ? `${finding} (${learners.map(describeLearner).join('; ')})` : finding;
 }
 
-/** Returns the same description as a sentence, for a warning. */
+/** Returns the text of {@link describeNonMembers} as a sentence, for a warning. */
 export function formatNonMemberWarning(nonMembers: NonMembers): string {
   const description = describeNonMembers(nonMembers);
   return `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
@@ -147,7 +151,10 @@ function describeLearner({ id, address, container }: Learner): string {
 export const STOP_NON_MEMBER_ADVICE =
   'Stop that server unless it is being added. To find its id, search the leader\'s log for "not in the current config"';
 
-/** Suggests how to disconnect the non-members. A plain ensemble cannot reject them, so they have to be stopped. */
+/**
+ * Suggests how to disconnect the non-members. An ensemble without TLS cannot reject them, so there they have to be
+ * stopped.
+ */
 export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
   const pronoun = pluralize(count, 'it', 'them');
   if (record?.security) return advice`To lock ${pronoun} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;

@@ -8,7 +8,10 @@ import { verifyMembers } from './verify.js';
 import type { EnsembleView, ViewOptions } from '../view.js';
 import { addressOf, membersOf } from '../../observe/addresses.js';
 
-/** Returns the record with the zxid at which all voters agree, or with the members that differ from a majority. */
+/**
+ * Adds the result of the comparison to the progress record in `check`: either the members whose data differs from the
+ * majority's, or the zxid at which all voters have the same data.
+ */
 export function withComparison<Check extends ProgressCheck>(check: Check, members: readonly Member[] = []): Check {
   const { progress } = check;
   if (!progress) return check;

@@ -16,8 +16,8 @@ import { writeInTurns } from '../../observe/servers/write-in-turns.js';
 
 export interface VerifyOptions extends ViewOptions {
   /**
-   * The result of an earlier verification. For the members that it covers, zkd checks only that they still reach their
-   * leader, and writes nothing.
+   * The result of an earlier verification. zkd does not write through the members in that result again, and only checks
+   * that they still reach their leader.
    */
   readonly after?: Pick<EnsembleView, 'members'> | undefined;
 }
@@ -78,7 +78,9 @@ export async function verifyServers(
   return countZnodes(afterDigests, verification);
 }
 
-/** Sends a round trip through each serving member, and then reads its status again. */
+/**
+ * Sends a test write (a round trip) through each member that serves requests, and then reads the member's status again.
+ */
 async function checkWrites(members: readonly MemberView[], verification: Verification): Promise<MemberView[]> {
   const mayServe = ({ health }: MemberView): boolean =>
     Boolean(health.status?.mode) || health.probeFailure === 'not-whitelisted';

@@ -19,7 +19,10 @@ export interface EnsembleIdentity {
   readonly unreliable: readonly string[];
 }
 
-/** The number of writes through a balancer. It is enough to reach each of a few servers that are picked at random. */
+/**
+ * The number of writes that zkd sends through a balancer. That many writes are enough to reach each of a few servers,
+ * even if the balancer picks them at random.
+ */
 const BALANCER_WRITES = 8;
 /** If writes take longer than this, the comparison is skipped, because it needs four writes for each server. */
 const SLOW_WRITE_MS = 1000;
@@ -69,7 +72,10 @@ export const isConclusive = ({ ensembles, unreliable }: EnsembleIdentity): boole
 export const isOutsider = ({ name }: DistinctServer, { ensembles = [] }: EnsembleIdentity): boolean =>
   ensembles.slice(1).some((names) => names.includes(name));
 
-/** Returns what is wrong with a server, if the comparison with the other members cannot show it. */
+/**
+ * Returns a problem that the normal health evaluation does not find: the server is read-only or belongs to another
+ * ensemble, or a server behind a balancer has a fault.
+ */
 export function findIdentityCause({ server, view }: ExternalMember, identity: EnsembleIdentity): string | undefined {
   if (view.health.status?.isReadOnly) return 'it is in read-only mode: it is not part of a quorum, and rejects writes';
   if (isOutsider(server, identity)) {

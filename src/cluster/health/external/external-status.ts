@@ -51,7 +51,7 @@ interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
   readonly after?: (StatusCheck['view'] & { readonly survey?: Survey }) | undefined;
 }
 
-/** How often a watch resolves the names again. */
+/** How often `status --watch` resolves the servers' host names again. */
 const RESOLVE_INTERVAL_MS = 30_000;
 
 /** Checks external servers like `checkStatus`. The members are the distinct servers, in connection string order. */
@@ -66,7 +66,7 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const listedIds = [...listedServers(identified).keys()];
   const uncheckedIds = listedIds.filter((id) => direct.every((server) => server.id !== id));
   const members = await verifyAll(identified, uncheckedIds.length, probe);
-  // A watch repeats the writes only if the earlier verification was inconclusive.
+  // `status --watch` repeats the writes that identify the ensemble only if the earlier result was inconclusive.
   const isSettled = earlier && (foundAt === earlier.foundAt || isConclusive(earlier.identity));
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));
   const ensemble = selectEnsemble(members, identity);
@@ -118,8 +118,9 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
 }
 
 /**
- * Returns a probe that commits two transactions. With only one, the zxid of another ensemble could happen to fit into
- * the gap between two writes of an idle ensemble, and the two would look like one.
+ * Returns a probe that commits two transactions. Ensembles are told apart by the order of their zxids. With only one
+ * transaction, the zxid of another ensemble could happen to lie between two writes of an idle ensemble, and the two
+ * ensembles would look like one.
  */
 const createWriter =
   ({ probe, timeoutMs, signal }: VerifyOptions): WriteProbe =>

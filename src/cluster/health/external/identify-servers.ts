@@ -23,7 +23,7 @@ export interface IdentifiedServer extends ProbedServer {
   readonly isGuess: boolean;
 }
 
-/** The time that all members get to apply a reconfiguration. */
+/** How long zkd waits for all members to apply a reconfiguration, if their lists of members differ. */
 const RECONFIGURATION_MS = 300;
 const TIMEOUT_AFTER_FAILURE_MS = 1000;
 
@@ -101,7 +101,10 @@ async function readBySession(
 export const listedServers = (servers: readonly ProbedServer[]): Map<number, string> =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
-/** Returns the addresses of a DNS name that do not respond, even though no member is missing. */
+/**
+ * Returns the servers that are only unused addresses of a DNS name: they do not respond, but the other servers already
+ * account for all members.
+ */
 export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServer[] {
   const unused = probed.filter(
     ({ server, health }) => server.mayBeUnused && !health.status && health.probeFailure !== 'not-serving',
@@ -113,7 +116,8 @@ export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServ
 }
 
 /**
- * Assigns an id to each server. One that reports none gets an unused id: that of its host's line, or else the lowest.
+ * Assigns an id to each server. A server that does not report its id gets an unused one: the id of the `server.N` line
+ * with the server's host, or else the lowest.
  */
 export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
   const serverLines = listedServers(probed);

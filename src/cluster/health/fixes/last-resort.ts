@@ -25,7 +25,8 @@ export function suggestRestore({ observed: { name, record }, members }: Ensemble
   if (!damaged || !topologyOf(record?.settings).hasFileAccess) return [fromBackup];
   const container = containerName(name, damaged.id);
   const sourceFlags = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
-  // The damaged files are removed only after a second ensemble is running with their intact part.
+  // The intact part of the data is first loaded into a second ensemble, so that the damaged files are removed only
+  // after that ensemble is running.
   const copy = `${name.slice(0, MAX_BASE_NAME_LENGTH)}-copy`;
   const restoreCopy = cmd`zkd cluster restore ${copy} ${sourceFlags} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
   const copyBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;

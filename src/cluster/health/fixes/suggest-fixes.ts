@@ -33,7 +33,8 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   const downHosts = lostHosts.filter(({ member, isGone }) => !isGone && member.role === 'participant');
   if (votersLeft - downHosts.length < quorumOf(voters))
     return [...suggestRemovingLostHosts(observed), cmd`zkd cluster rescue ${name}`];
-  // The fixes for undisputed members would start them, which has to wait until the dispute is resolved.
+  // If the members' data differs, only the members involved get a fix. The fixes for the other members would start
+  // them, and that has to wait until the difference is resolved.
   const disputed = readiness.dispute?.groups.flat();
   const memberFixes = readiness.evaluations
     .filter(({ id }) => lostHosts.every(({ member }) => member.id !== id))

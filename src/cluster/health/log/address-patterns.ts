@@ -62,7 +62,10 @@ const LOOPBACK = String.raw`(?:127\.[\d.]+|\[?0:0:0:0:0:0:0:1\]?)`;
 const REMOTE_PEER = new RegExp(String.raw`Cannot open .*channel to \d+ at election address \S*/(?!${LOOPBACK}:|<)`);
 /** Apache's log layout shows the client ports in a thread name. Other layouts show them only at startup. */
 const THREAD_WITHOUT_PORTS = /QuorumPeer\[myid=\d+\]\(plain=disabled\)\(secure=disabled\)/;
-/** Matches any sign of a client port, because some configurations turn off the logger that reports the binding. */
+/**
+ * Matches any sign that a client port is open. The "binding to port" line alone is not enough, because some
+ * configurations turn off its logger.
+ */
 const CLIENT_PORT_IN_USE = /(?:binding|bound) to port|\((?:plain|secure)=(?!disabled)|Processing \w{4} command/;
 
 function hasNoClientPort(lines: readonly string[]): boolean {
@@ -72,7 +75,9 @@ function hasNoClientPort(lines: readonly string[]): boolean {
   return hasLine(/\bclientPort is not set/) && hasLine(/election bind port/) && !hasLine(CLIENT_PORT_IN_USE);
 }
 
-/** Faults with which a server keeps running. Any other fatal fault takes precedence over them. */
+/**
+ * Faults that make a server unreachable, although it keeps running. Any other fatal fault takes precedence over them.
+ */
 export const UNREACHABLE_ROWS: readonly PatternRow[] = [
   {
     kind: 'election-on-loopback',

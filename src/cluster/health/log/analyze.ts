@@ -28,7 +28,7 @@ export interface LogFinding {
   readonly cause: string;
   readonly fix: LogFix;
   readonly remedy: Remedy | undefined;
-  /** Whether this is why the server does not serve. */
+  /** Whether this finding is the reason why the server does not serve requests. */
   readonly explainsOutage: boolean;
   /** The id of the other member that the finding concerns, if any. */
   readonly peer: number | undefined;
@@ -58,7 +58,10 @@ export interface AnalysisOptions {
 export const RECENT_LOG_MS = 600_000;
 /** How long a fault with a peer is reported. A server without a quorum retries its peers at least once a minute. */
 const RECENT_PEER_MS = 150_000;
-/** How long a serving member must fail to reach a peer to report it. Short failures occur when a peer restarts. */
+/**
+ * How long a serving member must keep failing to reach a peer before zkd reports the fault. Short failures occur when a
+ * peer restarts.
+ */
 const MIN_PEER_FAULT_MS = 60_000;
 const MAX_FINDINGS_PER_KIND = 3;
 const MAX_QUOTE_LENGTH = 200;
@@ -89,7 +92,9 @@ const selectRecent = (entries: readonly LogEntry[], nowMs: number, ms = RECENT_L
 const selectSinceServing = (entries: readonly LogEntry[]): LogEntry[] =>
   entries.slice(entries.findLastIndex(showsServing) + 1);
 
-/** Returns why the server does not serve: a fatal fault, or else faults with its peers, or else an exception. */
+/**
+ * Returns why the server does not serve requests: a fatal fault, or else faults with its peers, or else an exception.
+ */
 function findOutage({ lines, entries, state, nowMs }: Log): MatchSeries[] {
   if (state === 'serving') {
     const persistent = FATAL_PATTERNS.filter(({ persistsInQuorum }) => persistsInQuorum);
@@ -109,14 +114,14 @@ function findOutage({ lines, entries, state, nowMs }: Log): MatchSeries[] {
   return peers.length > 0 ? peers : runs.flatMap(findException).slice(0, 1);
 }
 
-/** Returns the recent faults that do not keep the server from serving. */
+/** Returns the recent faults that do not keep the server from serving requests. */
 function findIncidents({ entries, state, nowMs }: Log): MatchSeries[] {
   const run = splitRuns(entries).at(-1) ?? [];
   const incidents = findSeries(INCIDENT_PATTERNS, selectRecent(run, nowMs));
   if (state === 'stopped' || state === 'not-serving') return incidents;
   const isLasting = ({ first, last }: MatchSeries): boolean =>
     last.entry.timeMs - first.entry.timeMs >= MIN_PEER_FAULT_MS;
-  // At level WARN, or in an excerpt, these faults are the only sign that the server has no quorum.
+  // If the log is an excerpt or has the level WARN, faults with peers are the only sign that the server has no quorum.
   const peers = findPeerFaults(selectSinceServing(run), nowMs).filter(
     (series) => state === undefined || isLasting(series),
   );
@@ -127,7 +132,10 @@ function findIncidents({ entries, state, nowMs }: Log): MatchSeries[] {
   return [...peers, ...findSurvived('any-run', entries), ...findSurvived('this-run', run), ...incidents];
 }
 
-/** Returns the last run, and the one before it if the last has only just started, as in a crash loop. */
+/**
+ * Returns the entries since the server's last startup. If the server has only just started, as in a crash loop, also
+ * returns the entries of the run before.
+ */
 function selectFailedRuns(entries: readonly LogEntry[]): LogEntry[][] {
   const [last = [], previous = []] = splitRuns(entries).reverse();
   const isStarting = !last.some((entry) => showsExit(entry) || showsElection(entry));
@@ -139,7 +147,7 @@ function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], pattern
   return findSeries(patterns, run, ({ requires }) => requires?.(texts) ?? true);
 }
 
-/** Returns the recent faults with peers, except for peers from which a vote has arrived since. */
+/** Returns the recent faults with peers. A fault is left out if the server has received a vote from that peer since. */
 function findPeerFaults(run: readonly LogEntry[], nowMs: number): MatchSeries[] {
   const entries = selectRecent(run, nowMs, RECENT_PEER_MS);
   const isResolved = ({ last: { captures, entry } }: MatchSeries): boolean => {

@@ -22,8 +22,9 @@ const REPLACE_DATA: LogFix = {
 };
 
 /**
- * Returns the pattern for a kind of damage. By default it counts only if the start was aborted, because a server also
- * reports files that it can do without, such as a damaged snapshot with an intact one before it.
+ * Returns the pattern for a kind of damage. By default, a match counts only if the server aborted its startup. The
+ * reason is that a server also reports damaged files that it does not need, such as a snapshot for which an older,
+ * intact one exists.
  */
 const damageRow = (kind: LogKind, regex: RegExp, damage: string, requires = hasAbortedStart): PatternRow => ({
   kind,
@@ -70,7 +71,7 @@ export const DATA_ROWS: readonly PatternRow[] = [
       general: `Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA.general}`,
     }),
   },
-  // Servers log this since 3.9.4. Older ones start despite the gap, and then have different data.
+  // Servers log this since 3.9.4. Older versions start despite the gap, and then have different data than their peers.
   damageRow('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
   damageRow(
     'log-damaged',

@@ -57,7 +57,10 @@ export const showsServing = ({ text }: LogEntry): boolean => SERVING_LINE.test(t
 export const showsExit = ({ text }: LogEntry): boolean => EXIT_LINE.test(text);
 export const showsElection = ({ text }: LogEntry): boolean => ELECTION_LINE.test(text);
 
-/** Returns the entries of each start of the server, oldest first. There is always at least one run. */
+/**
+ * Splits the entries into runs, oldest first. Each startup of the server begins a run. There is always at least one
+ * run.
+ */
 export function splitRuns(entries: readonly LogEntry[]): LogEntry[][] {
   const hasScript = entries.some(({ text }) => SCRIPT_START_LINE.test(text));
   const start = hasScript ? SCRIPT_START_LINE : SERVER_START_LINE;
@@ -72,7 +75,10 @@ export function splitRuns(entries: readonly LogEntry[]): LogEntry[][] {
 /** The state of a server. `stopped` means that its process has exited. */
 export type ServerState = 'serving' | 'not-serving' | 'stopped';
 
-/** A server that still logs this long after an exit was restarted, at a log level that does not show the start. */
+/**
+ * If a server still logs this long after an exit, it must have been restarted with a log level that hides the startup
+ * messages.
+ */
 const MAX_EXIT_MS = 60_000;
 
 /** Returns the state of the server at the end of its log, or undefined if the log does not show it. */

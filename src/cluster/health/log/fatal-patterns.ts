@@ -1,4 +1,6 @@
-/** The log patterns of faults that keep a server from serving. The first one that matches is the cause. */
+/**
+ * The log patterns of faults that keep a server from serving requests. The first pattern that matches gives the cause.
+ */
 import { ADDRESS_ROWS, UNREACHABLE_ROWS } from './address-patterns.js';
 import { DATA_ROWS } from './data-patterns.js';
 import { formatDetail, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
@@ -53,8 +55,8 @@ const SCRIPT_DENIED =
 const CHECK_HEAP_USAGE = 'Then run "zkd doctor" again to see whether watches or znodes fill the heap';
 
 /**
- * Missing resources and permissions. These come before damage, because they also keep a server from loading intact
- * data.
+ * The patterns for missing resources and permissions. They are checked before the patterns for damaged data, because
+ * these faults also keep a server from loading intact data.
  */
 const RESOURCE_ROWS: readonly PatternRow[] = [
   {

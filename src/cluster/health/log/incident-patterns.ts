@@ -9,9 +9,12 @@ import {
   type PatternRow,
 } from './pattern.js';
 
-/** Returns a minimum count that health checks, including zkd's, do not reach. A rejected client keeps retrying. */
+/**
+ * Returns how often a line must occur before it is reported. Health checks, including zkd's, cause the same lines, but
+ * not that often. A rejected client reaches this count, because it keeps retrying.
+ */
 const minCountAboveProbes = (): number => 20;
-/** The number of transactions by which a follower may briefly lag behind a client's previous server. */
+/** The number of transactions by which a follower may briefly lag behind the server that a client used before. */
 const NORMAL_LAG = 1000n;
 
 const describeClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
@@ -140,7 +143,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'client-tls',
-    // A received alert is about the server's own certificate.
+    // If the server receives this alert, the expired certificate is the server's own, not the client's.
     regex: new RegExp(`${CLIENT_TLS_ERROR}.*Received fatal alert: certificate_expired`),
     cause: () => 'clients reject its certificate because it has expired',
     fix: () => ({

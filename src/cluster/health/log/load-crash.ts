@@ -4,11 +4,12 @@
  */
 
 /**
- * Matches the stack frame under which a server reads its snapshots, logs and epoch files. It appears at any log level.
+ * Matches the stack frame of the method in which a server reads its snapshots, logs and epoch files. The frame is
+ * logged at any log level.
  */
 export const LOADING_FRAME = /^\s+at org\.apache\.zookeeper\.\S+\.loadDataBase\(/;
 
-/** Matches a line with which the server exits by itself. A kill or a reboot leaves no such line. */
+/** Matches a line that the server logs when it crashes by itself. A kill or a reboot leaves no such line. */
 export const CRASH_LINE =
   /exiting abnormally|^Exception in thread "main"|A fatal error has been detected by the Java Runtime/;
 const SERVER_START_LINE = /^Using config: /;
@@ -25,7 +26,10 @@ export const isLoading = (lines: readonly string[]): boolean =>
   lastIndexOf(lines, LOAD_START_LINE) >
   Math.max(lastIndexOf(lines, LOAD_END_LINE), lastIndexOf(lines, SERVER_START_LINE));
 
-/** Returns whether the server's last crash happened while it was loading its data, and no later start has loaded it. */
+/**
+ * Returns whether the server's last crash happened while it was loading its data. Returns false if the server has
+ * loaded the data successfully since.
+ */
 export function hasCrashedWhileLoading(lines: readonly string[]): boolean {
   const crashedAt = lastIndexOf(lines, CRASH_LINE);
   if (crashedAt === -1) return false;

@@ -86,7 +86,10 @@ export interface LogPattern {
   readonly requires?: (lines: readonly string[]) => boolean;
   /** Returns the number of matches that are required, for lines that healthy servers also log occasionally. */
   readonly minCount?: (captures: Captures) => number;
-  /** If set, recent matches are also reported for a serving server: those since its last start, or those of any run. */
+  /**
+   * If set, recent matches are also reported while the server serves requests. `this-run` reports only the matches
+   * since the server's last startup, and `any-run` also the earlier ones.
+   */
   readonly whileServing?: 'this-run' | 'any-run';
   /** Whether a server with this fatal fault serves no clients even after it has joined a quorum. */
   readonly persistsInQuorum?: true;

@@ -1,4 +1,4 @@
-/** The log patterns of faults between members. For each peer, the first one that matches is the cause. */
+/** The log patterns of faults between members. For each peer, the first pattern that matches gives the cause. */
 import { formatDetail, simplifyAddress, type LogPattern, type PatternRow } from './pattern.js';
 
 const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) at election address (?<address>\S+).*\n`;

@@ -1,4 +1,4 @@
-/** Finds the problems of a member that its container's state, log and files show. Pure. */
+/** Finds a member's problems from the state, the log and the files of its container. Pure. */
 import { isLoading } from '../log/load-crash.js';
 import { describeLoggedReason, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
@@ -22,7 +22,9 @@ export function isCrashLoop({ observed, health }: Pick<MemberView, 'observed' | 
   return observed?.container.state === 'restarting' || hasJustStarted;
 }
 
-/** Returns the log lines that explain an exit. In a crash loop, the latest lines may already be from the next start. */
+/**
+ * Returns the log lines that explain an exit. In a crash loop, the latest lines may already be from the next startup.
+ */
 export function selectRelevantLog(member: MemberView): readonly string[] {
   const { logTail = [], lastCrash = [] } = member.evidence ?? {};
   return isCrashLoop(member) && lastCrash.length > 0 ? lastCrash : logTail;
@@ -37,7 +39,7 @@ const uptimeMs = ({ observed }: MemberView): number => Date.now() - Date.parse(o
 export const hasCrashedRecently = (member: MemberView): boolean =>
   (member.observed?.details?.restarts ?? 0) > 0 && uptimeMs(member) < RECOVERY_MS;
 
-/** Returns the problem of a member that is serving now, but is likely to crash again. */
+/** Returns the problem of a member that is serving requests now, but is likely to crash again. */
 export function findCrashProblem(member: MemberView): Problem | undefined {
   if (!hasCrashedRecently(member)) return undefined;
   const restarts = member.observed?.details?.restarts ?? 0;
@@ -51,7 +53,8 @@ export function findCrashProblem(member: MemberView): Problem | undefined {
   const hasJustStarted = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
   if (!knownProblem) return isRepeated && hasJustStarted ? crashProblem : undefined;
   if (knownProblem.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : crashProblem;
-  // Any other cause would have kept the server from starting, so it must have been fixed.
+  // Any cause other than a full heap would keep the server from starting. The server is running, so such a cause must
+  // have been fixed.
   return knownProblem.remedy.action === 'heap' && (isRepeated || hasJustStarted) ? crashProblem : undefined;
 }
 
@@ -64,7 +67,8 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
   const { myid, logTail, lastCrash = [], isEmptied } = evidence;
   if (myid !== null && myid !== String(id))
     return createProblem(`wrong myid: its data belongs to member ${myid}`, 'rebuild');
-  // The cause of the last crash counts only while the server is starting. If it responds, it has got past that point.
+  // The cause of the last crash counts only while the server is starting. A server that responds has got past the point
+  // at which it crashed.
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
   const knownProblem = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);
@@ -121,7 +125,9 @@ function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 
   return createProblem(`${summary}${describeLoggedReason(log)}`, defaultAction);
 }
 
-/** Returns the problem that the exit code shows. This is needed because the log on a swarm may be incomplete. */
+/**
+ * Returns the problem that the exit code shows. zkd checks the exit code because the log on a swarm may be incomplete.
+ */
 function findExitCodeProblem({ id, observed }: MemberView): Problem | undefined {
   if (observed?.details?.exitCode !== DATA_ELSEWHERE_EXIT_CODE) return undefined;
   return createProblem(`the data of member ${id} is not on this host`, 'logs');

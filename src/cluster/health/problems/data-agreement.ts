@@ -16,7 +16,10 @@ export interface Agreement {
 export interface Dispute {
   /** The ids of members with the same data, for each version of the data. The leader's group is the first. */
   readonly groups: readonly (readonly number[])[];
-  /** The group that is a majority without counting fresh copies; empty if there is none. */
+  /**
+   * The group that is a majority, or an empty list if no group is. Members that recently copied their data from a
+   * leader do not count toward the majority.
+   */
   readonly trusted: readonly number[];
 }
 
@@ -27,14 +30,17 @@ export interface Comparison {
 
 type Group = readonly [MemberView, ...MemberView[]];
 
-/** Returns whether two members have the same number of znodes, or undefined unless both were counted at one zxid. */
+/**
+ * Returns whether two members have the same number of znodes. Returns undefined if their znodes were not counted at the
+ * same zxid.
+ */
 function hasSameCount(a: MemberView, b: MemberView): boolean | undefined {
   if (a.znodes === undefined || b.znodes === undefined) return undefined;
   if (a.health.status?.zxid !== b.health.status?.zxid) return undefined;
   return a.znodes === b.znodes;
 }
 
-/** Returns whether two members have the same digest, or undefined unless both reported one for the same zxid. */
+/** Returns whether two members have the same digest. Returns undefined if they have no digests for the same zxid. */
 function hasSameDigest({ digest: a }: MemberView, { digest: b }: MemberView): boolean | undefined {
   return a && b && a.zxid === b.zxid ? a.value === b.value : undefined;
 }
@@ -49,8 +55,8 @@ function agreesWithLeader(member: MemberView, leader: MemberView): boolean | und
 }
 
 /**
- * Returns whether two followers that differ from the leader have the same data. Without digests, that is assumed only
- * if their znode counts are equal, and differ from the leader's.
+ * Returns whether two followers that differ from the leader have the same data as each other. Without digests, zkd
+ * assumes so only if both have the same number of znodes, and the leader has a different number.
  */
 function agreeWithEachOther(leader: MemberView, a: MemberView, b: MemberView): boolean {
   return hasSameDigest(a, b) ?? (hasSameCount(a, b) === true && hasSameCount(a, leader) === false);

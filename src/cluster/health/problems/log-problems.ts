@@ -10,14 +10,17 @@ function findFatal(lines: readonly string[]): LogFinding | undefined {
   return findings.find(({ explainsOutage }) => explainsOutage);
 }
 
-/** Returns the known problem that keeps a server from serving, if these lines show one. */
+/** Returns the known problem that keeps a server from serving requests, if these lines show one. */
 export function findLogProblem(lines: readonly string[]): Problem | undefined {
   const finding = findFatal(lines);
   if (!finding || finding.kind === 'exception') return undefined;
   return { cause: finding.cause, remedy: finding.remedy ?? { action: 'logs' } };
 }
 
-/** Returns the known cause or else the last exception, as the end of a sentence. It is empty if there is neither. */
+/**
+ * Returns a suffix for a message: a colon, followed by the known cause or else the last exception in the log. Returns
+ * an empty string if the log shows neither.
+ */
 export function describeLoggedReason(lines: readonly string[]): string {
   const finding = findFatal(lines);
   return finding ? `: ${finding.cause}` : '';

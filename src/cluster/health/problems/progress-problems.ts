@@ -35,8 +35,8 @@ export const suggestLossRecovery = (name: string): Suggestion[] => [
 ];
 
 /**
- * Returns the fixes for lost or unsaved data, or undefined if there is none. They take precedence over all other fixes,
- * because those may stop a server.
+ * Returns the fixes for lost or unsaved data, or undefined if there is no such data. These fixes take precedence over
+ * all others, because another fix may stop a server whose data is only in memory.
  */
 export function suggestProgressFixes(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
   if (progress?.loss) return suggestLossRecovery(name);

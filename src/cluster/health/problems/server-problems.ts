@@ -1,4 +1,4 @@
-/** Finds out why a member is not in sync, from its server's responses or from their absence. Pure. */
+/** Finds out why a member is not in sync, based on how its server responds or fails to respond. Pure. */
 import { formatMemberIds, quorumOf, withoutClientPart } from '../../model/members.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
@@ -80,7 +80,10 @@ function findConfigurationProblem({ id, health: { serverId, probeFailure } }: Me
   return undefined;
 }
 
-/** Adds what the member's log says about its peers, or its last exception. A peer that is down has its own cause. */
+/**
+ * Adds what the member's log says about its peers, or its last exception. Peers that are down are not mentioned,
+ * because they are reported separately.
+ */
 function withLoggedCause(
   baseProblem: Problem,
   { evidence }: MemberView,

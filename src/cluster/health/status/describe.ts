@@ -49,7 +49,10 @@ export interface Member {
   readonly inSync: boolean | null;
   readonly sameData: boolean | null;
   readonly error: string | null;
-  /** Set if the address is a load balancer rather than a member. Its `id` then only links it to its cause. */
+  /**
+   * Set if the address is a load balancer rather than a member. In that case, `id` is only used to find the balancer's
+   * entry in the list of causes.
+   */
   readonly isBalancer?: true;
 }
 

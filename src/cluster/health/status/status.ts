@@ -68,7 +68,7 @@ interface FilesCheck extends ProgressCheck {
   readonly checkedAt: number;
 }
 
-/** How often a watch checks the members' files, which starts a process in each container. */
+/** How often `status --watch` checks the members' files. Each check starts a process in each container. */
 const FILES_INTERVAL_MS = 30_000;
 
 async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
@@ -96,7 +96,8 @@ export async function checkStatus(
   ]);
   const view = await diagnoseMembers(engine, verified);
   const readiness = evaluateReadiness(view.members);
-  // While the members' data differs, zkd cannot know whose in-memory data is worth saving.
+  // While the members' data differs, unsaved data is not reported, because zkd cannot know which member's in-memory
+  // data is worth saving.
   const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
   const fileCauses = listProgressCauses(findings);
   const fault = activePartition(observed);
@@ -128,7 +129,10 @@ export async function checkStatus(
   };
 }
 
-/** Returns the kind of each member's cause. A problem with the files comes first, and an injected fault has no kind. */
+/**
+ * Returns the kind of each member's cause. A problem with a member's files takes precedence over its other problems.
+ * Members that an injected fault affects get no kind.
+ */
 function collectCauseKinds(
   { evaluations }: ReadinessResult,
   fileCauses: readonly MemberCause[],

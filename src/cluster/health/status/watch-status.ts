@@ -37,8 +37,8 @@ const CHECK_TIMEOUT_MS = 30_000;
 
 /**
  * Yields an update after each check. Ends when `until` aborts. Rejects with the reason of `signal`, with `not-found`
- * when nothing is left of the ensemble, and with the error of the first check if that fails. Kept data volumes count as
- * an existing ensemble, because `up` can use them again.
+ * when nothing is left of the ensemble, and with the error of the first check if that check fails. An ensemble of which
+ * only the data volumes are left still exists, because `up` can use these volumes again.
  */
 export async function* watchStatus(
   checkOnce: (after?: StatusCheck['view']) => Promise<StatusCheck>,
@@ -80,8 +80,8 @@ export async function* watchStatus(
 }
 
 /**
- * Adds a timeout to a check. It fails like an unavailable engine, because an engine that hangs would block the watch
- * without any message.
+ * Adds a timeout to a check, because an engine that hangs would otherwise block the watch without any message. On a
+ * timeout, rejects with `engine-unavailable`.
  */
 async function withTimeout<T>(work: Promise<T>, timeoutMs: number, stopSignal: AbortSignal): Promise<T> {
   let timer: NodeJS.Timeout | undefined;

@@ -1,6 +1,7 @@
 /**
- * Reads from a server's log which data it loaded at each start since the progress record was written. The engine
- * restarts servers without zkd, and their zxids cannot show a loss afterwards, because every election raises them.
+ * Reads from a server's log which data the server loaded at each startup since the progress record was written. The log
+ * is needed because the engine also restarts servers when zkd is not running. A server's current zxid cannot show a
+ * data loss afterwards, because every election raises it.
  */
 import type { Engine } from '../../../engine/index.js';
 
@@ -9,7 +10,10 @@ export interface ServerStart {
   readonly zxid: bigint;
   /** Whether the loaded data failed to match the digests in the transactions. */
   readonly hasMismatch: boolean;
-  /** The server's first role after the start. A follower has received the transactions that it was missing. */
+  /**
+   * The server's first role after the startup. If it was `following`, the leader has sent the server any transactions
+   * that it was missing.
+   */
   role?: 'leading' | 'following';
 }
 
@@ -18,11 +22,11 @@ const LOADING_LINE = /Reading snapshot /;
 const MISMATCH_LINE = /First digest mismatch/;
 const SERVING_LINE = /Peer state changed: (leading|following|observing) - broadcast/;
 
-/** Returns the server's starts after `recordedAt`. There are none if the log is gone or has no INFO lines. */
+/** Returns the server's startups after `recordedAt`. The list is empty if the log is gone or has no INFO lines. */
 export async function readLaterStarts(engine: Engine, container: string, recordedAt: string): Promise<ServerStart[]> {
   const starts: ServerStart[] = [];
   let hasMismatch = false;
-  // The time of the record is rounded down.
+  // One second is added, because `recordedAt` is rounded down to whole seconds.
   for await (const { line } of engine.logs(container, { since: Date.parse(recordedAt) / 1000 + 1 })) {
     if (LOADING_LINE.test(line)) hasMismatch = false;
     if (MISMATCH_LINE.test(line)) hasMismatch = true;

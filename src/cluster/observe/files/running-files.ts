@@ -1,4 +1,7 @@
-/** Finds files that were deleted while a server was running, so that its data exists only in memory. */
+/**
+ * Finds data files that were deleted while a server was running. Without these files, the server's data exists only in
+ * memory.
+ */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
 import { filesOfKind, isGap, logsBetween, zxidOfFile } from '../../model/data-names.js';
@@ -19,7 +22,10 @@ export interface RunningFiles {
   readonly progress: string;
 }
 
-/** Matches data files that are open for writing. Those that are open for reading may belong to a backup. */
+/**
+ * Matches data files that are open for writing. Files that are open for reading are ignored, because a backup may be
+ * reading them.
+ */
 const OPEN_FILE = /^l.w.* -> (\/data(?:log)?\/version-2\/\S+)( \(deleted\))?$/gm;
 
 /** Lists the data files of a running member. Returns undefined if its container cannot run the script. */
@@ -50,7 +56,10 @@ export async function listRunningFiles(engine: Engine, container: string): Promi
 
 export type NeededFiles = Pick<MemberProgress, 'snapshot' | 'logs'>;
 
-/** Returns the files that the member needs to get to `zxid`, including recorded ones that are gone. Pure. */
+/**
+ * Returns the files that the member needs to load its data up to `zxid`. This includes files in `recorded` that no
+ * longer exist. Pure.
+ */
 export function neededFiles(files: RunningFiles, recorded: MemberProgress | undefined, zxid: bigint): NeededFiles {
   const snapshots = [files.snapshot, recorded?.snapshot].flatMap((name) => name ?? []);
   const snapshot = filesOfKind('snapshot', snapshots).at(-1) ?? null;
@@ -59,7 +68,7 @@ export function neededFiles(files: RunningFiles, recorded: MemberProgress | unde
   return { snapshot, logs: filesOfKind('log', snapshot === recorded?.snapshot ? [...recordedLogs, ...logs] : logs) };
 }
 
-/** Returns the files that would be missing at the server's next start. Pure. */
+/** Returns the files that would be missing at the server's next startup. Pure. */
 export function missingFiles(files: RunningFiles, recorded: MemberProgress | undefined): string[] {
   const needed = neededFiles(files, recorded, BigInt(recorded?.zxid ?? 0));
   const logs = filesOfKind('log', [...needed.logs.filter((name) => !files.logs.includes(name)), ...files.deletedLogs]);

@@ -1,6 +1,7 @@
 /**
- * Examines the files of a member that is not serving. An engine can list a folder only by sending its entire content,
- * which is 64 MB for each log. So a folder is read only if checking the recorded files is not conclusive.
+ * Examines the files of a member that is not serving requests. An engine can list a folder only by sending its entire
+ * content, which is 64 MB for each transaction log. So zkd first checks the files that the progress record names, and
+ * reads a whole folder only if that check is not conclusive.
  */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
@@ -58,20 +59,23 @@ export class StoredFiles {
     return this.#data;
   }
 
-  /** Returns whether the files contain every transaction up to the recorded one. */
+  /**
+   * Returns whether the files contain every transaction up to the zxid in the member's entry of the progress record.
+   */
   async reaches(recorded: MemberProgress): Promise<boolean> {
     if (await this.#hasRecordedFiles(recorded)) return true;
     const { snapshot, ranges } = await this.data();
     if (snapshot === undefined) return false;
-    // A higher zxid is not enough, because it may come from a start without these transactions.
+    // A higher last zxid is not enough, because the server may have restarted without these transactions and then
+    // written new ones.
     const recordedZxids = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
     return recordedZxids.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
   }
 
   /**
-   * Returns whether a log seems to have been removed: the log folder changed after the last snapshot and election, and
-   * after the last write to `newestLog`. A server changes that folder only when it creates a log, and before it removes
-   * snapshots.
+   * Returns whether a transaction log seems to have been removed. That is the case if the log folder changed after the
+   * last snapshot, after the last election, and after the last write to `newestLog`. The server itself would not cause
+   * this: it changes the log folder only when it creates a log, or just before it removes old snapshots.
    */
   async hasRemovedLog(newestLog?: string): Promise<boolean> {
     const paths = [LOG_FOLDER, SNAPSHOT_FOLDER, ...(newestLog === undefined ? [] : [`${LOG_FOLDER}/${newestLog}`])];
@@ -81,7 +85,10 @@ export class StoredFiles {
     return changedAt === undefined || others.every((time) => time !== undefined && changedAt > time);
   }
 
-  /** Returns whether the log of the last epoch was removed. An epoch without writes never had one. */
+  /**
+   * Returns whether the transaction log of the last epoch was removed. Returns false for an epoch without writes, which
+   * never had a log.
+   */
   async isEpochLogMissing(epoch: number): Promise<boolean> {
     const first = (BigInt(epoch) << 32n) + 1n;
     if ((await this.has(`${LOG_FOLDER}/log.${first.toString(16)}`)) || !(await this.hasRemovedLog())) return false;
@@ -110,7 +117,10 @@ export class StoredFiles {
     return results.every(Boolean);
   }
 
-  /** Returns whether a log contains the zxid. It has to be read, because an older copy has the same name and size. */
+  /**
+   * Returns whether a transaction log contains the zxid. The log has to be read, because an older copy of it would have
+   * the same name and size.
+   */
   async #logIncludes(path: string, zxid: bigint): Promise<boolean> {
     for await (const { content } of this.engine.streamFiles(this.container, `${this.root}${path}`))
       return includesZxid(await readZxidRanges(content, zxid), zxid);

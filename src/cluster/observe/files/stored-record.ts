@@ -1,4 +1,7 @@
-/** Finds the newest record in the members' data volumes after a prune has removed the settings volume. */
+/**
+ * Finds the newest record of an ensemble in the members' data volumes. This is necessary if `docker volume prune` has
+ * removed the volume that stores changed settings.
+ */
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { parseKeys, TLS_FILE } from '../../model/keys.js';
@@ -33,8 +36,9 @@ export interface NewestRecord {
 }
 
 /**
- * Returns the newest record, and reads files only if the labels may be outdated. If the ensemble has no containers,
- * this needs a temporary one, which `readsVolumes` allows. Rejects with `refused` if a newer zkd wrote a file.
+ * Returns the newest record. Reads the members' record files only if the labels may be outdated. If the ensemble has no
+ * containers, reading the files requires a temporary container, which is created only if `readsVolumes` is set. Rejects
+ * with `refused` if a newer zkd wrote one of the files.
  */
 export async function findNewestRecord(
   engine: Engine,
@@ -53,7 +57,8 @@ function mayBeOutdated({ record, containers, volumes }: LabelledEnsemble): boole
   const saved = volumesOf(record, volumes, [SETTINGS_VOLUME]);
   if (saved.some((volume) => revisionOf(volume) >= record.revision)) return false;
   if (record.security || record.revision > 1) return true;
-  // The first change of a plain ensemble has no effect before it has replaced, added or removed a container.
+  // The first change to a plain ensemble takes effect only when it replaces, adds or removes a container. So the labels
+  // can be outdated only if the container of a member is missing.
   const presentIds = new Set(containers.map(({ labels }) => Number(labels[LABEL.member])));
   return memberIds(record).some((id) => !presentIds.has(id));
 }
@@ -140,7 +145,8 @@ async function readFromMembers(
 async function readRecordFile(engine: Engine, { container, root }: MemberFolders): Promise<string | undefined> {
   const path = `${root}${RECORD_FILE}`;
   try {
-    // An ensemble that was never changed has no such file, and this is much faster than an attempt to read it.
+    // An ensemble that was never changed has no such file. Checking whether the file exists is much faster than trying
+    // to read it.
     if (!(await engine.findFile(container, path))) return undefined;
     return (await engine.readFile(container, path))?.toString('utf8');
   } catch (error) {

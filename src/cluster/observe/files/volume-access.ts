@@ -21,7 +21,10 @@ const namePrefix = (cluster: string): string => `zkd-${cluster}.volumes-`;
 export const rootOfMember = (id: number): string => `/member-${id}`;
 const rootOf = ({ labels }: VolumeSummary): string => rootOfMember(Number(labels[LABEL.member]));
 
-/** Calls `work` with the folders of each member. Returns undefined instead if the engine has no image. */
+/**
+ * Calls `work` with the folders of each member. If the engine has no image from which to create a container, returns
+ * undefined without calling `work`.
+ */
 export async function withVolumeAccess<T>(
   engine: Engine,
   record: EnsembleRecord,
@@ -41,7 +44,8 @@ export async function withVolumeAccess<T>(
     mounts: volumes.map((volume) => ({
       volume: volume.name,
       target: `${rootOf(volume)}/${volume.labels[LABEL.volume]}`,
-      // The engine recreates a volume that has just been removed. These labels let zkd remove it again.
+      // If a volume has just been removed, mounting it makes the engine create it again. These labels let zkd find and
+      // remove such a volume.
       labels: { ...volume.labels, [RECREATED_LABEL]: name },
       noCopy: true,
     })),
@@ -68,7 +72,10 @@ export async function removeAccessContainers(engine: Engine, cluster: string): P
   await Promise.all(leftover.map(({ id }) => engine.removeContainer(id, { anonymousVolumes: true })));
 }
 
-/** Removes a volume. If another zkd is reading it, such as `status --watch`, this waits for that first. */
+/**
+ * Removes a volume. If another zkd process, such as `status --watch`, is reading the volume, waits until that process
+ * has finished reading.
+ */
 export async function removeVolumeAfterAccess(engine: Engine, cluster: string, volume: string): Promise<void> {
   try {
     await engine.removeVolume(volume);

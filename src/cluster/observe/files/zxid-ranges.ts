@@ -1,4 +1,7 @@
-/** Determines which transactions a log contains. It reads only their lengths and zxids; the server checks the rest. */
+/**
+ * Determines which transactions a transaction log contains. Reads only their lengths and zxids, because the server
+ * checks the rest when it loads the log.
+ */
 import type { Bytes } from '../../../runtime/streams/tar.js';
 
 /** A range of consecutive transactions. */

@@ -1,4 +1,7 @@
-/** Reads the keys of a secure ensemble through the engine. Anyone with access to the engine is an administrator. */
+/**
+ * Reads the keys of a secure ensemble through the engine. Anyone with access to the engine can read them, and is
+ * therefore an administrator of the ensemble.
+ */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
@@ -10,8 +13,8 @@ import type { ObservedEnsemble } from '../observe.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /**
- * Reads the keys from the first of these containers that has them, or else from the swarm. Their generation is that of
- * the record, or a newer one if the record is out of date.
+ * Reads the keys from the first of these containers that has them, or else from the swarm. The keys have the generation
+ * that the record names, or a newer one if the record is out of date.
  */
 export async function findKeys(
   engine: Engine,
@@ -73,8 +76,9 @@ export async function loadKeys(
 }
 
 /**
- * Adds zkd's TLS options to the keys. zkd verifies the name `localhost` at any address, because every member's
- * certificate has it and the CA signs no other servers. During a rotation, it also trusts the previous CA.
+ * Adds zkd's TLS options to the keys. Whatever the member's address is, zkd verifies the certificate against the name
+ * `localhost`. This is safe, because every member's certificate has that name, and the CA signs no other server
+ * certificates. During a rotation, zkd also trusts the previous CA.
  */
 function withTls(keys: Keys, { security }: EnsembleRecord): KeysWithTls {
   const caCertificates = [...new Set([keys.authority.certificate, trustedCaCertificate(keys, security)])].join('');

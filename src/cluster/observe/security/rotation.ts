@@ -12,8 +12,9 @@ import type { ObservedEnsemble } from '../observe.js';
 import { pluralize } from '../../../runtime/text/plural.js';
 
 /**
- * Returns the members that have not completed the latest step of a rotation. The members of an ephemeral ensemble keep
- * their containers and labels, so their files are read instead.
+ * Returns the members that have not completed the latest step of a rotation. This is normally read from their labels.
+ * The members of an ephemeral ensemble keep their containers and labels during a rotation, so their files are read
+ * instead.
  */
 export async function findMembersWithOldKeys(engine: Engine, observed: ObservedEnsemble): Promise<number[]> {
   const { record } = observed;

@@ -9,8 +9,8 @@ import type { MemberTrust } from '../../topology/member-trust.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /**
- * Returns the users of each member that has a container. A server on a lost host may still have older users: see
- * {@link unreachableMembers}.
+ * Returns the users that each member accepts, for the members that have a container. A server on a lost swarm host may
+ * still accept an older set of users: see {@link unreachableMembers}.
  */
 export async function readTrust(engine: Engine, observed: ObservedEnsemble): Promise<MemberTrust[]> {
   const topology = topologyOf(observed.record?.settings);
@@ -40,11 +40,17 @@ export const missingUsers = ({ users }: Security, { loaded }: TrustedUsers): Use
 export const removedIds = ({ users }: Security, { listed }: TrustedUsers): string[] =>
   listed.filter((id) => users.every((user) => user.id !== id));
 
-/** Returns the members on lost hosts. zkd cannot know whether their servers run, or with which users. */
+/**
+ * Returns the members on lost swarm hosts. zkd cannot know whether their servers are running, or which users they
+ * accept.
+ */
 export const unreachableMembers = (observed: ObservedEnsemble): number[] =>
   findLostHosts(observed).map(({ member }) => member.id);
 
-/** Finds the user of a certificate, even a removed one. Earlier releases kept those only in the members' labels. */
+/**
+ * Finds the user of a certificate, even if the certificate was removed. The members' labels are searched too, because
+ * earlier releases kept removed certificates only there.
+ */
 export function findCertificate({ record, members }: ObservedEnsemble, id: string): User | undefined {
   const records = [record, ...Array.from(members.values(), ({ container }) => readRecord(container.labels))];
   const certificates = records.flatMap((candidate) => [

@@ -1,6 +1,7 @@
 /**
- * Identifies a leader's learners through its container, because `mntr` reports only counts and members have no
- * AdminServer. Read errors are ignored, and only make the warning less detailed.
+ * Identifies a leader's learners, which are its followers and observers. zkd reads the log and the sockets of the
+ * leader's container, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and
+ * only make the warning about non-members less detailed.
  */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { QUORUM_PORT } from '../../model/members.js';
@@ -20,13 +21,19 @@ export interface LearnerSearch {
   /** How many unlisted learners the leader counts. */
   readonly count: number;
   readonly memberIds: readonly number[];
-  /** The names of the members' containers, if all are on this engine. Only then can the sockets be used. */
+  /**
+   * The names of the members' containers, if all are on this engine. Only with these names can zkd tell the members'
+   * connections to the leader from those of other servers.
+   */
   readonly memberContainers?: readonly string[] | undefined;
 }
 
 const LESS_DETAIL = 'Non-members can be reported with less detail';
 
-/** Returns the learners that are not members. Uses the leader's log, and its sockets if the log has too few. */
+/**
+ * Returns the learners that are not members. Reads the leader's log first, and also the leader's sockets if the log
+ * identifies too few learners.
+ */
 export async function identifyLearners(engine: Engine, search: LearnerSearch): Promise<Learner[]> {
   const { leader, count, memberIds, memberContainers } = search;
   const [logged, containers] = await Promise.all([

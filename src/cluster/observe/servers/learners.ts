@@ -28,8 +28,9 @@ export function readLearnerCounts(monitor: ReadonlyMap<string, string>): Learner
 export const isObserverLine = (line: string): boolean => /(^|:)observer(;|$)/.test(line);
 
 /**
- * Returns how many learners the leader's list of servers does not account for. This is a lower bound: ZooKeeper does
- * not count by id, so an observer, or a copy of a member, can take the place of a member that is down.
+ * Returns how many learners the leader's list of servers does not account for. This is a lower bound, because ZooKeeper
+ * reports only totals, not ids. If a member is down, an unlisted observer or a copy of a member can make up for it in
+ * the total.
  */
 export function countUnlisted(
   counts: readonly (LearnerCounts | undefined)[],

@@ -1,5 +1,6 @@
 /**
- * Queries the members' state over their client ports, without using the container's health check. Does not evaluate it.
+ * Queries the members' state over their client ports, without using the container's health check. Evaluating that state
+ * is left to the callers.
  */
 import { hasReason, type ZkdError } from '../../../errors.js';
 import type { ProbeFailure } from '../../../reasons.js';
@@ -42,7 +43,10 @@ export interface MemberHealth {
   readonly syncedFollowers: number | null;
   /** The counts of the server's learners, if it is a leader or serves observers. */
   readonly learners?: LearnerCounts | undefined;
-  /** How often its digest has differed from the leader's since it started, or null if it does not report that. */
+  /**
+   * How often the server's digest has differed from the leader's since the server started, or null if the server does
+   * not report that.
+   */
   readonly mismatches: number | null;
   /** The expiry time of the certificate that the server presented, in ISO 8601 format. */
   readonly expiresAt?: string;
@@ -99,7 +103,7 @@ export async function probeMember(
   { probe, timeoutMs, signal }: ProbeOptions,
   words: readonly ('mntr' | 'conf')[] = ['mntr', 'conf'],
 ): Promise<MemberHealth> {
-  // On a busy server, the TLS handshake takes longer than the response.
+  // The timeout is doubled with TLS, because on a busy server the handshake takes longer than the response.
   const options = { timeoutMs: address.tls ? 2 * timeoutMs : timeoutMs, ...(signal ? { signal } : {}) };
   const response = await queryStatus(probe, address, options);
   const queryOptional = async (word: (typeof words)[number]): Promise<string> => {
@@ -164,13 +168,16 @@ export async function isServing(
 }
 
 /**
- * Whether the leader has not committed anything in its epoch yet. A follower in sync then still has a zxid of an older
- * epoch.
+ * Returns whether the leader has not committed anything in its epoch yet. In that case, even a follower that is in sync
+ * still has a zxid of an older epoch.
  */
 const isFreshLeader = (leader: MemberHealth | undefined): boolean =>
   ((leader?.status?.zxid ?? 1n) & 0xffffffffn) === 0n;
 
-/** Returns a member's epoch. Under a leader that has not committed anything yet, a serving member has the leader's. */
+/**
+ * Returns a member's epoch. If the leader has not committed anything yet, the member's zxid is still from an older
+ * epoch, so the leader's epoch is returned for a member that serves requests.
+ */
 export function effectiveEpoch(leader: MemberHealth | undefined, health: MemberHealth): number | null {
   if (leader && health.status?.mode && isFreshLeader(leader)) return leader.epoch;
   return health.epoch;

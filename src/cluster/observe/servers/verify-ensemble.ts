@@ -1,7 +1,7 @@
 /**
- * Verifies that servers belong to one ensemble. Ids and member lists cannot show this: two ensembles may have the same
- * ones, and a member may have several names. But one ensemble assigns ascending zxids to successive writes, whichever
- * member receives them, while two ensembles count independently.
+ * Verifies that servers belong to one ensemble. Ids and member lists cannot show this, because two ensembles may have
+ * the same ids and lists, and a member may have several names. So zkd compares zxids: one ensemble assigns ascending
+ * zxids to successive writes, whichever member receives them, while two ensembles count independently.
  */
 import type { DistinctServer } from '../../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
@@ -25,7 +25,10 @@ export async function checkWriteOrder(servers: readonly DistinctServer[], write:
   return 'ascending';
 }
 
-/** Returns the names of the servers of each ensemble, the largest first. Undefined if they cannot be compared. */
+/**
+ * Groups the names of the servers by ensemble, the largest group first. Returns undefined if the servers cannot be
+ * compared.
+ */
 export async function groupByEnsemble(
   servers: readonly DistinctServer[],
   write: WriteProbe,

@@ -9,7 +9,8 @@ const FAST_WRITE_MS = 200;
 
 /**
  * Writes through one member at a time until a write shows that the disks are fast, and then through the rest at once.
- * It also stops taking turns if nothing is committed, because every member would time out. Pass the leader first.
+ * Also stops taking turns if the ensemble commits nothing, because the members would time out one after another. Pass
+ * the leader first.
  */
 export async function writeInTurns<T>(members: readonly T[], write: (member: T) => Promise<RoundTrip>): Promise<void> {
   let turns = 0;
