@@ -46,9 +46,9 @@ export async function examineServer(
   const { inspector } = context;
   const { status, probeFailure, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
-  const found = await inspector.container(address, member.containerId);
+  const containerAtAddress = await inspector.container(address, member.containerId);
   // Another server may have taken the port of a stopped container.
-  const container = found?.state !== 'running' && status ? undefined : found;
+  const container = containerAtAddress?.state !== 'running' && status ? undefined : containerAtAddress;
   const isExposed = isPortExposed(address, container);
   const [{ settings, ...responses }, containerFacts, log] = await Promise.all([
     queryServer(address, view, isExposed, context),

@@ -80,8 +80,8 @@ async function* measureIntervals(
   let series = first;
   let searchedAtMs = performance.now();
   let failedSearches = 0;
-  for (let done = 0; done < count; done += 1) {
-    if (done > 0 && isSearchDue(series, searchedAtMs)) {
+  for (let completedIntervals = 0; completedIntervals < count; completedIntervals += 1) {
+    if (completedIntervals > 0 && isSearchDue(series, searchedAtMs)) {
       try {
         series = await startSeries(request, series);
         failedSearches = 0;
@@ -96,7 +96,7 @@ async function* measureIntervals(
     const remainingMs = series.sampledAtMs + intervalMs - performance.now();
     // Without a minimum, a server that responded late would get a very short interval.
     await systemClock.sleep(Math.max(remainingMs, intervalMs / 2), signal);
-    const measurements = await unlessAborted(series.measure(done === count - 1), signal);
+    const measurements = await unlessAborted(series.measure(completedIntervals === count - 1), signal);
     yield await unlessAborted(describeLoad(measurements, owners, request.limit), signal);
   }
 }

@@ -59,15 +59,15 @@ export class CommandTest {
     const options = { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal: this.#context.signal };
     const isReady = await retryUntil(() => this.#pollReadiness(), options).finally(() => clearTimeout(hint));
     this.#hasTimedOut = isReady === undefined;
-    const end = this.#command.getEnd();
-    if (end?.startError) throw new ZkdError('usage', `Cannot run ${JSON.stringify(program)}: ${end.startError}`);
+    const exit = this.#command.getEnd();
+    if (exit?.startError) throw new ZkdError('usage', `Cannot run ${JSON.stringify(program)}: ${exit.startError}`);
     // Without --wait-ready, the fault starts even if no session was seen. The command may have started a program that
     // connects later, or may use a program that is already connected.
     if (isReady || !waitsForReady) return undefined;
-    const cause = end
-      ? `the command exited with code ${end.exitCode} before it created $ZKD_DRILL_READY`
+    const cause = exit
+      ? `the command exited with code ${exit.exitCode} before it created $ZKD_DRILL_READY`
       : `the command did not create $ZKD_DRILL_READY within ${formatDurationMs(timeoutMs)} (--timeout)`;
-    return { exitCode: end?.exitCode ?? null, causes: [`${cause}, so the fault was not started`] };
+    return { exitCode: exit?.exitCode ?? null, causes: [`${cause}, so the fault was not started`] };
   }
 
   async recordStartOfFault(): Promise<void> {

@@ -25,17 +25,17 @@ export async function* mergeByTime<T extends LogLine>(
   try {
     const heads = await Promise.all(iterators.map((iterator) => iterator.next()));
     for (;;) {
-      let first = -1;
+      let earliestIndex = -1;
       let earliest: T | undefined;
       for (const [index, head] of heads.entries()) {
         if (head.done === true || (earliest && byTime(earliest, head.value) <= 0)) continue;
-        first = index;
+        earliestIndex = index;
         earliest = head.value;
       }
-      const iterator = iterators[first];
+      const iterator = iterators[earliestIndex];
       if (!earliest || !iterator) return;
       yield earliest;
-      heads[first] = await iterator.next();
+      heads[earliestIndex] = await iterator.next();
     }
   } finally {
     await Promise.allSettled(iterators.map(async (iterator) => iterator.return?.()));

@@ -114,8 +114,9 @@ function describeLimitations(members: readonly MemberLog[]): string[] {
   const missing = [...mentioned].filter((id) => !presentIds.has(id)).sort((a, b) => a - b);
   if (missing.length > 0)
     limitations.push(`No log of ${formatMemberIds(missing)} was passed, so the timeline is incomplete`);
-  const local = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
-  if (local.length > 0) limitations.push(`The times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
+  const namesWithoutZone = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
+  if (namesWithoutZone.length > 0)
+    limitations.push(`The times in ${namesWithoutZone.join(', ')} have no time zone, so zkd assumes UTC`);
   if (presentIds.size > 1)
     limitations.push("The order of different members' events is only as accurate as their clocks");
   return limitations;

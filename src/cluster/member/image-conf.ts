@@ -133,8 +133,8 @@ export function imageConfWarnings(imageFiles: ConfContents, record: EnsembleReco
     }
     if (START_SCRIPTS.includes(path) && /^[^#\n]*(-Xmx|ZK_SERVER_HEAP=)/m.test(content.toString()))
       return [`${path} of image ${image} sets the heap size, which overrides --heap but not the memory limit`];
-    const hidden = findLoggingProblem(path, content);
-    if (hidden === undefined) return [];
-    return [`${path} of image ${image} ${hidden}, so "zkd cluster trace" cannot show elections`];
+    const loggingProblem = findLoggingProblem(path, content);
+    if (loggingProblem === undefined) return [];
+    return [`${path} of image ${image} ${loggingProblem}, so "zkd cluster trace" cannot show elections`];
   });
 }

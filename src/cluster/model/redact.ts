@@ -38,8 +38,11 @@ export class Redactor {
   text(text: string): string {
     const withoutKnownSecrets = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), text);
     // Keep only the first group, the name; the pattern's other groups are not needed.
-    const assigned = withoutKnownSecrets.replace(ASSIGNMENT, (...found: string[]) => `${found[1] ?? ''}${REDACTED}`);
-    return assigned.replace(URL_PASSWORD, REDACTED);
+    const withoutSecretValues = withoutKnownSecrets.replace(
+      ASSIGNMENT,
+      (...found: string[]) => `${found[1] ?? ''}${REDACTED}`,
+    );
+    return withoutSecretValues.replace(URL_PASSWORD, REDACTED);
   }
 
   /** Redacts a value completely if its key looks secret, and otherwise like any text. */

@@ -54,8 +54,8 @@ export const SUBNET: ValueKind<string> = defineValueKind(
   (input) => {
     const [address = '', prefix = '', ...rest] = input.split('/');
     if (!isIPv4(address) || !/^(8|9|1\d|2[0-8])$/.test(prefix) || rest.length > 0) return undefined;
-    const number = address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
-    if (number % 2 ** (32 - Number(prefix)) === 0) return input;
+    const numericAddress = address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
+    if (numericAddress % 2 ** (32 - Number(prefix)) === 0) return input;
     throw invalidValue('Subnet', input, `${SUBNET.allowed}, with only zero bits after the prefix`);
   },
 );

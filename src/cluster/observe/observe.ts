@@ -131,7 +131,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
   const restore = observeRestore(volumes, [...members.values()], name);
-  const joined = options.networkName ?? record?.settings.network ?? undefined;
+  const externalNetworkName = options.networkName ?? record?.settings.network ?? undefined;
   const { conflictingVolumes, ...ownVolumes } = classifyVolumes(volumes, name, record);
   const conflictingNetworks = networks
     .filter((network) => network.name === networkName(name) && network.labels[LABEL.cluster] !== name)
@@ -145,7 +145,8 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
     orphans,
     partitionContainers: containers.filter(({ labels }) => labels[LABEL.partition] !== undefined),
     networks: networks.filter(({ labels }) => labels[LABEL.cluster] === name).sort(byAge),
-    externalNetwork: joined === undefined ? undefined : networks.find((network) => network.name === joined),
+    externalNetwork:
+      externalNetworkName === undefined ? undefined : networks.find((network) => network.name === externalNetworkName),
     ...ownVolumes,
     restore,
     leftovers: [

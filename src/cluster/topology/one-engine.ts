@@ -54,7 +54,7 @@ function reachPublishedPorts(location: ClientLocation, { network, bind }: Publis
   }
   if (sharesHostNetwork(location)) return { kind: 'published', host: bind === ANY_ADDRESS ? '127.0.0.1' : bind };
   const ownName = ownContainer?.name ?? '';
-  const gateway = attachedNetworks(location).find((found) => found.gateway !== undefined)?.gateway;
+  const gateway = attachedNetworks(location).find((attachedNetwork) => attachedNetwork.gateway !== undefined)?.gateway;
   if (!isLoopback(bind) && gateway !== undefined)
     return { kind: 'published', host: bind === ANY_ADDRESS ? gateway : bind };
   return {

@@ -12,8 +12,8 @@ export function findPortHolder(
   address: string,
   port: number,
 ): ContainerSummary | undefined {
-  const overlaps = (holderCluster: string): boolean =>
-    holderCluster === address || holderCluster === ANY_ADDRESS || address === ANY_ADDRESS;
+  const overlaps = (holderAddress: string): boolean =>
+    holderAddress === address || holderAddress === ANY_ADDRESS || address === ANY_ADDRESS;
   return containers.find(({ ports }) =>
     ports.some((binding) => binding.hostPort === port && overlaps(binding.hostAddress)),
   );

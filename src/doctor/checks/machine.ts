@@ -62,10 +62,10 @@ export const checkPersistence = checkEachServer((server, { statusFixes }) => {
 
 /** Parses a size as it appears in `-Xmx256m` or `os.memory.max=256MB`. */
 function parseBytes(text = ''): number | undefined {
-  const [, number, unit = ''] = /^(\d+)([kmg]?)b?$/i.exec(text) ?? [];
-  if (number === undefined) return undefined;
+  const [, digits, unit = ''] = /^(\d+)([kmg]?)b?$/i.exec(text) ?? [];
+  if (digits === undefined) return undefined;
   const exponent = ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
-  return Number(number) * 1024 ** exponent;
+  return Number(digits) * 1024 ** exponent;
 }
 
 function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {

@@ -42,7 +42,9 @@ export const checkOpenAccess = checkEachServer((server) => {
 /** Checks whether a server that was reached without TLS has a second port with a certificate. */
 function checkOtherPort(servers: readonly ServerFacts[]): Finding {
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
-  const port = servers.map((server) => numericSetting(server, 'secureClientPort') ?? 0).find((number) => number > 0);
+  const port = servers
+    .map((server) => numericSetting(server, 'secureClientPort') ?? 0)
+    .find((securePort) => securePort > 0);
   if (port === undefined) return pass('this port has no TLS');
   return unknown(`the certificate of port ${port} was not checked`, 'Pass that port to --connect, with --tls-ca');
 }

@@ -12,10 +12,10 @@ export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
   const disputedIds = dispute.groups.flat().sort((a, b) => a - b);
   const hasVoter = (group: readonly number[]): boolean =>
     view.members.some((member) => group.includes(member.id) && isVoter(member));
-  const choices = dispute.groups.filter(hasVoter).map((kept) => {
-    const rebuilds = disputedIds.filter((id) => !kept.includes(id)).flatMap((id) => ['--rebuild', id]);
+  const choices = dispute.groups.filter(hasVoter).map((keptIds) => {
+    const rebuilds = disputedIds.filter((id) => !keptIds.includes(id)).flatMap((id) => ['--rebuild', id]);
     const command = cmd`zkd cluster up ${name} ${rebuilds} --accept-data-loss`;
-    return advice`To keep the data of ${formatMemberIds(kept)}: ${command}`;
+    return advice`To keep the data of ${formatMemberIds(keptIds)}: ${command}`;
   });
   return [...suggestComparison(view, dispute), ...choices];
 }

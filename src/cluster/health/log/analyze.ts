@@ -214,13 +214,13 @@ function quote(text: string): string {
 
 /** Keeps one finding for each cause and each peer, and a few of each kind. */
 function withoutRepetitions(findings: readonly LogFinding[]): LogFinding[] {
-  const kept: LogFinding[] = [];
+  const distinctFindings: LogFinding[] = [];
   for (const finding of findings) {
-    const isRepeated = kept.some(
+    const isRepeated = distinctFindings.some(
       ({ cause, peer }) => cause === finding.cause || (peer !== undefined && peer === finding.peer),
     );
-    const sameKind = kept.filter(({ kind }) => kind === finding.kind);
-    if (!isRepeated && sameKind.length < MAX_FINDINGS_PER_KIND) kept.push(finding);
+    const sameKind = distinctFindings.filter(({ kind }) => kind === finding.kind);
+    if (!isRepeated && sameKind.length < MAX_FINDINGS_PER_KIND) distinctFindings.push(finding);
   }
-  return kept;
+  return distinctFindings;
 }

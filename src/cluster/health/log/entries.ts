@@ -35,8 +35,8 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
     const last = entries.at(-1);
     const timeMs = time === undefined ? (last?.timeMs ?? NaN) : Date.parse(time);
     // Java prints an OutOfMemoryError without a preceding message, so an exception after a pause starts a new entry.
-    const isLater = last !== undefined && timeMs - last.timeMs > 1000;
-    if (!last || isLater || !isContinuation(text)) entries.push({ text, lineIndex, timeMs });
+    const followsPause = last !== undefined && timeMs - last.timeMs > 1000;
+    if (!last || followsPause || !isContinuation(text)) entries.push({ text, lineIndex, timeMs });
     else if (last.text.length < MAX_ENTRY_LENGTH) last.text += `\n${text}`;
   }
   return entries;

@@ -12,8 +12,8 @@ export const describeProgress = (progress: Progress): string =>
   `the ensemble had committed ${formatHex(committedZxid(progress))} by ${progress.recordedAt}`;
 
 export function describeLoss({ zxid }: Loss, progress: Progress): string {
-  const isShort = zxid !== null && BigInt(zxid) < committedZxid(progress);
-  const servedData = isShort ? `data up to ${zxid}` : 'incomplete data';
+  const endsBeforeCommitted = zxid !== null && BigInt(zxid) < committedZxid(progress);
+  const servedData = endsBeforeCommitted ? `data up to ${zxid}` : 'incomplete data';
   return `it restarted with incomplete files, so writes are lost: it has served ${servedData}, but ${describeProgress(progress)}`;
 }
 

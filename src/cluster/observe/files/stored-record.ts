@@ -54,8 +54,8 @@ export async function findNewestRecord(
 
 function mayBeOutdated({ record, containers, volumes }: LabelledEnsemble): boolean {
   if (!topologyOf(record.settings).canLoseRecord) return false;
-  const saved = volumesOf(record, volumes, [SETTINGS_VOLUME]);
-  if (saved.some((volume) => revisionOf(volume) >= record.revision)) return false;
+  const settingsVolumes = volumesOf(record, volumes, [SETTINGS_VOLUME]);
+  if (settingsVolumes.some((volume) => revisionOf(volume) >= record.revision)) return false;
   if (record.security || record.revision > 1) return true;
   // The first change to a plain ensemble takes effect only when it replaces, adds or removes a container. So the labels
   // can be outdated only if the container of a member is missing.
