@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
-import { setLastZxid, loseData } from '../support/stories/lost-members.js';
+import { setLastZxid, loseData } from '../support/scenarios/lost-members.js';
 import { createChangeWorld, type ChangeWorld } from '../support/worlds/change-world.js';
 
 useFakeHostPorts();

@@ -10,7 +10,7 @@ import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createBackupWorld, SAMPLE_BACKUP } from '../support/worlds/backup-world.js';
 import { loadCommands } from '../support/commands.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
-import { loseData, setLastZxid } from '../support/stories/lost-members.js';
+import { loseData, setLastZxid } from '../support/scenarios/lost-members.js';
 import { SAMPLES_FOLDER } from '../support/logs/samples.js';
 import { runCommand } from '../support/run-command.js';
 

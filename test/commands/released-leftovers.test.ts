@@ -10,7 +10,7 @@ import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/obser
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import {
-  ownerWords,
+  ownerReplacements,
   readSample,
   recreateContainer,
   recreateEnsemble,
@@ -28,7 +28,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
   /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
   async function runAnother(words: Record<string, string>): Promise<string[]> {
     const world = createWorld();
-    const all = { ...(await ownerWords(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
+    const all = { ...(await ownerReplacements(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
     await recreateEnsemble(world.engine, readSample('v3/abandoned-run.json', all));
     expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
     return (await listClusters(world.engine)).map(({ name }) => name);
@@ -49,7 +49,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
 
 it('the owner of a killed drill of v3 counts as exited', async () => {
   const { engine } = createWorld();
-  const { labels } = JSON.parse(readSample('v3/drill.json', await ownerWords(engine))) as Labelled;
+  const { labels } = JSON.parse(readSample('v3/drill.json', await ownerReplacements(engine))) as Labelled;
   expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);
 });
 

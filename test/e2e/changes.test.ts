@@ -1,13 +1,13 @@
 /** Variables that a script has set for something else, on a real ensemble. */
 import { beforeAll, expect, it } from 'vitest';
-import { belongingsOf, expectFailure, keep, succeed, useEnsembles, type Cluster } from '../support/story.js';
+import { listResources, expectFailure, createZnode, succeed, useEnsembles, type Cluster } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
 beforeAll(async () => {
   ({ cluster } = await ensembles.share());
-  await keep(cluster, '/kept', 'blue');
+  await createZnode(cluster, '/kept', 'blue');
 });
 
 const read = async () => (await zkd(['znode', 'get', '/kept', '--cluster', cluster.name])).stdout;
@@ -16,7 +16,7 @@ it('a leftover ZKD_CONNECT of another ensemble prevents a removal, and causes a 
   const exported = await succeed<Record<string, string>>(['cluster', 'env', cluster.name]);
   const env = { ...exported, ZKD_CLUSTER: 'zkdtest-staging' };
   const conflict = `ZKD_CONNECT points to ensemble "${cluster.name}"`;
-  await expectFailure(['znode', 'rm', '/kept'], { exitCode: 2, code: 'usage', says: [conflict] }, { env });
+  await expectFailure(['znode', 'rm', '/kept'], { exitCode: 2, code: 'usage', messageParts: [conflict] }, { env });
   expect(await zkd(['znode', 'get', '/kept'], { env })).toMatchObject({
     exitCode: 0,
     stdout: 'blue',
@@ -25,7 +25,7 @@ it('a leftover ZKD_CONNECT of another ensemble prevents a removal, and causes a 
 });
 
 it('ZKD_DRY_RUN leaves the data and the ensemble unchanged', async () => {
-  const before = await belongingsOf(cluster.name);
+  const before = await listResources(cluster.name);
   const env = { ZKD_CLUSTER: cluster.name, ZKD_DRY_RUN: 'true' };
   for (const line of [
     'znode set /kept green',
@@ -42,5 +42,5 @@ it('ZKD_DRY_RUN leaves the data and the ensemble unchanged', async () => {
     ]);
   }
   expect(await read()).toBe('blue');
-  expect(await belongingsOf(cluster.name)).toEqual(before);
+  expect(await listResources(cluster.name)).toEqual(before);
 });

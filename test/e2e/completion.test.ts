@@ -12,8 +12,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ZKD } from '../support/machines/machine.js';
 import { Shell, type ShellName } from '../support/shell.js';
-import { docker, useEnsembles } from '../support/story.js';
-import { endOf, startZkd } from '../support/zkd.js';
+import { docker, useEnsembles } from '../support/scenario.js';
+import { resultOf, startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const SHELLS = ['bash', 'zsh'] as const satisfies readonly ShellName[];
@@ -41,7 +41,7 @@ beforeAll(async () => {
       `${key}=${value}`,
     ]);
     const volume = await docker('volume', 'create', ...all);
-    ensembles.later(() => docker('volume', 'rm', volume));
+    ensembles.defer(() => docker('volume', 'rm', volume));
   }
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
@@ -145,7 +145,7 @@ describe('an engine that accepts a connection and never responds', () => {
   it('does not block completion, which exits with the known candidates', async () => {
     const began = performance.now();
     const env = { DOCKER_HOST: `unix://${join(folder, 'silent.sock')}` };
-    const result = endOf(await startZkd(['completion', 'candidates', '--', 'cluster', 'status', ''], { env }));
+    const result = resultOf(await startZkd(['completion', 'candidates', '--', 'cluster', 'status', ''], { env }));
     expect(result).toEqual({ exitCode: 0, stdout: 'words', stderr: '' });
     expect(performance.now() - began).toBeLessThan(5000);
   });

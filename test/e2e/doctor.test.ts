@@ -3,22 +3,22 @@ import { writeFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
 import { compareVersions } from '../../src/cluster/model/image-version.js';
 import type { ZooKeeperSession } from '../../src/zookeeper/index.js';
-import { examplesOf, useTyping } from '../support/stories/help-examples.js';
-import { docker, succeed, useEnsembles } from '../support/story.js';
+import { examplesOf, useExampleRunner } from '../support/scenarios/help-examples.js';
+import { docker, succeed, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 import {
   readDoctorFindings,
   objectMatching,
   runPlainServers,
   type PlainServers,
-} from '../support/stories/plain-servers.js';
+} from '../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
 const NO_ENGINE = { env: { DOCKER_HOST: 'tcp://127.0.0.1:1' } };
 let server: PlainServers;
 let session: ZooKeeperSession;
 let at: string[];
-const typing = useTyping(() => ({ ZKD_CONNECT: server.connect }));
+const typing = useExampleRunner(() => ({ ZKD_CONNECT: server.connect }));
 beforeAll(async () => {
   server = await runPlainServers(ensembles, 1, '--publish', '127.0.0.1::8080', '--env', 'ZOO_CFG_EXTRA=forceSync=no');
   at = ['--connect', server.connect];
@@ -95,8 +95,8 @@ it('the examples in the help work', async () => {
   await writeFile('zk-0.log', await docker('logs', server.containers.join()));
   let last = '';
   for (const example of examplesOf('doctor')) {
-    const { exitCode, said, stdout } = await typing.type(example.replace('127.0.0.1:2181', server.connect));
-    expect(exitCode, said).toBe(0);
+    const { exitCode, output, stdout } = await typing.type(example.replace('127.0.0.1:2181', server.connect));
+    expect(exitCode, output).toBe(0);
     last = stdout;
   }
   expect(last).toContain(`zk_ephemerals_count{zk_host="${server.connect}"} 1\n`);

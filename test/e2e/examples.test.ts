@@ -3,12 +3,12 @@
  * a fake engine in test/commands/examples.test.ts, and on a real one in test/soak/examples.test.ts.
  */
 import { beforeAll, expect, it } from 'vitest';
-import { commandsWithExamples, examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
-import { useEnsembles } from '../support/story.js';
+import { commandsWithExamples, examplesOf, useExampleRunner, withNames } from '../support/scenarios/help-examples.js';
+import { useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 let name = '';
-const typing = useTyping(() => ({ ZKD_CLUSTER: name }));
+const typing = useExampleRunner(() => ({ ZKD_CLUSTER: name }));
 beforeAll(async () => {
   ({ name } = (await ensembles.share(3)).cluster);
 });
@@ -23,7 +23,7 @@ it.each(ids)('the examples of %s work as written', async (id) => {
   const examples = id === 'cluster:backup' ? examplesOf(id).slice(0, 1) : examplesOf(id);
   for (const example of examples) {
     const line = withNames(example, () => name);
-    const { exitCode, said: outputs } = await typing.type(line);
+    const { exitCode, output: outputs } = await typing.type(line);
     expect(exitCode, `${line}\n${outputs}`).toBe(0);
   }
 });

@@ -11,7 +11,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   copySources,
-  expectAtWork,
+  expectCommandsWork,
   expectVersion,
   expectWorking,
   Home,
@@ -19,7 +19,7 @@ import {
   pack,
   type Packed,
 } from '../support/machines/installation.js';
-import { useEnsembles } from '../support/story.js';
+import { useEnsembles } from '../support/scenario.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const ensembles = useEnsembles();
@@ -88,7 +88,7 @@ it.each([NODE_RELEASES[0], NODE_RELEASES.at(-1) ?? 0])(
     const home = await installedOn(release);
     expect(await readdir(join(home.folder, 'prefix/lib/node_modules'))).toEqual(['zkd']);
     await expect(readdir(join(home.package, 'node_modules'))).rejects.toThrow('ENOENT');
-    await expectAtWork(home, (await ensembles.share()).cluster);
+    await expectCommandsWork(home, (await ensembles.share()).cluster);
   },
 );
 

@@ -10,7 +10,7 @@ import { isSoak, itInSoak } from '../support/run/long-forms.js';
 import { removeContainers } from '../support/app-containers.js';
 import { httpServerImage } from '../support/http-server.js';
 import { ZKD } from '../support/machines/machine.js';
-import { docker, IMAGE, up, useEnsembles } from '../support/story.js';
+import { docker, IMAGE, up, useEnsembles } from '../support/scenario.js';
 import { freePort } from '../support/free-port.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -29,7 +29,7 @@ itInSoak('the tour works on a secure ensemble', () => runTour('--secure', '--siz
 async function runTour(...settings: string[]): Promise<void> {
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...settings);
   const folder = await mkdtemp(join(tmpdir(), 'zkd-readme-'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
   for (const [name, line] of Object.entries(PROGRAMS))
     await writeFile(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   await writeFile(join(folder, 'server.js'), 'console.log(`the server has ${process.env.db_url}`);\n');
@@ -39,8 +39,8 @@ async function runTour(...settings: string[]): Promise<void> {
   expect(tour).toContain('zkd lb up');
   // Other tests share the engine, so the service gets a unique name and port, and an image that exists locally.
   const service = `${cluster.name}-web`;
-  ensembles.later(() => removeContainers(`${service}-`));
-  ensembles.later(() => docker('rm', '--force', '--volumes', `zkd-lb-${service}`));
+  ensembles.defer(() => removeContainers(`${service}-`));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', `zkd-lb-${service}`));
   const script = tour
     .replaceAll(/\bweb\b/g, service)
     .replace('127.0.0.1:8080', `127.0.0.1:${await freePort()}`)

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openEngine, type Engine } from '../../src/engine/index.js';
 import { removeTestEnsemble, testEnsembleName } from '../support/ensembles.js';
 import { ZKD } from '../support/machines/machine.js';
-import { IMAGE } from '../support/story.js';
+import { IMAGE } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const NO_ENGINE = '--docker-host unix:///nowhere/docker.sock';

@@ -12,8 +12,8 @@ import {
   parseConnectString,
   type ZooKeeperSession,
 } from '../../src/zookeeper/index.js';
-import { examplesOf, withNames } from '../support/stories/help-examples.js';
-import { succeed, useEnsembles, type Cluster } from '../support/story.js';
+import { examplesOf, withNames } from '../support/scenarios/help-examples.js';
+import { succeed, useEnsembles, type Cluster } from '../support/scenario.js';
 import { startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -28,7 +28,7 @@ async function connect(): Promise<ZooKeeperSession> {
     servers: parseConnectString(cluster.connect).servers,
     auth: [{ scheme: 'digest', credential: CREDENTIAL }],
   });
-  ensembles.later(() => opened.close());
+  ensembles.defer(() => opened.close());
   return opened;
 }
 
@@ -37,7 +37,7 @@ beforeAll(async () => {
     chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' }),
     ensembles.share(3),
   ]);
-  ensembles.later(() => browser.close());
+  ensembles.defer(() => browser.close());
   session = await connect();
 });
 

@@ -1,6 +1,6 @@
 /** The frozen shapes of the JSON documents, and the check of the documents that commands print in tests. */
 import { readFileSync } from 'node:fs';
-import { findStrays, type Shapes } from './json-shapes.js';
+import { findOutputDeviations, type Shapes } from './json-shapes.js';
 import { RELEASES } from './releases.js';
 import { expectNoBreaks } from './surface-breaks.js';
 
@@ -13,7 +13,7 @@ export const RELEASED_JSON = RELEASES.map((release) => {
 export function expectReleasedFields(id: string, printed: string): void {
   const command = id.replaceAll(':', ' ');
   for (const { file, shapes } of RELEASED_JSON) {
-    const breaks = findStrays(shapes, command, printed).map((what) => `zkd ${command} --json: ${what}`);
+    const breaks = findOutputDeviations(shapes, command, printed).map((what) => `zkd ${command} --json: ${what}`);
     expectNoBreaks([...new Set(breaks)], file);
   }
 }

@@ -232,7 +232,7 @@ function findDeviations(document: unknown, type: Type, names: Names, path: strin
 }
 
 /** Returns how the output of `zkd COMMAND --json` deviates from a release. Skips commands that it does not have. */
-export function findStrays(released: Shapes, command: string, printed: string): readonly string[] {
+export function findOutputDeviations(released: Shapes, command: string, printed: string): readonly string[] {
   const shapes = [released.results[command], released.lines[command]].filter((shape) => shape !== undefined);
   if (shapes.length === 0) return [];
   const failure = released.results['COMMAND that fails'] ?? {};

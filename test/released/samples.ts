@@ -83,13 +83,13 @@ export async function recreateFolder(folder: string, sample: string): Promise<vo
 }
 
 /** Returns the replacements that turn the image of a sample into the image under test. */
-export async function imageWords(engine: Engine): Promise<Replacements> {
+export async function imageReplacements(engine: Engine): Promise<Replacements> {
   const image = await engine.findImage(IMAGE);
   return { [SAMPLE_IMAGE]: IMAGE, [`sha256:${'0'.repeat(64)}`]: image?.id ?? '' };
 }
 
 /** Returns the replacements that make the owner in a sample a process of this machine that has exited. */
-export async function ownerWords(engine: Engine): Promise<Replacements> {
+export async function ownerReplacements(engine: Engine): Promise<Replacements> {
   const { host, boot, namespace } = await describeCurrentProcess(engine);
   return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
 }

@@ -1,5 +1,5 @@
 /** Finds the changes of the command-line interface that break scripts. Pure. */
-import type { CommandWords, Surface, Word } from './surface.js';
+import type { CommandSurface, Surface, Parameter } from './surface.js';
 
 const findByName = <T extends { readonly aliases?: readonly string[] }>(
   all: Readonly<Record<string, T>>,
@@ -11,7 +11,7 @@ const missing = (released: readonly string[] = [], current: readonly string[] = 
   released.filter((name) => !current.includes(name));
 
 /** Returns the breaking changes of the properties that flags and arguments have in common. */
-function wordBreaks(released: Word, current: Word): readonly string[] {
+function wordBreaks(released: Parameter, current: Parameter): readonly string[] {
   const values = current.values || !released.values ? missing(released.values, current.values) : [];
   return [
     ...(released.values && !current.values ? ['says no more which values it takes'] : []),
@@ -24,7 +24,7 @@ function wordBreaks(released: Word, current: Word): readonly string[] {
   ];
 }
 
-type Flags = CommandWords['flags'];
+type Flags = CommandSurface['flags'];
 
 function flagBreaks(name: string, released: Flags, flags: Flags): readonly string[] {
   const current = findByName(flags, name);
@@ -51,7 +51,7 @@ function flagBreaks(name: string, released: Flags, flags: Flags): readonly strin
   ];
 }
 
-function commandBreaks(released: CommandWords, current: CommandWords): readonly string[] {
+function commandBreaks(released: CommandSurface, current: CommandSurface): readonly string[] {
   const known = Object.keys(released.flags);
   const places = released.arguments.flatMap((word, index) => {
     const now = current.arguments[index];

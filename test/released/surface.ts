@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The properties of a flag or an argument that must stay compatible. An absent property means false or none. */
-export interface Word {
+export interface Parameter {
   /** The name of an argument. Only its position matters to scripts. */
   readonly name?: string;
   /** Whether a flag takes a value. */
@@ -26,9 +26,9 @@ export interface Word {
   readonly needs?: readonly string[];
 }
 
-export interface CommandWords {
-  readonly arguments: readonly Word[];
-  readonly flags: Readonly<Record<string, Word>>;
+export interface CommandSurface {
+  readonly arguments: readonly Parameter[];
+  readonly flags: Readonly<Record<string, Parameter>>;
   /** The names of the command's exit codes, apart from those that all commands have. */
   readonly exits: readonly string[];
   /** Whether it runs the command after `--`. */
@@ -37,7 +37,7 @@ export interface CommandWords {
 }
 
 export interface Surface {
-  readonly commands: Readonly<Record<string, CommandWords>>;
+  readonly commands: Readonly<Record<string, CommandSurface>>;
   readonly exitCodes: Readonly<Record<string, number>>;
   /** The variables that do not belong to a flag. */
   readonly variables: readonly string[];
@@ -77,7 +77,7 @@ const nonEmpty = (list: readonly unknown[] = []): readonly string[] | undefined 
   list.length > 0 ? list.map(String) : undefined;
 
 /** Returns the default value. Some defaults are applied where the flag is used, and appear only in its summary. */
-async function defaultOf(definition: Definition): Promise<Word['default']> {
+async function defaultOf(definition: Definition): Promise<Parameter['default']> {
   const { default: declared, summary = '', parse } = definition;
   const value: unknown =
     typeof declared === 'function'
@@ -91,7 +91,7 @@ async function defaultOf(definition: Definition): Promise<Word['default']> {
 }
 
 /** Describes a flag or an argument. `takesValue` is omitted for arguments, which always have a value. */
-async function wordOf(definition: Definition, isFlag: boolean): Promise<Word> {
+async function wordOf(definition: Definition, isFlag: boolean): Promise<Parameter> {
   const {
     type,
     char,
@@ -124,7 +124,7 @@ async function wordOf(definition: Definition, isFlag: boolean): Promise<Word> {
 const sorted = <T>(record: Readonly<Record<string, T>>): [string, T][] =>
   Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1));
 
-async function wordsOf(command: CommandDefinition): Promise<CommandWords> {
+async function wordsOf(command: CommandDefinition): Promise<CommandSurface> {
   const { args, flags, baseFlags, enableJsonFlag, exits = [], takesChild = false, aliases = [] } = command;
   const all = { ...baseFlags, ...flags, ...(enableJsonFlag && { json: { type: 'boolean' } }) } as Record<
     string,
@@ -179,10 +179,10 @@ export function variablesIn(sources: string): {
 
 /** The stored form of a surface. Shared flags are listed once; a different flag of the same name becomes `name#2`. */
 interface StoredSurface extends Omit<Surface, 'commands'> {
-  readonly flags: Readonly<Record<string, Word>>;
+  readonly flags: Readonly<Record<string, Parameter>>;
   /** The commands. Their `flags` are lines of flag names, separated by spaces. */
   readonly commands: Readonly<
-    Record<string, Partial<Omit<CommandWords, 'flags'>> & { readonly flags: readonly string[] }>
+    Record<string, Partial<Omit<CommandSurface, 'flags'>> & { readonly flags: readonly string[] }>
   >;
 }
 
@@ -190,7 +190,10 @@ interface StoredSurface extends Omit<Surface, 'commands'> {
 export function readReleasedSurface(release: string): Surface {
   const file = new URL(`${release}/surface.json`, import.meta.url);
   const { flags, commands, ...rest } = JSON.parse(readFileSync(file, 'utf8')) as StoredSurface;
-  const flagOf = (reference: string): readonly [string, Word] => [reference.replace(/#.*/, ''), flags[reference] ?? {}];
+  const flagOf = (reference: string): readonly [string, Parameter] => [
+    reference.replace(/#.*/, ''),
+    flags[reference] ?? {},
+  ];
   const expanded = Object.entries(commands).map(([words, command]) => {
     const own = Object.fromEntries(command.flags.flatMap((line) => line.split(' ').map(flagOf)));
     return [words, { arguments: [], exits: [], runsCommand: false, aliases: [], ...command, flags: own }] as const;

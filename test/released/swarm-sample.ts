@@ -1,7 +1,7 @@
 /** Recreates an ensemble on a swarm from its sample, using the Docker API directly. */
 import Docker from 'dockerode';
 import { openEngine } from '../../src/engine/index.js';
-import { imageWords, readSample, withFolders, type SampleFile } from './samples.js';
+import { imageReplacements, readSample, withFolders, type SampleFile } from './samples.js';
 
 interface Stored {
   readonly Name: string;
@@ -27,7 +27,10 @@ export async function recreateOnSwarm(dockerHost: string, file: string): Promise
   const engine = await openEngine({ dockerHost });
   const docker = new Docker({ socketPath: dockerHost.slice('unix://'.length) });
   const [host] = await engine.swarm.listHosts();
-  const replacements: Record<string, string> = { ...(await imageWords(engine)), 'id-of-the-host': host?.id ?? '' };
+  const replacements: Record<string, string> = {
+    ...(await imageReplacements(engine)),
+    'id-of-the-host': host?.id ?? '',
+  };
   const read = (): SwarmSample => JSON.parse(readSample(file, replacements)) as SwarmSample;
   const { network, secret, secrets = [], configs, service, files } = read();
   replacements['id-of-the-network'] = await idOf(docker.createNetwork(network));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { until, useWriters } from '../support/clients/curator-writer.js';
 import { buildOwnImage } from '../support/own-image.js';
-import { docker, IMAGE, keep, status, succeed, up, useEnsembles } from '../support/story.js';
+import { docker, IMAGE, createZnode, status, succeed, up, useEnsembles } from '../support/scenario.js';
 import { startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -31,7 +31,7 @@ it.each([IMAGE, 'zkd/zookeeper:3.8'])(
   async (image) => {
     const { cluster } = await up(ensembles.name(), '--image', image, ...SMALL, ...ALIAS);
     const { name, connect } = cluster;
-    await keep(cluster, '/kept', 'hello');
+    await createZnode(cluster, '/kept', 'hello');
     const writer = writers.start({ connect, tracker: 'tracker', root: '/alias' });
     for (const change of [
       ['up', name, '--size', '5'],
@@ -52,7 +52,7 @@ it.each(['--size 3', '--size 1', '--size 1 --growable', '--size 2 --observers 1'
   'an ensemble with %s gets an alias and keeps its data and published ports',
   async (shape) => {
     const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, ...shape.split(' '));
-    await keep(cluster, '/kept', 'hello');
+    await createZnode(cluster, '/kept', 'hello');
     expect((await up(cluster.name, ...ALIAS, '--yes')).cluster.connect).toBe(cluster.connect);
     await expectAliasServes(cluster.name);
     await succeed(['cluster', 'stop', cluster.name]);
@@ -66,7 +66,7 @@ it.each(['--alias=zookeeper', '--secure'])(
   async (change) => {
     const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL);
     const { name } = cluster;
-    await keep(cluster, '/kept', 'hello');
+    await createZnode(cluster, '/kept', 'hello');
     // The next step drops the client parts in both cases.
     if (change === '--secure') await up(name, '--secure', '--allow-plain', '--yes');
     const before = await runningIds(name);
@@ -85,10 +85,10 @@ it.each(['--alias=zookeeper', '--secure'])(
 
 it('an alias survives other ports, a restore and a rescue, and is in the certificates of secure members', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-alias-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
   const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, ...ALIAS);
   const { name } = cluster;
-  await keep(cluster, '/kept', 'hello');
+  await createZnode(cluster, '/kept', 'hello');
   await up(name, '--client-port', String(Number(cluster.connect.split(':').at(-1)) + 1));
   await expectAliasServes(name);
 

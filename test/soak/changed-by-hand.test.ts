@@ -1,18 +1,18 @@
 /** Networks and configuration are changed by hand. `up` repairs what it may, warns about the rest, and keeps data. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
-  keep,
+  createZnode,
   readFrom,
-  look,
+  fetchStatus,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type Member,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -26,7 +26,7 @@ const networkId = async (): Promise<string> => docker('network', 'inspect', '--f
 beforeAll(async () => {
   ({ cluster } = await ensembles.share(3));
   ({ name } = cluster);
-  await keep(cluster, '/kept', 'whatever-the-network');
+  await createZnode(cluster, '/kept', 'whatever-the-network');
 });
 
 /** Expects the next `up` to repair the ensemble without replacing its containers. */
@@ -36,8 +36,8 @@ async function expectRepaired(): Promise<void> {
   expect(repaired.cluster.members.map(({ containerId }) => containerId)).toEqual(
     cluster.members.map(({ containerId }) => containerId),
   );
-  expect(await look(name)).toMatchObject({ healthy: true, causes: [] });
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true, causes: [] });
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   const attached = await docker('network', 'inspect', '--format', '{{range .Containers}}{{.Name}} {{end}}', network());
   expect(attached.trim().split(' ').sort()).toEqual(containers());
   expect(await Promise.all(cluster.members.map((member) => readFrom(member, '/kept')))).toEqual(
@@ -67,13 +67,13 @@ describe('the network', () => {
     const renamed = `${name}-renamed`;
     const labels = await labelsOfNetwork();
     await docker('network', 'create', renamed);
-    ensembles.later(() => docker('network', 'rm', renamed));
+    ensembles.defer(() => docker('network', 'rm', renamed));
     for (const container of containers()) {
       await docker('network', 'connect', renamed, container);
       await docker('network', 'disconnect', network(), container);
     }
     await docker('network', 'rm', network());
-    const seen = await look(name);
+    const seen = await fetchStatus(name);
     expect(seen.causes.map(({ member, cause }) => [member, cause.split(':')[0]])).toEqual(
       [1, 2, 3].map((id) => [id, 'its container is not attached to the network of the ensemble']),
     );
@@ -93,7 +93,7 @@ describe('the network', () => {
     await expectFailure(['cluster', 'up', name], {
       exitCode: 4,
       code: 'conflict',
-      says: [`Network "${network()}" exists and does not belong to ensemble "${name}"`],
+      messageParts: [`Network "${network()}" exists and does not belong to ensemble "${name}"`],
     });
     expect(await networkId()).toBe(before);
     expect(await docker('inspect', '--format', '{{.State.Status}}', ...containers())).toBe('exited\nexited\nexited');
@@ -118,7 +118,7 @@ describe('a configuration that was edited', () => {
     expect(exitCode, stderr).toBe(0);
     expect(stderr).toContain('configuration of member 2 was edited by hand (tickTime)');
     expect((await ensembles.engine.readFile(member.container, path))?.toString('utf8')).toBe(edited);
-    expect(await look(name)).toMatchObject({ healthy: true });
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
     await write(original);
   });
 });

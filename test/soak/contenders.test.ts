@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { contend, type ContentionFault } from '../support/stories/contention.js';
-import { IMAGE, up, useEnsembles } from '../support/story.js';
+import { contend, type ContentionFault } from '../support/scenarios/contention.js';
+import { IMAGE, up, useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 /** The allowance on each time limit for the start of many processes. */

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { until, useWriters } from '../support/clients/curator-writer.js';
-import { docker, look, succeed, up, useEnsembles } from '../support/story.js';
+import { docker, fetchStatus, succeed, up, useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 const writersOf = useWriters(ensembles);
@@ -23,7 +23,7 @@ describe('Curator programs on the host', () => {
       ZOOKEEPER_INTERNAL_CONNECT: internal = '',
     } = environment;
     const folder = await mkdtemp(join(tmpdir(), 'zkd-curator.'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     const hosts = join(folder, 'hosts');
     await writeFile(hosts, `${await readFile('/etc/hosts', 'utf8')}\n${entry}\n`);
 
@@ -40,7 +40,7 @@ describe('Curator programs on the host', () => {
     await until('both write on', () =>
       writers.every(({ acknowledged }, index) => acknowledged() >= (before[index] ?? 0) + 50),
     );
-    const seen = await look(name);
+    const seen = await fetchStatus(name);
     expect(seen.causes).toEqual([{ member: cluster.leader, cause: 'not running: exited with code 137 (killed)' }]);
     expect(seen.cluster.epoch).toBeGreaterThan(cluster.epoch ?? 0);
 

@@ -1,10 +1,10 @@
 /** Delivers configuration during faults. More tests are in test/e2e/config/delivery.test.ts. */
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
-import { at, useBalancedServices } from '../support/stories/balanced-services.js';
-import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../support/stories/deliveries.js';
+import { at, useBalancedServices } from '../support/scenarios/balanced-services.js';
+import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../support/scenarios/deliveries.js';
 import { httpServerImage } from '../support/http-server.js';
-import { docker } from '../support/story.js';
+import { docker } from '../support/scenario.js';
 
 const services = useBalancedServices();
 const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = createDeliveryHelpers(services);
@@ -46,7 +46,7 @@ it('stops if the ensemble is lost during the delivery, and resumes when it is av
   ]);
   // The earlier session has expired, too.
   const session = await openSession({ servers: parseConnectString(services.cluster.connect).servers });
-  services.ensembles.later(() => session.close());
+  services.ensembles.defer(() => session.close());
   const again = await deliverIn(session, {}, targets);
   // A paused member may still have executed an earlier request.
   expect(again).toEqual([expect.stringMatching(/^(delivered|unchanged)$/) as string, 'delivered']);

@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
-import { damage, DAMAGE, expectCure } from '../support/damage.js';
+import { damage, DAMAGE, expectSuggestedFix } from '../support/damage.js';
 import {
   docker,
   expectFailure,
   IMAGE,
-  keep,
-  look,
+  createZnode,
+  fetchStatus,
   readFrom,
   run,
   succeed,
@@ -16,7 +16,7 @@ import {
   useEnsembles,
   WITHOUT_SYNC,
   type Cluster,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { useFolder } from '../support/worlds/backup-world.js';
 import { zkd } from '../support/zkd.js';
 
@@ -28,7 +28,7 @@ afterEach(async () => {
   await ensembles.removeAll();
 });
 
-const REFUSED = { exitCode: 12, code: 'refused', says: ['could copy the wrong data'] };
+const REFUSED = { exitCode: 12, code: 'refused', messageParts: ['could copy the wrong data'] };
 const container = ({ name }: Cluster, id: number): string => `zkd-${name}-${id}`;
 
 /** Returns an ensemble whose leader, member 3, is missing `/precious`. Of the other members, only `followers` run. */
@@ -43,17 +43,17 @@ async function divergeLeader(...followers: number[]): Promise<Cluster> {
     ...settings,
     ...WITHOUT_SYNC,
   );
-  await keep(cluster, '/precious', 'kept');
+  await createZnode(cluster, '/precious', 'kept');
   await succeed(['cluster', 'restart', cluster.name, '--member', '3']);
-  await keep(cluster, '/busy', '');
+  await createZnode(cluster, '/busy', '');
   await succeed(['cluster', 'stop', cluster.name]);
   await damage(DAMAGE.gap, container(cluster, 3));
   for (const id of followers) {
     await docker('start', container(cluster, id));
-    const mode = async () => (await look(cluster.name)).cluster.members.find((member) => member.id === id)?.mode;
+    const mode = async () => (await fetchStatus(cluster.name)).cluster.members.find((member) => member.id === id)?.mode;
     await expect.poll(mode, { timeout: 60_000 }).toBe('follower');
   }
-  expect((await look(cluster.name)).cluster.leader).toBe(3);
+  expect((await fetchStatus(cluster.name)).cluster.leader).toBe(3);
   return cluster;
 }
 
@@ -79,7 +79,7 @@ async function holders({ members }: Cluster): Promise<number[]> {
 }
 
 async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
-  const { suggestions } = await look(cluster.name);
+  const { suggestions } = await fetchStatus(cluster.name);
   const commandAfter = (text: string): string[] =>
     suggestions
       .find((line) => line.startsWith(text))
@@ -88,7 +88,7 @@ async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
   expect((await zkd(commandAfter('To compare'))).stdout).toContain('/precious');
   await succeed(commandAfter(`To keep the data of member ${id}`));
   expect(await holders(cluster)).toEqual([1, 2, 3]);
-  expect((await look(cluster.name)).causes).toEqual([]);
+  expect((await fetchStatus(cluster.name)).causes).toEqual([]);
 }
 
 it('two healthy followers are not restarted, provide a valid backup, and rebuild the leader', async () => {
@@ -103,9 +103,9 @@ it('two healthy followers are not restarted, provide a valid backup, and rebuild
   await succeed(['cluster', 'backup', file, '--cluster', name]);
   const copy = ensembles.name();
   await succeed(['cluster', 'restore', file, copy, '--size', '1']);
-  expect(await holders((await look(copy)).cluster)).toEqual([1]);
+  expect(await holders((await fetchStatus(copy)).cluster)).toEqual([1]);
 
-  await expectCure(name, /^its data differs from that of the majority/, `zkd cluster up ${name} --rebuild 3`);
+  await expectSuggestedFix(name, /^its data differs from that of the majority/, `zkd cluster up ${name} --rebuild 3`);
   expect(await holders(cluster)).toEqual([1, 2, 3]);
   for (let round = 0; round < 2; round += 1)
     await succeed(['cluster', 'backup', fileOf(`${round}.tar.gz`), '--cluster', name]);
@@ -122,7 +122,7 @@ it('a fresh copy of the leader does not outvote the last good member', async () 
   const cluster = await divergeLeader(1);
   await startWriter(cluster);
   await docker('start', container(cluster, 2));
-  const causes = async () => (await look(cluster.name)).causes.map(({ cause }) => cause).join();
+  const causes = async () => (await fetchStatus(cluster.name)).causes.map(({ cause }) => cause).join();
   await expect.poll(causes, { timeout: 60_000 }).toContain('member 2 recently copied its data');
   expect((await run(['cluster', 'up', cluster.name, '--rebuild', '1'])).exitCode).toBe(12);
   expect(await holders(cluster)).toEqual([1]);

@@ -11,8 +11,8 @@ import {
   objectMatching,
   runPlainServers,
   type PlainServers,
-} from '../support/stories/plain-servers.js';
-import { docker, IMAGE, useEnsembles } from '../support/story.js';
+} from '../support/scenarios/plain-servers.js';
+import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -117,7 +117,7 @@ it('with a mounted zoo.cfg, the fixes name its lines instead of variables', asyn
 
 it('a client port on the loopback address of its container fails, although the AdminServer responds', async () => {
   const name = ensembles.name();
-  ensembles.later(() => docker('rm', '--force', '--volumes', name));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', name));
   const servers = 'ZOO_SERVERS=server.1=localhost:2888:3888;127.0.0.1:2181';
   await docker('run', '--detach', '--name', name, '--publish', '127.0.0.1::2181', '--env', servers, IMAGE);
   const address = await docker('port', name, '2181');

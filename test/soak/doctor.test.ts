@@ -5,20 +5,20 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { forEachConcurrently } from '../../src/runtime/async/work-pool.js';
 import { OPEN_ACL } from '../../src/zookeeper/index.js';
-import type { Ensembles, StatusDocument } from '../support/story.js';
-import { docker, IMAGE, succeed, up, useEnsembles } from '../support/story.js';
+import type { Ensembles, StatusDocument } from '../support/scenario.js';
+import { docker, IMAGE, succeed, up, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 import {
   readDoctorFindings,
   objectMatching,
   runPlainServers,
   type PlainServers,
-} from '../support/stories/plain-servers.js';
+} from '../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
-const forOneTest: Pick<Ensembles, 'name' | 'later'> = {
+const forOneTest: Pick<Ensembles, 'name' | 'defer'> = {
   name: () => ensembles.name(),
-  later: (undo) =>
+  defer: (undo) =>
     onTestFinished(async () => {
       await undo();
     }),
@@ -137,7 +137,7 @@ it('reports a million znodes, and an epoch that is running out of zxids', async 
 it("reports a certificate that expires soon, by the ensemble's name and with a user's files", async () => {
   const { cluster } = await up(ensembles.name(), '--secure', '--size', '1', '--image', IMAGE, '--client-port', 'auto');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-doctor-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
   await succeed(['cluster', 'user', 'add', 'shop', '--valid', '10d', '--out', folder, '--cluster', cluster.name]);
   expect(await readDoctorFindings(['--cluster', cluster.name])).toMatchObject(
     objectMatching({ certificates: /^warn: the certificate of user shop expires/ }),

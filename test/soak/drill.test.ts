@@ -7,8 +7,8 @@ import { it, onTestFinished, vi } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { useFolder } from '../support/worlds/backup-world.js';
 import { changeFiles, damage, DAMAGE } from '../support/damage.js';
-import { drill, type DrillEnvironment } from '../support/stories/drill.js';
-import { Audit } from '../support/stories/drill-audits.js';
+import { drill, type DrillEnvironment } from '../support/scenarios/drill.js';
+import { Audit } from '../support/scenarios/drill-audits.js';
 import { addressOf, cutOff } from '../support/machines/network-cut.js';
 import {
   docker,
@@ -19,7 +19,7 @@ import {
   WITHOUT_SYNC,
   type Member,
   type StatusDocument,
-} from '../support/story.js';
+} from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 const fileOf = useFolder();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { expectUpMakesWhole, nth, UP, upUntilEngineDies } from '../support/stories/killed-up.js';
+import { expectUpCompletes, nth, UP, upUntilEngineDies } from '../support/scenarios/killed-up.js';
 import { usePrivateEngine } from '../support/machines/private-engine.js';
-import { docker, IMAGE, keep, readFrom, status, up, useEnsembles, type Member } from '../support/story.js';
+import { docker, IMAGE, createZnode, readFrom, status, up, useEnsembles, type Member } from '../support/scenario.js';
 
 const engine = usePrivateEngine();
 const ensembles = useEnsembles();
@@ -14,7 +14,7 @@ describe('an engine that is killed in the middle of up', () => {
   ])('when %s: exits with 5, and the next up creates one complete ensemble', async (_, isThePoint) => {
     const name = ensembles.name();
     await upUntilEngineDies(engine, name, isThePoint);
-    await expectUpMakesWhole(name);
+    await expectUpCompletes(name);
   });
 });
 
@@ -31,7 +31,7 @@ it('an ensemble finishes growing after its engine was killed during the resize',
 it('an ensemble survives a power failure of its engine, and a kill after its members were stopped manually', async () => {
   const name = ensembles.name();
   const { cluster } = await up(name, '--image', IMAGE, '--heap', '64m');
-  await keep(cluster, '/kept', 'before-the-fall');
+  await createZnode(cluster, '/kept', 'before-the-fall');
   for (const isStopped of [false, true]) {
     if (isStopped) await docker('stop', ...cluster.members.map(({ container }) => container));
     await (isStopped ? engine.kill() : engine.cutPower());

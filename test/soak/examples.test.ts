@@ -2,8 +2,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
-import { docker, succeed, useEnsembles, type Member } from '../support/story.js';
+import { examplesOf, useExampleRunner, withNames } from '../support/scenarios/help-examples.js';
+import { docker, succeed, useEnsembles, type Member } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 const names = new Map<string, string>();
@@ -13,7 +13,7 @@ function own(name: string): string {
   return known;
 }
 // A short tick speeds up elections, and no image is pulled.
-const typing = useTyping(() => ({ ZKD_CLUSTER: own('zk'), ZKD_TICK_TIME: '500ms', ZKD_PULL: 'never' }), {
+const typing = useExampleRunner(() => ({ ZKD_CLUSTER: own('zk'), ZKD_TICK_TIME: '500ms', ZKD_PULL: 'never' }), {
   make: 'zkd znode ls /',
 });
 beforeAll(() => writeFile(join(typing.folder, 'zkd.yaml'), 'heap: 512m\n'));
@@ -36,8 +36,8 @@ it.each(ORDER)('the examples of cluster:%s work as written', async (verb) => {
   if (verb === 'rm') expect((await typing.type('zkd cluster stop')).exitCode).toBe(0);
   for (const example of examplesOf(`cluster:${verb}`)) {
     const line = withNames(example, own);
-    const { exitCode, said } = await typing.type(line);
-    expect(exitCode, `${line}\n${said}`).toBe(0);
+    const { exitCode, output } = await typing.type(line);
+    expect(exitCode, `${line}\n${output}`).toBe(0);
     // The next example needs the ensemble that this one has removed.
     if (verb === 'rm') await typing.type('zkd cluster up --no-wait');
   }

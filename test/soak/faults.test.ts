@@ -2,29 +2,29 @@
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
 import type { DrillResult } from '../../src/cluster/index.js';
-import { KAZOO } from '../support/clients/foreign-clients.js';
+import { KAZOO } from '../support/clients/external-clients.js';
 import { damage, DAMAGE } from '../support/damage.js';
 import { IMAGE_3_8, IMAGE_3_9_3 } from '../support/images.js';
-import { examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
+import { examplesOf, useExampleRunner, withNames } from '../support/scenarios/help-examples.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectNothingLeft,
   IMAGE,
-  look,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   WITHOUT_SYNC,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { followZkd, startZkd, zkd } from '../support/zkd.js';
 
 const UNTIL_HEALED = 'until [ -e "$ZKD_DRILL_HEALED" ]; do sleep 0.1; done';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
-const typing = useTyping(() => ({}), { make: `zkd lock run /test -- sh -c '${UNTIL_HEALED}'` });
+const typing = useExampleRunner(() => ({}), { make: `zkd lock run /test -- sh -c '${UNTIL_HEALED}'` });
 const WORKER = fileURLToPath(new URL('../support/clients/kazoo/worker.py', import.meta.url));
 const SOON = { timeout: 60_000, interval: 100 };
 
@@ -62,12 +62,12 @@ it('a client that ignores an expired session fails, and the corrected one passes
   });
   expect(await drill(name, 'expire')).toMatchObject({ exitCode: 10, scenarios: [{ status: 'not-run' }] });
 
-  const { network, internalConnect } = (await look(name)).cluster;
+  const { network, internalConnect } = (await fetchStatus(name)).cluster;
   const shell = ['--entrypoint', 'zkCli.sh', IMAGE, '-timeout', '2000', '-server', internalConnect];
   const container = await docker('run', '--detach', '--interactive', '--network', network, ...shell);
   const other = followZkd(['lock', 'hold', '/other', '--cluster', name]);
   try {
-    await other.says('/other');
+    await other.waitForOutput('/other');
     await expect.poll(() => docker('logs', container), SOON).toContain('SyncConnected');
     expect(await succeed(['cluster', 'fault', 'expire', '--container', container, '--cluster', name])).toMatchObject({
       sessions: [expect.any(String)],
@@ -108,7 +108,7 @@ it('a session on a paused member counts, and so do short sessions and those olde
   expect(await drillScript(name, 'pause-follower,pause-majority', onPausedMember)).toMatchObject({ exitCode: 0 });
   const short = 'until [ -e "$ZKD_DRILL_HEALED" ]; do zkd znode ls / >/dev/null 2>&1; done; true';
   expect(await drillScript(name, 'kill-follower,kill-majority', short)).toMatchObject({ exitCode: 0 });
-  await followZkd(['lock', 'hold', '/old', '--session-timeout', '40s', '--cluster', name]).says('/old');
+  await followZkd(['lock', 'hold', '/old', '--session-timeout', '40s', '--cluster', name]).waitForOutput('/old');
   expect(
     await drillScript(name, 'kill-leader', `touch "$ZKD_DRILL_READY"; ${UNTIL_HEALED}`, '--wait-ready'),
   ).toMatchObject({ exitCode: 0 });
@@ -140,7 +140,7 @@ it('an interrupted drill heals a secure ensemble; a second drill is rejected, bu
     if (signal === 'SIGKILL')
       expect(await drill(name, 'isolate-follower', '--hold', '1s')).toMatchObject({ exitCode: 0 });
     expect(await zkd(['znode', 'ls', '/', '--cluster', name])).toMatchObject({ stdout: 'zookeeper' });
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   }
 });
 
@@ -157,9 +157,9 @@ it('on 3.8, a partition ends by its timer, by up and by down, and the trace foll
     'stops leading',
     'no longer isolated',
   ])
-    await trace.says(text);
+    await trace.waitForOutput(text);
   await succeed(['cluster', 'wait', name, '--for', 'ready']);
-  await expect.poll(() => belongingsOf(name), SOON).toEqual(wholeEnsemble(name, 3));
+  await expect.poll(() => listResources(name), SOON).toEqual(ensembleResources(name, 3));
   await isolate('majority');
   expect((await up(name)).plan).toEqual([expect.stringContaining('end the fault "isolate"')]);
   await isolate('2');
@@ -172,7 +172,7 @@ it('without perl, partitions are rejected in advance, and a drill lists them as 
   await docker('run', '--name', bare, '--network', 'none', '--user', '0', IMAGE, 'rm', '/usr/bin/perl');
   await docker('commit', '--change', 'CMD ["zkServer.sh", "start-foreground"]', bare, `${bare}:3.9`);
   await docker('rm', '--volumes', bare);
-  ensembles.later(() => docker('rmi', '--force', `${bare}:3.9`));
+  ensembles.defer(() => docker('rmi', '--force', `${bare}:3.9`));
   const name = await create(`${bare}:3.9`);
   for (const fault of [['isolate', 'leader'], ['expire']])
     expect(await zkd(['cluster', 'fault', ...fault, '--cluster', name])).toMatchObject({
@@ -190,7 +190,7 @@ it('cluster run removes the ensemble that a killed run has left behind', async (
   const run = (script: string) =>
     startZkd(['cluster', 'run', name, '--size', '1', '--image', IMAGE, '--', 'sh', '-c', script]);
   await run('zkd znode create /old && kill -KILL $PPID');
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 1));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
   expect(await run(`zkd cluster run ${name} -- true; echo $?; zkd znode ls /`)).toMatchObject({
     exitCode: 0,
     stdout: '4\nzookeeper',
@@ -201,7 +201,7 @@ it('cluster run removes the ensemble that a killed run has left behind', async (
 it('the examples in the help work unchanged', async () => {
   const name = await create();
   for (const example of ['fault', 'heal', 'drill'].flatMap((verb) => examplesOf(`cluster:${verb}`))) {
-    const { exitCode, said } = await typing.type(withNames(example, () => name));
-    expect(exitCode, `${example}\n${said}`).toBe(0);
+    const { exitCode, output } = await typing.type(withNames(example, () => name));
+    expect(exitCode, `${example}\n${output}`).toBe(0);
   }
 });

@@ -3,21 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
-import { expectUpFindsNoSpace, usePrivateEngine } from '../support/machines/private-engine.js';
+import { expectUpFailsOnFullDisk, usePrivateEngine } from '../support/machines/private-engine.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectHumanFailure,
   expectJsonFailure,
   IMAGE,
-  keep,
+  createZnode,
   readFrom,
   status,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Member,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const engine = usePrivateEngine();
@@ -28,7 +28,7 @@ it.each([0, 110_000, 130_000, 200_000, 300_000])(
   "up exits with 1 and the engine's message if %i bytes are left, and leaves nothing behind",
   async (free) => {
     await engine.fillDisk('root', free);
-    await expectUpFindsNoSpace(ensembles.name());
+    await expectUpFailsOnFullDisk(ensembles.name());
   },
 );
 
@@ -42,7 +42,7 @@ it('a backup exits with 1 if the engine has no space to load it, and leaves noth
   const failure = expectJsonFailure(await zkd(args), {
     exitCode: 1,
     code: 'failure',
-    says: [/no space left on device/],
+    messageParts: [/no space left on device/],
   });
   expect(failure.details).toMatchObject({ reason: 'disk-full' });
   expect(await readdir(folder)).toEqual([]);
@@ -53,11 +53,11 @@ it('a backup exits with 1 if the engine has no space to load it, and leaves noth
 it('status and up report a disk that fills up under a running ensemble, and up repairs it without data loss once there is space', async () => {
   const name = ensembles.name();
   const { cluster } = await up(name, '--size', '1', '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms');
-  await keep(cluster, '/kept', 'before-the-flood');
+  await createZnode(cluster, '/kept', 'before-the-flood');
   await engine.fillDisk('others');
   // This exceeds the space that the transaction log has preallocated, so the server exits.
   const args = ['znode', 'create', '/more', '-', '--connect', cluster.connect, '--timeout', '5s', '--json'];
-  const lost = { exitCode: 6, code: 'zookeeper-unavailable', says: ['/more'] };
+  const lost = { exitCode: 6, code: 'zookeeper-unavailable', messageParts: ['/more'] };
   expectJsonFailure(await zkd(args, { input: 'x'.repeat(500_000) }), lost);
 
   const causes = await retryUntil(
@@ -71,9 +71,9 @@ it('status and up report a disk that fills up under a running ensemble, and up r
   );
   expect(causes, JSON.stringify((await status(name)).causes)).toBeDefined();
   const failed = await zkd(['cluster', 'up', name]);
-  expectHumanFailure(failed, { exitCode: 7, says: ['no space left on its data volume'] });
+  expectHumanFailure(failed, { exitCode: 7, messageParts: ['no space left on its data volume'] });
   expect(failed.stderr).not.toContain('removed');
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 1));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
 
   await engine.freeDisk();
   const repaired = await up(name);

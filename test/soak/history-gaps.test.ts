@@ -1,24 +1,24 @@
 /** History and restores when a former leader has a gap, and proposals that were never committed. */
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
-import { useTyping } from '../support/stories/help-examples.js';
-import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC, type UpDocument } from '../support/story.js';
+import { useExampleRunner } from '../support/scenarios/help-examples.js';
+import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC, type UpDocument } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
-const typing = useTyping(() => ({}));
+const typing = useExampleRunner(() => ({}));
 const QUICK = ['--image', IMAGE, '--client-port', 'auto', '--heap', '64m', ...WITHOUT_SYNC];
 const X = Buffer.from('x');
 const LONG_POLL = { timeout: 120_000, interval: 500 };
 
 async function connect(to: string): Promise<ZooKeeperSession> {
   const session = await openSession({ servers: parseConnectString(to).servers });
-  ensembles.later(() => session.close().catch(() => undefined));
+  ensembles.defer(() => session.close().catch(() => undefined));
   return session;
 }
 
 async function run(line: string): Promise<string> {
-  const { exitCode, stdout, said } = await typing.type(line);
-  expect(exitCode, `${line}\n${said}`).toBe(0);
+  const { exitCode, stdout, output } = await typing.type(line);
+  expect(exitCode, `${line}\n${output}`).toBe(0);
   return stdout;
 }
 
@@ -55,7 +55,7 @@ it('the history has only the committed changes, whichever member is read first',
     `zkd znode history /app --recursive --from-container ${containerOf(leader)}:/datalog`,
   );
   expect(alone).toMatchObject({ exitCode: 9, stdout: expect.stringContaining('/app/ghost') as string });
-  expect(alone.said).toContain('may never have been committed');
+  expect(alone.output).toContain('may never have been committed');
 
   const changes = async (): Promise<string[] | null> =>
     (await run(`zkd znode history /app --recursive ${target}`)).match(/\w+ \/app\S*/g);

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { httpServerImage } from '../support/http-server.js';
-import { docker } from '../support/story.js';
+import { docker } from '../support/scenario.js';
 
 interface Server {
   readonly container: string;

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { testEnsembleName } from '../support/ensembles.js';
-import { docker } from '../support/story.js';
+import { docker } from '../support/scenario.js';
 
 const BUILD = fileURLToPath(new URL('../../bin/images/build', import.meta.url));
 

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   commitSources,
-  expectAtWork,
+  expectCommandsWork,
   expectWorking,
   Home,
   NODE_RELEASES,
   pack,
 } from '../support/machines/installation.js';
-import { useEnsembles } from '../support/story.js';
+import { useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
@@ -31,7 +31,7 @@ it.each(NODE_RELEASES)(
     const home = await Home.create(release);
     try {
       expect(await home.install(archive)).toMatchObject({ exitCode: 0, stderr: '' });
-      await expectAtWork(home, (await ensembles.share()).cluster);
+      await expectCommandsWork(home, (await ensembles.share()).cluster);
       await expectWorking(home, ['npx', '--yes', `--package=${archive}`, 'zkd']);
       expect((await home.run(['npm', 'install', '--prefix', 'project', url])).exitCode).toBe(0);
       await expectWorking(home, ['project/node_modules/.bin/zkd']);

@@ -9,17 +9,17 @@ import { hasReason } from '../../src/errors.js';
 import { retryUntil, waitUntil } from '../../src/runtime/async/retry-until.js';
 import { formatEnd, formatHeader, formatRecord } from '../../src/znodes/transfer/record-format.js';
 import { sendFourLetterWord, digestId, openSession, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
-import { openKazoo } from '../support/clients/foreign-clients.js';
+import { openKazoo } from '../support/clients/external-clients.js';
 import {
   docker,
   expectFailure,
   expectJsonFailure,
-  look,
+  fetchStatus,
   succeed,
   useEnsembles,
   type Cluster,
-} from '../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../support/zkd.js';
+} from '../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../support/zkd.js';
 import { openServerProxy } from '../integration/zookeeper/proxy.js';
 
 const ALICE = 'digest:alice:secret';
@@ -127,11 +127,11 @@ async function expectComplete(target: string): Promise<void> {
 
 describe('an import', () => {
   it('finishes if the leader is killed midway, and creates every node once', async () => {
-    const { leader } = (await look(cluster.name)).cluster;
+    const { leader } = (await fetchStatus(cluster.name)).cluster;
     const { child, feedAll } = await startPartialImport('/leader-killed', '--json', '--timeout', '60s');
     await docker('kill', `zkd-${cluster.name}-${leader}`);
     feedAll();
-    const { exitCode, stdout } = endOf(await child);
+    const { exitCode, stdout } = resultOf(await child);
     expect(exitCode, stdout).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ created: expectedTree.size, changed: 0, kept: 0 });
     await expectComplete('/leader-killed');
@@ -145,7 +145,7 @@ describe('an import', () => {
     const { child, feedAll } = await startPartialImport('/killed');
     child.kill('SIGKILL');
     feedAll();
-    expect(endOf(await child).exitCode).toBe(137);
+    expect(resultOf(await child).exitCode).toBe(137);
     const { created, unchanged } = await importAgain('/killed');
     expect(unchanged).toBeGreaterThan(IN_EACH);
     expect(created).toBeGreaterThan(IN_EACH);
@@ -168,10 +168,10 @@ describe('an export', () => {
     const child = startZkd(['znode', 'export', '/killed', target, '--connect', `${host}:${port}`], connectOptions);
     expect(await waitUntil(() => hasStarted(target), { timeoutMs: 60_000, intervalMs: 10 })).toBe(true);
     child.kill('SIGKILL');
-    expect(endOf(await child).exitCode).toBe(137);
+    expect(resultOf(await child).exitCode).toBe(137);
     await proxy.close();
     expect(await readdir(folder)).toEqual(['killed.jsonl.part', 'tree.jsonl']);
-    const half = { exitCode: 2, code: 'usage', says: [/is truncated|is not JSON/] };
+    const half = { exitCode: 2, code: 'usage', messageParts: [/is truncated|is not JSON/] };
     await expectFailure(['znode', 'diff', `file:${target}.part`, '/killed'], half, connectOptions);
     expect(await succeed(['znode', 'export', '/killed', target], connectOptions)).toMatchObject({
       nodes: expectedTree.size,
@@ -208,8 +208,11 @@ describe('without a quorum', () => {
         const startedAt = performance.now();
         const result = await zkd(['znode', ...command.split(' '), ...timeout], connectOptions);
         expect(performance.now() - startedAt, command).toBeLessThan(TIMEOUT_MS + TOLERANCE_MS);
-        const says = [' is up but has no quorum', ...stopped.map(({ address }) => `${address} refuses connections`)];
-        expectJsonFailure(result, { exitCode: 6, code: 'zookeeper-unavailable', says });
+        const messageParts = [
+          ' is up but has no quorum',
+          ...stopped.map(({ address }) => `${address} refuses connections`),
+        ];
+        expectJsonFailure(result, { exitCode: 6, code: 'zookeeper-unavailable', messageParts });
       }),
     );
     expect(await readdir(folder)).not.toContain('no-quorum.jsonl');

@@ -1,8 +1,8 @@
 /** Kills `lb up` at each of its steps on a real engine. test/unit/balancer covers every call, on a fake engine. */
 import { expect, it } from 'vitest';
-import { at, useBalancedServices, type UpDocument } from '../support/stories/balanced-services.js';
+import { at, useBalancedServices, type UpDocument } from '../support/scenarios/balanced-services.js';
 import { freePort } from '../support/free-port.js';
-import { docker, succeed } from '../support/story.js';
+import { docker, succeed } from '../support/scenario.js';
 
 const here = useBalancedServices();
 const sendRequest = async (port: number): Promise<string> =>

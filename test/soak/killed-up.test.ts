@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { expectUpMakesWhole, killUp } from '../support/stories/killed-up.js';
-import { useEnsembles } from '../support/story.js';
+import { expectUpCompletes, killUp } from '../support/scenarios/killed-up.js';
+import { useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
@@ -13,7 +13,7 @@ describe('up after an up that was killed', () => {
       const call = await killUp(name, ({ number }) => number === point);
       points = point - 1;
       try {
-        await expectUpMakesWhole(name);
+        await expectUpCompletes(name);
       } catch (error) {
         failures.push(`killed after call ${point} (${call?.what ?? 'none'}), ensemble ${name}: ${String(error)}`);
       }

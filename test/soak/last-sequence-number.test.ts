@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { LAST_SEQUENCE, openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { snapshotOf, writeFolder } from '../support/data-files.js';
-import { IMAGE, status, succeed, useEnsembles } from '../support/story.js';
+import { IMAGE, status, succeed, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();

@@ -2,19 +2,19 @@
 // @module-tag gcc
 // @module-tag openssl
 import { beforeAll, expect, it } from 'vitest';
-import { useBalancedServices } from '../support/stories/balanced-services.js';
+import { useBalancedServices } from '../support/scenarios/balanced-services.js';
 import { writeBalancerFiles } from '../support/balancer-files.js';
 import { freePort } from '../support/free-port.js';
-import { commandsWithExamples, examplesOf, useTyping } from '../support/stories/help-examples.js';
-import { docker } from '../support/story.js';
+import { commandsWithExamples, examplesOf, useExampleRunner } from '../support/scenarios/help-examples.js';
+import { docker } from '../support/scenario.js';
 
 // The examples that remove balancers run last.
 const ORDER = ['lb:up', 'lb:ls', 'lb:sync', 'lb:rm'];
 
 const here = useBalancedServices();
-const typing = useTyping(() => ({ ZKD_CLUSTER: here.cluster.name }));
+const typing = useExampleRunner(() => ({ ZKD_CLUSTER: here.cluster.name }));
 beforeAll(async () => {
-  here.ensembles.later(() => docker('rm', '--force', '--volumes', 'zkd-lb-web', 'zkd-lb-db'));
+  here.ensembles.defer(() => docker('rm', '--force', '--volumes', 'zkd-lb-web', 'zkd-lb-db'));
   await writeBalancerFiles(typing.folder);
   for (const service of ['web', 'db']) await here.serve(service, 1);
 });
@@ -28,8 +28,8 @@ it('every example of the lb commands works', async () => {
       isTaken = id === 'lb:rm';
       const line = example.replace(/8080|8443|5432/, String(await freePort()));
       const isEndless = line.includes('--watch');
-      const { exitCode, said } = await (isEndless ? typing.interrupt(line, /Watching/) : typing.type(line));
-      expect(exitCode, `${line}\n${said}`).toBe(isEndless ? 130 : 0);
+      const { exitCode, output } = await (isEndless ? typing.interrupt(line, /Watching/) : typing.type(line));
+      expect(exitCode, `${line}\n${output}`).toBe(isEndless ? 130 : 0);
     }
   }
 });

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
 import { listeningPorts } from '../support/listening-ports.js';
-import { docker, IMAGE, up, useEnsembles, type Cluster, type Member } from '../support/story.js';
+import { docker, IMAGE, up, useEnsembles, type Cluster, type Member } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());

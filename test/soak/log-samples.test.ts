@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { analyzeLog } from '../../src/cluster/index.js';
 import { expectedKind, SAMPLES_FOLDER, trimLog, withTimes } from '../support/logs/samples.js';
-import { docker, IMAGE, useEnsembles } from '../support/story.js';
+import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 const SCRIPT = join(import.meta.dirname, '../support/logs/provoke.sh');
@@ -26,7 +26,7 @@ const SCENARIOS = [
 
 it.each(SCENARIOS)('the log patterns match what servers log today: %s', { timeout: 900_000 }, async (scenario) => {
   const name = ensembles.name();
-  ensembles.later(() => docker('rm', '--force', '--volumes', name));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', name));
   const options = ['--name', name, '--network', 'none', '--user', 'zookeeper', '--tmpfs', '/read-only:ro'];
   const output = await docker(
     'run',

@@ -4,23 +4,23 @@
  */
 import { expect, it } from 'vitest';
 import {
-  belongingsOf,
+  listResources,
   docker,
-  keep,
-  look,
+  createZnode,
+  fetchStatus,
   readFrom,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Member,
-} from '../support/story.js';
+} from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
 it('up recreates a voter that lost its data volume only after it has started the others and they are in sync', async () => {
   const { cluster } = await ensembles.share(3);
   const { name } = cluster;
-  await keep(cluster, '/kept', 'by-the-others');
+  await createZnode(cluster, '/kept', 'by-the-others');
   await docker('rm', '--force', '--volumes', `zkd-${name}-2`);
   await docker('volume', 'rm', `zkd-${name}-2-data`);
   await docker('stop', `zkd-${name}-1`, `zkd-${name}-3`);
@@ -35,7 +35,7 @@ it('up recreates a voter that lost its data volume only after it has started the
     'configure member 2',
     'start member 2',
   ]);
-  expect(await look(name)).toMatchObject({ healthy: true });
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true });
   expect(await readFrom(cluster.members[1] as Member, '/kept')).toBe('by-the-others');
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 });

@@ -4,19 +4,19 @@
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
-  keep,
+  createZnode,
   readFrom,
-  look,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type UpDocument,
-} from '../support/story.js';
+} from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
@@ -38,25 +38,25 @@ describe('a lost data volume', () => {
   it('of the majority makes up exit with 12 and create nothing, unless --accept-data-loss is passed', async () => {
     await succeed(['cluster', 'down', name]);
     await docker('volume', 'rm', `zkd-${name}-1-data`, `zkd-${name}-3-datalog`);
-    const before = await belongingsOf(name);
+    const before = await listResources(name);
     const failure = await expectFailure(['cluster', 'up', name], {
       exitCode: 12,
       code: 'refused',
-      says: ['The data of members 1, 3', 'may lose acknowledged writes'],
+      messageParts: ['The data of members 1, 3', 'may lose acknowledged writes'],
     });
     expect(failure.details).toMatchObject({ membersWithoutData: [1, 3], override: '--accept-data-loss' });
     expect(failure.suggestions.join('\n')).toContain('--accept-data-loss');
-    expect(await belongingsOf(name)).toEqual(before);
+    expect(await listResources(name)).toEqual(before);
 
     const recreated = await up(name, '--accept-data-loss');
     expect(recreated.changed).toBe(true);
-    expect(await look(name)).toMatchObject({ healthy: true });
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   });
 
   it('of the majority is rescued from the remaining data, with new members at the old ports', async () => {
-    ({ cluster } = await look(name));
-    await keep(cluster, '/rescued', 'by-the-last');
+    ({ cluster } = await fetchStatus(name));
+    await createZnode(cluster, '/rescued', 'by-the-last');
     await docker('rm', '--force', '--volumes', `zkd-${name}-1`, `zkd-${name}-3`);
     await docker('volume', 'rm', `zkd-${name}-1-data`, `zkd-${name}-3-data`);
     const rescued = await succeed<RescueDocument>(['cluster', 'rescue', name, '--yes', '--timeout', '120s']);

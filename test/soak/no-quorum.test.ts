@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectHumanFailure,
   expectJsonFailure,
@@ -13,8 +13,8 @@ import {
   status,
   succeed,
   useEnsembles,
-  wholeEnsemble,
-} from '../support/story.js';
+  ensembleResources,
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -31,12 +31,12 @@ it('up exits with 7 if members cannot reach each other, and both up and status r
   const network = `${name}-mute`;
   // On this network, the host can reach every container, but containers cannot reach each other.
   await docker('network', 'create', '--opt', 'com.docker.network.bridge.enable_icc=false', network);
-  ensembles.later(() => docker('network', 'rm', network));
+  ensembles.defer(() => docker('network', 'rm', network));
   const args = ['cluster', 'up', name, ...ARGS, '--network', network, '--timeout', '6s', '--keep-on-failure', '--json'];
   const failure = expectJsonFailure(await zkd(args), {
     exitCode: 7,
     code: 'timeout',
-    says: [`Ensemble "${name}" did not become ready within 6 s`, '--keep-on-failure'],
+    messageParts: [`Ensemble "${name}" did not become ready within 6 s`, '--keep-on-failure'],
   });
   const causes = failure.details['causes'] as CauseWithLog[];
   // A member names a peer as soon as its first connection has timed out.
@@ -48,7 +48,7 @@ it('up exits with 7 if members cannot reach each other, and both up and status r
     expect(log.join('\n')).toMatch(/election|Notification|Cannot open channel|QuorumCnxManager|FastLeaderElection/i);
     expect(log.join('\n')).not.toMatch(/Processing \w+ command/);
   }
-  expect(await belongingsOf(name)).toEqual({ ...wholeEnsemble(name, 3), networks: [] });
+  expect(await listResources(name)).toEqual({ ...ensembleResources(name, 3), networks: [] });
   expect(await status(name)).toMatchObject({
     healthy: false,
     causes: expected,
@@ -62,13 +62,13 @@ describe('members that crash', () => {
   it('end the wait long before the timeout, and everything is removed', async () => {
     const name = ensembles.name();
     const args = ['cluster', 'up', name, ...ARGS, '--size', '1', '--set', 'initLimit=abc', '--timeout', '5m'];
-    const says = [
+    const messageParts = [
       `Ensemble "${name}" cannot become ready`,
       /member 1: crash loop: .*its configuration is not valid .*abc/,
       /^  member 1: .*abc.*\n(    \| .+\n?){1,5}/m,
       'has been removed',
     ];
-    expectHumanFailure(await zkd(args), { exitCode: 7, says });
+    expectHumanFailure(await zkd(args), { exitCode: 7, messageParts });
     await expectNothingLeft(name);
   });
 
@@ -89,8 +89,11 @@ describe('members that crash', () => {
       '5m',
       '--json',
     ];
-    const says = [`Ensemble "${name}" cannot become ready`, /member 1: not running: exited with code [1-9]\d*: .*abc/];
-    const failure = expectJsonFailure(await zkd(args), { exitCode: 7, code: 'timeout', says });
+    const messageParts = [
+      `Ensemble "${name}" cannot become ready`,
+      /member 1: not running: exited with code [1-9]\d*: .*abc/,
+    ];
+    const failure = expectJsonFailure(await zkd(args), { exitCode: 7, code: 'timeout', messageParts });
     const causes = failure.details['causes'] as CauseWithLog[];
     expect(causes.flatMap(({ log }) => log).join('\n')).toContain('abc');
     await expectNothingLeft(name);

@@ -1,8 +1,8 @@
 /** Servers that follow without being members. The short form is test/unit/cluster/health/non-members.test.ts. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
-import { readDoctorFindings, runPlainServers } from '../support/stories/plain-servers.js';
-import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/story.js';
+import { readDoctorFindings, runPlainServers } from '../support/scenarios/plain-servers.js';
+import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -22,14 +22,14 @@ async function keepCopy(name: string, id: number, image: string): Promise<() => 
   const copy = `${name}-lost-${id}`;
   const mounts: string[] = [];
   for (const kind of ['conf', 'data', 'datalog']) {
-    ensembles.later(() => docker('volume', 'rm', `${copy}-${kind}`));
+    ensembles.defer(() => docker('volume', 'rm', `${copy}-${kind}`));
     const volumes = ['--volume', `${member}-${kind}:/from:ro`, '--volume', `${copy}-${kind}:/to`];
     const asRoot = ['--rm', '--network', 'none', '--user', '0'];
     await docker('run', ...asRoot, '--entrypoint', 'cp', ...volumes, image, '-a', '/from/.', '/to/');
     mounts.push('--volume', `${copy}-${kind}:/${kind}`);
   }
   return async () => {
-    ensembles.later(() => docker('rm', '--force', '--volumes', copy));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', copy));
     const network = ['--network', `zkd-${name}`, '--hostname', member, '--network-alias', member];
     await docker('run', '--detach', '--name', copy, '--user', '1000:1000', ...network, ...mounts, image);
     return copy;
@@ -82,7 +82,7 @@ it('the doctor finds an unlisted observer of servers that allow only srvr', asyn
   const network = containers[0]?.replace(/-1$/, '') ?? '';
   const voters = containers.map((container, index) => `server.${index + 1}=${container}:2888:3888;2181`);
   const servers = [...voters, `server.7=${network}-7:2888:3888:observer;2181`].join(' ');
-  ensembles.later(() => docker('rm', '--force', '--volumes', `${network}-7`));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', `${network}-7`));
   const variables = ['--env', 'ZOO_MY_ID=7', '--env', `ZOO_SERVERS=${servers}`];
   await docker('run', '--detach', '--name', `${network}-7`, '--network', network, ...variables, IMAGE);
   await vi.waitFor(async () => {

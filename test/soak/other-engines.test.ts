@@ -2,8 +2,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { ENGINE_KINDS, startContainedEngine, type ContainedEngine } from '../support/machines/contained-engine.js';
 import { httpServerImage } from '../support/http-server.js';
-import { killUp, nth } from '../support/stories/killed-up.js';
-import { docker, IMAGE, status, succeed } from '../support/story.js';
+import { killUp, nth } from '../support/scenarios/killed-up.js';
+import { docker, IMAGE, status, succeed } from '../support/scenario.js';
 import { startZkd, zkd } from '../support/zkd.js';
 
 /** A busy machine needs more than the usual minute. */

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { freePort } from '../support/free-port.js';
-import { useEnsembles } from '../support/story.js';
+import { useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
-import { readDoctorFindings, objectMatching, runPlainServers } from '../support/stories/plain-servers.js';
+import { readDoctorFindings, objectMatching, runPlainServers } from '../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
 /** PostgreSQL does not run as root. */
@@ -48,7 +48,7 @@ async function startPatroni(name: string, connect: string) {
     forceKillAfterDelay: false,
   });
   const stop = () => (child.kill(), child);
-  ensembles.later(() => stop().then(() => rm(folder, { recursive: true })));
+  ensembles.defer(() => stop().then(() => rm(folder, { recursive: true })));
   return stop;
 }
 

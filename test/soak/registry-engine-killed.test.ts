@@ -5,8 +5,8 @@ import type { Registration } from '../../src/registry/index.js';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { httpServerImage } from '../support/http-server.js';
 import { usePrivateEngine } from '../support/machines/private-engine.js';
-import { docker, IMAGE, run, succeed, up, useEnsembles } from '../support/story.js';
-import { endOf, startZkd } from '../support/zkd.js';
+import { docker, IMAGE, run, succeed, up, useEnsembles } from '../support/scenario.js';
+import { resultOf, startZkd } from '../support/zkd.js';
 
 const engine = usePrivateEngine();
 const ensembles = useEnsembles();
@@ -60,6 +60,6 @@ it('the registry becomes correct again by itself after the engine was killed', a
   await shows('comes', 'stays');
   expect(await succeed(['containers', 'diff', '--explicit', '--cluster', name])).toEqual({ drift: [] });
   agent.kill('SIGTERM');
-  expect(endOf(await agent).exitCode).toBe(143);
+  expect(resultOf(await agent).exitCode).toBe(143);
   expect(events.filter((event) => event === 'engine')).toHaveLength(2);
 });

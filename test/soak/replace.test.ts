@@ -2,8 +2,8 @@
 import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
-import { IMAGE, keep, succeed, up, useEnsembles, type Cluster } from '../support/story.js';
-import { endOf, startZkd, zkd } from '../support/zkd.js';
+import { IMAGE, createZnode, succeed, up, useEnsembles, type Cluster } from '../support/scenario.js';
+import { resultOf, startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
@@ -42,7 +42,7 @@ function startWriter({ connect }: Cluster): () => Promise<string[]> {
 async function killAt(args: readonly string[], step: RegExp): Promise<void> {
   const child = startZkd([...args, '--verbose']);
   child.stderr.on('data', (chunk: Buffer) => step.test(chunk.toString()) && child.kill('SIGKILL'));
-  const { exitCode, stderr } = endOf(await child);
+  const { exitCode, stderr } = resultOf(await child);
   expect(exitCode, stderr).toBe(137);
 }
 
@@ -60,8 +60,8 @@ it.each([
     for (const file of await readdir('.')) if (file.startsWith(`${name}-`)) await rm(file);
   });
   const { cluster } = await up(name, ...UP_FLAGS, ...flags);
-  await keep(cluster, '/first', 'precious');
-  await keep(cluster, '/orders', '');
+  await createZnode(cluster, '/first', 'precious');
+  await createZnode(cluster, '/orders', '');
   const { stat } = await succeed<{ stat: { czxid: string } }>(['znode', 'stat', '/orders', '--cluster', name]);
   const stopWriter = startWriter(cluster);
   onTestFinished(async () => {

@@ -5,7 +5,16 @@ import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { damage } from '../support/damage.js';
 import { IMAGE_3_8, IMAGE_3_9_3 } from '../support/images.js';
 import { snapshotWithoutAcl } from '../support/snapshot-without-acl.js';
-import { expectFailure, keep, look, readFrom, succeed, up, useEnsembles, type Cluster } from '../support/story.js';
+import {
+  expectFailure,
+  createZnode,
+  fetchStatus,
+  readFrom,
+  succeed,
+  up,
+  useEnsembles,
+  type Cluster,
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -29,11 +38,11 @@ it(
     const session = await openSession({ servers: parseConnectString(cluster.connect).servers, timeoutMs: 40_000 });
     onTestFinished(() => session.close());
     await session.create('/held', Buffer.alloc(0), { mode: 'ephemeral' });
-    await keep(cluster, '/first', 'precious');
-    await look(name);
+    await createZnode(cluster, '/first', 'precious');
+    await fetchStatus(name);
     await lose(name, [1, 2, 3]);
     await expect
-      .poll(async () => (await look(name)).suggestions, { timeout: 60_000 })
+      .poll(async () => (await fetchStatus(name)).suggestions, { timeout: 60_000 })
       .toEqual([`zkd cluster rescue ${name}`]);
 
     const first = await rescue(name);
@@ -63,12 +72,14 @@ it(
       for (const file of await readdir('.')) if (file.startsWith(`${name}-before-restore-`)) await rm(file);
     });
     const { cluster } = await up(name, ...UP_FLAGS, '--image', IMAGE_3_9_3, '--size', '1');
-    await keep(cluster, '/app', '');
-    await keep(cluster, '/app/config', 'blue');
+    await createZnode(cluster, '/app', '');
+    await createZnode(cluster, '/app/config', 'blue');
     const snapshot = snapshotWithoutAcl('/app').toString('base64');
     await damage(`echo ${snapshot} | base64 -d >/data/version-2/snapshot.1`, `zkd-${name}-1`);
-    await expect.poll(async () => (await look(name)).suggestions, { timeout: 90_000, interval: 500 }).toHaveLength(3);
-    const rejection = { exitCode: 12, code: 'refused', says: [] };
+    await expect
+      .poll(async () => (await fetchStatus(name)).suggestions, { timeout: 90_000, interval: 500 })
+      .toHaveLength(3);
+    const rejection = { exitCode: 12, code: 'refused', messageParts: [] };
     const { suggestions } = await expectFailure(['cluster', 'rescue', name], rejection);
     expect((await expectFailure(['cluster', 'up', name, '--rebuild', '1'], rejection)).suggestions).toEqual(
       suggestions,
@@ -79,7 +90,7 @@ it(
       await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes']);
     });
     for (const command of commands) await succeed(command);
-    const { healthy, cluster: recovered } = await look(name);
+    const { healthy, cluster: recovered } = await fetchStatus(name);
     expect(healthy).toBe(true);
     for (const member of recovered.members) expect(await readFrom(member, '/app/config')).toBe('blue');
   },

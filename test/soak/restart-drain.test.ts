@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 import { startLoad } from '../support/clients/keep-alive-load.js';
 import { freePort } from '../support/free-port.js';
 import { useZkdImage } from '../support/machines/zkd-image.js';
-import { useBalancedServices } from '../support/stories/balanced-services.js';
-import { docker, succeed } from '../support/story.js';
+import { useBalancedServices } from '../support/scenarios/balanced-services.js';
+import { docker, succeed } from '../support/scenario.js';
 import { followZkd } from '../support/zkd.js';
 
 const SERVER = fileURLToPath(new URL('../../docs/examples/shop/server.mjs', import.meta.url));

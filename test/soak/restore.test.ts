@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { SAMPLE_BACKUP } from '../support/worlds/backup-world.js';
 import { openCountingEngine } from '../support/machines/counting-engine.js';
-import { docker, IMAGE, look, up, useEnsembles } from '../support/story.js';
-import { endOf, startZkd, zkd } from '../support/zkd.js';
+import { docker, IMAGE, fetchStatus, up, useEnsembles } from '../support/scenario.js';
+import { resultOf, startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const RESTORE_FLAGS = '--pull never --client-port auto --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
@@ -21,13 +21,13 @@ async function killAfter(args: readonly string[], change: number): Promise<boole
     const child = startZkd(args, { env: { DOCKER_HOST: engine.url } });
     const state = { isKilled: false };
     let changes = 0;
-    engine.onAnswer = async ({ what }) => {
+    engine.onResponse = async ({ what }) => {
       if (!/^(GET|HEAD) /.test(what)) changes += 1;
       if (changes === change && !state.isKilled) state.isKilled = child.kill('SIGKILL');
       // Concurrent requests get no response either.
       if (state.isKilled) await child;
     };
-    const { exitCode, stderr } = endOf(await child);
+    const { exitCode, stderr } = resultOf(await child);
     expect(exitCode, stderr).toBe(state.isKilled ? 137 : 0);
     return state.isKilled;
   } finally {
@@ -46,7 +46,7 @@ it('a repeated restore yields a healthy ensemble, whichever change the first one
     // The ensemble was complete.
     if (exitCode === 4) conflicts += 1;
     else expect(exitCode, `killed after change ${change}: ${stderr}`).toBe(0);
-    const { healthy, cluster } = await look(name);
+    const { healthy, cluster } = await fetchStatus(name);
     expect(healthy, `killed after change ${change}`).toBe(true);
     const { stdout } = await zkd(['znode', 'get', '/app/config', '--connect', cluster.connect]);
     expect(stdout, `killed after change ${change}`).toBe('{"color":"green"}');
@@ -77,7 +77,7 @@ it('a backup continues if the leader is killed meanwhile', async () => {
     child.stderr.on('data', (text: Buffer) => {
       if (text.includes('Copying the data')) killed ??= docker('kill', `zkd-${name}-${cluster.leader}`);
     });
-    const { exitCode, stdout, stderr } = endOf(await child);
+    const { exitCode, stdout, stderr } = resultOf(await child);
     expect(exitCode, stderr).toBe(0);
     expect(killed).toBeDefined();
     await killed;

@@ -7,7 +7,7 @@ import { readTlsFiles } from '../../src/connection/tls-files.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { failureOf } from '../support/failure-of.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
-import { docker, IMAGE, run, succeed, up, useEnsembles, type Cluster } from '../support/story.js';
+import { docker, IMAGE, run, succeed, up, useEnsembles, type Cluster } from '../support/scenario.js';
 
 const TIMEOUT = ['--timeout', '4m'];
 
@@ -16,7 +16,7 @@ describe('on one engine', { timeout: 900_000 }, () => {
   let folder: string;
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'zkd-users-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
   });
   afterEach(() => ensembles.removeAll());
 
@@ -40,12 +40,12 @@ describe('on one engine', { timeout: 900_000 }, () => {
     const { name, connect: all } = cluster;
     await add(cluster);
     const session = await connect(cluster, all);
-    ensembles.later(() => session.close());
+    ensembles.defer(() => session.close());
     // Another container takes the member's port.
     const [, , address = ''] = all.split(',');
     const blocker = `${name}-blocker`;
     await docker('stop', '--time', '0', `zkd-${name}-3`);
-    ensembles.later(() => docker('rm', '--force', '--volumes', blocker));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', blocker));
     await docker('run', '--detach', '--name', blocker, '--publish', `${address}:1`, IMAGE, 'sleep', '900');
 
     expect((await run(user(cluster, 'rm', 'shop', ...TIMEOUT))).exitCode).toBe(2);

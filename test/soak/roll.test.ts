@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { expectRollGoesOn, nth } from '../support/stories/killed-up.js';
-import { docker, IMAGE, look, succeed, up, useEnsembles } from '../support/story.js';
+import { expectRollResumes, nth } from '../support/scenarios/killed-up.js';
+import { docker, IMAGE, fetchStatus, succeed, up, useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
@@ -12,7 +12,7 @@ describe('a rolling change that was killed', () => {
     ['its old container is removed', nth(1, /^DELETE \/containers\/\w+$/)],
     ['its new container has the name', nth(1, /^POST \/containers\/\w+\/rename$/)],
   ])('is finished by the same command, killed when %s', async (_, isKillPoint) => {
-    await expectRollGoesOn(ensembles.name(), isKillPoint);
+    await expectRollResumes(ensembles.name(), isKillPoint);
   });
 });
 
@@ -32,5 +32,5 @@ it('changes the ports of members that reject the digest of an older zkd, and kee
   expect(moved.cluster.connect).toBe(connect);
   await succeed(['cluster', 'down', name]);
   expect((await up(name)).cluster).toMatchObject({ connect, image: IMAGE });
-  expect(await look(name)).toMatchObject({ healthy: true });
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true });
 });

@@ -6,9 +6,9 @@ import { execa } from 'execa';
 import { afterEach, beforeAll, expect, it } from 'vitest';
 import { MAX_LINKS } from '../../src/cluster/model/rotation.js';
 import { until, useWriters } from '../support/clients/curator-writer.js';
-import { KAZOO } from '../support/clients/foreign-clients.js';
+import { KAZOO } from '../support/clients/external-clients.js';
 import { IMAGE_3_8 } from '../support/images.js';
-import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/story.js';
+import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -16,7 +16,7 @@ const writers = useWriters(ensembles);
 let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-rotation-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
 });
 afterEach(() => ensembles.removeAll());
 

@@ -1,6 +1,6 @@
 /** Long-running commands that use zkd's own keys keep their sessions through a rotation of these keys. */
 import { expect, it } from 'vitest';
-import { IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../support/story.js';
+import { IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../support/scenario.js';
 import { followZkd, zkd } from '../support/zkd.js';
 
 interface Session {
@@ -33,7 +33,7 @@ it('a lock, a leadership and a watch survive a rotation of three members', { tim
   const lock = followZkd(['lock', 'run', '/lock', ...LONG_SESSION, ...LONG_TIMEOUT, ...child], byName);
   const leader = followZkd(['leader', 'run', '/leader', ...LONG_SESSION, ...LONG_TIMEOUT, ...child], byVariables);
   const watch = followZkd(['znode', 'watch', '/closed', '--super-user', ...LONG_SESSION, ...LONG_TIMEOUT], byName);
-  await Promise.all([lock.says('started'), leader.says('started'), watch.says('Watching')]);
+  await Promise.all([lock.waitForOutput('started'), leader.waitForOutput('started'), watch.waitForOutput('Watching')]);
   const holders = (): Promise<string[]> =>
     Promise.all(
       ['/lock', '/leader'].map(async (path) => (await zkd(['znode', 'ls', path, ...LONG_TIMEOUT], byName)).stdout),
@@ -44,7 +44,7 @@ it('a lock, a leadership and a watch survive a rotation of three members', { tim
   await up(name, '--rotate-keys', ...LONG_TIMEOUT);
 
   await succeed(['znode', 'set', '/closed', 'new', '--super-user', ...LONG_TIMEOUT], byName);
-  await watch.says('changed');
+  await watch.waitForOutput('changed');
   // Without a connection, the znodes would last until the session timeout.
   const readConnected = async (): Promise<Session[]> => {
     const { sessions } = await succeed<{ sessions: Session[] }>(['session', 'ls', ...LONG_TIMEOUT], byName);

@@ -5,17 +5,17 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { usePrivateEngine } from '../support/machines/private-engine.js';
 import {
-  belongingsOf,
+  listResources,
   expectJsonFailure,
   IMAGE,
-  keep,
+  createZnode,
   readFrom,
   status,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const engine = usePrivateEngine();
@@ -29,14 +29,14 @@ describe('an engine that is killed under a running ensemble', () => {
   beforeAll(async () => {
     name = ensembles.name();
     ({ cluster } = await up(name, '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms'));
-    await keep(cluster, '/kept', 'before-the-fall');
+    await createZnode(cluster, '/kept', 'before-the-fall');
   });
 
   async function expectNothingLost(seen: Cluster): Promise<void> {
     expect(await status(name)).toMatchObject({ healthy: true, causes: [] });
     expect(containerIds(seen)).toEqual(containerIds(cluster));
     expect(seen.connect).toBe(cluster.connect);
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
     expect(await Promise.all(seen.members.map((member) => readFrom(member, '/kept')))).toEqual(
       Array(3).fill('before-the-fall'),
     );
@@ -48,7 +48,7 @@ describe('an engine that is killed under a running ensemble', () => {
       const failure = expectJsonFailure(await zkd(['cluster', command, name, '--json']), {
         exitCode: 5,
         code: 'engine-unavailable',
-        says: [`Cannot reach the container engine at unix://${engine.socket} (DOCKER_HOST)`],
+        messageParts: [`Cannot reach the container engine at unix://${engine.socket} (DOCKER_HOST)`],
       });
       expect(failure.details, command).toMatchObject({ reason: 'unreachable' });
       expect(failure.suggestions.length, command).toBeGreaterThan(0);

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
-import { giveCertificate } from '../support/member-certificate.js';
-import { testSecuring } from '../support/stories/secure-scenario.js';
-import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/story.js';
+import { replaceCertificate } from '../support/member-certificate.js';
+import { testSecuring } from '../support/scenarios/secure.js';
+import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 describe('with ZooKeeper 3.8', () => testSecuring(IMAGE_3_8, 3));
@@ -16,7 +16,7 @@ describe('a secure ensemble', () => {
   let folder: string;
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'zkd-secure-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
   });
   afterEach(() => ensembles.removeAll());
 
@@ -99,7 +99,7 @@ describe('a secure ensemble', () => {
   it('is repaired by up when the certificates of all members have expired', async () => {
     const name = await create('--secure');
     await addUser(name);
-    await Promise.all([1, 2, 3].map((id) => giveCertificate(ensembles.engine, `zkd-${name}-${id}`, -60_000)));
+    await Promise.all([1, 2, 3].map((id) => replaceCertificate(ensembles.engine, `zkd-${name}-${id}`, -60_000)));
     await expect
       .poll(async () => (await status(name)).causes.map(({ cause }) => cause))
       .toEqual(Array(3).fill('its certificate has expired'));

@@ -13,8 +13,8 @@ import {
   objectMatching,
   runPlainServers,
   type PlainServers,
-} from '../support/stories/plain-servers.js';
-import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/story.js';
+} from '../support/scenarios/plain-servers.js';
+import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -106,7 +106,7 @@ it('uses only the AdminServer of the same server, and never advises removing a l
 it('checks each server of a name, and verifies that name with TLS', async () => {
   const { cluster } = await up(ensembles.name(), '--secure', '--size', '1', '--image', IMAGE, '--client-port', 'auto');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-identity-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
   await succeed(['cluster', 'user', 'add', 'shop', '--out', folder, '--cluster', cluster.name]);
   const ca = await readFile(join(folder, 'shop/ca.pem'));
   const cert = await readFile(join(folder, 'shop/user.pem'));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { docker, expectNothingLeft, IMAGE, look, succeed, up, useEnsembles } from '../support/story.js';
+import { docker, expectNothingLeft, IMAGE, fetchStatus, succeed, up, useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
@@ -14,7 +14,7 @@ it('up runs an ensemble of five voters and two observers', async () => {
   ]);
   const modes = [...Array<string>(4).fill('follower'), 'leader', 'observer', 'observer'];
   expect(cluster.members.map(({ mode }) => mode).sort()).toEqual(modes);
-  expect(await look(name)).toMatchObject({ healthy: true });
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true });
   expect(await docker('inspect', '--format', '{{.HostConfig.Memory}}', `zkd-${name}-7`)).toBe(
     String((64 + 256) * 1024 ** 2),
   );

@@ -7,9 +7,9 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { parseConnectString } from '../../src/zookeeper/index.js';
 import { npmClient } from '../../src/zookeeper/npm-client/index.js';
 import { openSessionWith } from '../../src/zookeeper/session/connect.js';
-import { openZkCli } from '../support/clients/foreign-clients.js';
-import { startSidecar } from '../support/stories/sidecar-recipe.js';
-import { docker, IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../support/story.js';
+import { openZkCli } from '../support/clients/external-clients.js';
+import { startSidecar } from '../support/scenarios/sidecar-recipe.js';
+import { docker, IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../support/scenario.js';
 
 const POLL = { timeout: 90_000, interval: 500 };
 
@@ -20,7 +20,7 @@ describe('the sidecar of the manual', { timeout: 900_000 }, () => {
   beforeAll(async () => {
     cluster = ensembles.name();
     folder = await mkdtemp(join(tmpdir(), 'zkd-sidecar-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     await up(cluster, '--secure', '--image', IMAGE, '--client-port', 'auto', '--heap', '64m', ...WITHOUT_SYNC);
     await succeed(['cluster', 'user', 'add', 'shop', '--out', join(folder, 'users'), '--cluster', cluster]);
   }, 400_000);
@@ -29,7 +29,7 @@ describe('the sidecar of the manual', { timeout: 900_000 }, () => {
     const { servers } = parseConnectString(await startSidecar({ cluster, folder }, ensembles));
     const options = { servers, sessionTimeoutMs: 30_000, timeoutMs: 60_000 };
     const session = await openSessionWith(npmClient(options), options);
-    ensembles.later(() => session.close());
+    ensembles.defer(() => session.close());
     await session.create('/c-client', Buffer.alloc(0), { mode: 'ephemeral' });
     for (const fault of ['kill', 'pause'])
       for (const id of [1, 2, 3]) {
@@ -44,7 +44,7 @@ describe('the sidecar of the manual', { timeout: 900_000 }, () => {
     const client = `${cluster}-shop`;
     const network = ['--network', `zkd-${cluster}`];
     const sleep = async (name: string): Promise<void> => {
-      ensembles.later(() => docker('rm', '--force', '--volumes', name));
+      ensembles.defer(() => docker('rm', '--force', '--volumes', name));
       await docker('run', '--detach', '--name', name, ...network, '--entrypoint', 'sleep', IMAGE, '900');
     };
     await sleep(client);

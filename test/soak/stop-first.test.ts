@@ -1,7 +1,7 @@
 /** Rollouts of the only writer of a volume, with kills at every step. */
 import { expect, it, onTestFinished } from 'vitest';
-import { useBalancedServices } from '../support/stories/balanced-services.js';
-import { docker, succeed } from '../support/story.js';
+import { useBalancedServices } from '../support/scenarios/balanced-services.js';
+import { docker, succeed } from '../support/scenario.js';
 import { followZkd, zkd } from '../support/zkd.js';
 
 const BASE = 'zkd/haproxy:2.6';

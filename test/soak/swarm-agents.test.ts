@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
-import { MANUAL_HOSTS, readSwarmManual, typeManual } from '../support/stories/swarm-manual.js';
+import { MANUAL_HOSTS, readSwarmManual, runManual } from '../support/scenarios/swarm-manual.js';
 import { useZkdImage } from '../support/machines/zkd-image.js';
 
 const hosts = useSwarmHosts(MANUAL_HOSTS);
@@ -14,9 +14,9 @@ it('the agents register the containers of all hosts', async () => {
     await hosts.load(host, image);
     await hosts.run(host, `docker tag ${image} zkd`);
   }
-  await typeManual(hosts, ensemble);
+  await runManual(hosts, ensemble);
   await hosts.run('host1', `cat >agents.yaml <<'EOF'\n${stack}EOF`);
-  await typeManual(hosts, agents);
+  await runManual(hosts, agents);
 
   const start = 'docker run --detach --label zkd.service=web --publish 8080:80 --entrypoint sleep zkd 600';
   expect((await hosts.run('host2', start)).exitCode).toBe(0);

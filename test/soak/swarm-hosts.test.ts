@@ -1,7 +1,7 @@
 /** Covers what differs between the hosts of a swarm: logins, images, addresses, power loss and locking. */
 import { beforeAll, expect, it } from 'vitest';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
-import { IMAGE } from '../support/story.js';
+import { IMAGE } from '../support/scenario.js';
 
 const hosts = useSwarmHosts(['host1', 'host2']);
 const { succeed, see } = commandsOn(hosts);

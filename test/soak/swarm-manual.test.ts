@@ -2,12 +2,12 @@
 // @module-tag root
 import { expect, it } from 'vitest';
 import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
-import { MANUAL_HOSTS, readSwarmManual, typeManual } from '../support/stories/swarm-manual.js';
+import { MANUAL_HOSTS, readSwarmManual, runManual } from '../support/scenarios/swarm-manual.js';
 
 const hosts = useSwarmHosts(MANUAL_HOSTS);
 
 it('the manual creates an ensemble on three hosts, and replaces a lost host', async () => {
-  await typeManual(hosts, (await readSwarmManual()).ensemble);
+  await runManual(hosts, (await readSwarmManual()).ensemble);
   const environment = await hosts.run('host2', 'zkd cluster env zk --format dotenv');
   expect(environment.all).toContain('ZKD_CONNECT=host1:2181,host2:2181,host4:2181\n');
   expect(

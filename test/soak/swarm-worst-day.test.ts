@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { digestId } from '../../src/zookeeper/index.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
-import { MANUAL_HOSTS, readSwarmManual, typeManual } from '../support/stories/swarm-manual.js';
+import { MANUAL_HOSTS, readSwarmManual, runManual } from '../support/scenarios/swarm-manual.js';
 
 const CLOSED = 'ZKD_AUTH=digest:app:example zkd znode';
 const TOKEN = 'zkd lock run /lock --quiet -- printenv ZKD_FENCING_TOKEN';
@@ -18,7 +18,7 @@ describe.each([
 
   it('keeps ACLs and counters, and fencing tokens increase, even if zkd is killed', async () => {
     const { ensemble, worstDay } = await readSwarmManual();
-    await typeManual(hosts, ensemble.slice(0, 3));
+    await runManual(hosts, ensemble.slice(0, 3));
     await succeed(
       `${CLOSED} create /closed secret --acl digest:${digestId('app:example')}:cdrwa && ${NEXT} && zkd znode rm /queue/n-0000000000`,
     );
@@ -27,10 +27,10 @@ describe.each([
       `eval "$(zkd cluster env)"; while ZKD_CONNECT=host1:2181 ${NEXT} >>written; do sleep 0.3; done`,
     );
     await see('cat written', 'n-0000000003');
-    await typeManual(hosts, worstDay.slice(0, 1));
+    await runManual(hosts, worstDay.slice(0, 1));
     const token = BigInt(await succeed(TOKEN));
     await Promise.all([hosts.cutPower('host2'), hosts.cutPower('host3'), writer]);
-    await typeManual(hosts, worstDay.slice(1, 3));
+    await runManual(hosts, worstDay.slice(1, 3));
     await see('zkd cluster status', 'zkd cluster rescue zk');
 
     const last = worstDay.slice(block, block + 1);
@@ -38,7 +38,7 @@ describe.each([
     await succeed(
       `${command} --verbose 2>said & until grep -q 'joins the ensemble' said; do kill -0 $! || { cat said; exit 1; }; sleep 0.1; done; kill -9 $!`,
     );
-    await typeManual(hosts, last);
+    await runManual(hosts, last);
     expect(await succeed('zkd cluster status; zkd cluster env', 'host5')).toMatch(
       /healthy, secure[^]*host1:2181,host4:2181,host5:2181/,
     );

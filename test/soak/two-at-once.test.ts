@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { expectSlowAndQuickUpMakeOne, expectTwoUpsMakeOne } from '../support/stories/killed-up.js';
-import { useEnsembles } from '../support/story.js';
+import {
+  expectStalledUpCreatesOneEnsemble,
+  expectConcurrentUpsCreateOneEnsemble,
+} from '../support/scenarios/killed-up.js';
+import { useEnsembles } from '../support/scenario.js';
 
 const ensembles = useEnsembles();
 
@@ -8,7 +11,7 @@ describe('two concurrent ups with the same name', () => {
   it.each(Array.from({ length: 20 }, (_, index) => index + 1))(
     'create one ensemble, and each exits with 0 or 4 (round %d)',
     async () => {
-      await expectTwoUpsMakeOne(ensembles.name());
+      await expectConcurrentUpsCreateOneEnsemble(ensembles.name());
     },
   );
 
@@ -18,7 +21,7 @@ describe('two concurrent ups with the same name', () => {
     for (let point = 1; ; point += 1) {
       const name = ensembles.name();
       try {
-        if (!(await expectSlowAndQuickUpMakeOne(name, ({ number }) => number === point))) break;
+        if (!(await expectStalledUpCreatesOneEnsemble(name, ({ number }) => number === point))) break;
         points = point;
       } catch (error) {
         failures.push(`slow after call ${point}, ensemble ${name}: ${String(error)}`);

@@ -1,19 +1,19 @@
 /** Members are killed, disconnected or removed by hand. `status` reports them, and `up` repairs them. */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
-  belongingsOf,
+  listResources,
   docker,
   idleLag,
-  keep,
+  createZnode,
   readFrom,
-  look,
+  fetchStatus,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type Member,
   type StatusDocument,
-} from '../support/story.js';
+} from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 
@@ -30,7 +30,7 @@ async function waitForStatus(predicate: (seen: StatusDocument) => boolean): Prom
   let last: StatusDocument | undefined;
   const found = await retryUntil(
     async () => {
-      last = await look(name);
+      last = await fetchStatus(name);
       return predicate(last) ? last : undefined;
     },
     { timeoutMs: 60_000, intervalMs: 200 },
@@ -78,12 +78,12 @@ async function breakAndRepair(
   const repaired = await up(name);
   expect(repaired.changed).toBe(true);
   expect(repaired.plan.join('\n')).toMatch(step);
-  const healthy = await look(name);
+  const healthy = await fetchStatus(name);
   expect(healthy).toMatchObject({ healthy: true });
   for (const each of healthy.cluster.members)
     expect(each).toMatchObject({ epoch: healthy.cluster.epoch, lag: idleLag() });
   expect(await starts(others)).toEqual(before);
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 }
 
 describe('a member', () => {
@@ -146,13 +146,13 @@ describe('a member', () => {
 });
 
 it('containers and a network that were removed by hand are recreated with their data', async () => {
-  await keep(cluster, '/kept', 'through-the-fire');
+  await createZnode(cluster, '/kept', 'through-the-fire');
   await docker('rm', '--force', '--volumes', ...cluster.members.map(({ container }) => container));
-  const seen = await look(name);
+  const seen = await fetchStatus(name);
   expect(seen.causes).toEqual([1, 2, 3].map((member) => ({ member, cause: 'its container is gone' })));
   await docker('network', 'rm', `zkd-${name}`);
   const recreated = await up(name);
   expect(recreated).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
   expect(await readFrom(cluster.members[2] as Member, '/kept')).toBe('through-the-fire');
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 });

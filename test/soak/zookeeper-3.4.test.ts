@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { sendFourLetterWord } from '../../src/zookeeper/index.js';
-import { expectEverydayWork } from '../support/stories/any-server-scenario.js';
+import { expectEverydayWork } from '../support/scenarios/any-server.js';
 import { freePort } from '../support/free-port.js';
 
 const UNPACK = `set -e

@@ -1,6 +1,6 @@
 /** Damages the files of real members, and repairs an ensemble with the commands that zkd suggests. */
 import { expect } from 'vitest';
-import { docker, IMAGE, look, type StatusDocument } from './story.js';
+import { docker, IMAGE, fetchStatus, type StatusDocument } from './scenario.js';
 import { zkd } from './zkd.js';
 
 const overwrite = (files: string, at: number): string =>
@@ -33,10 +33,15 @@ export async function changeFiles(script: string, ...containers: string[]): Prom
 }
 
 /** Waits until the status shows this cause and this fix, runs the fix, and expects a healthy ensemble. */
-export async function expectCure(name: string, cause: RegExp, fix: string, ...consent: string[]): Promise<void> {
+export async function expectSuggestedFix(
+  name: string,
+  cause: RegExp,
+  fix: string,
+  ...consent: string[]
+): Promise<void> {
   let seen: StatusDocument | undefined;
   const read = async (): Promise<string[]> => {
-    seen = await look(name);
+    seen = await fetchStatus(name);
     return [seen.causes.map((one) => one.cause).join('\n'), seen.suggestions.join('\n')];
   };
   await expect.poll(read, { timeout: 90_000, interval: 500 }).toEqual([expect.stringMatching(cause), fix]);
@@ -49,5 +54,5 @@ export async function expectCure(name: string, cause: RegExp, fix: string, ...co
         stderr: expect.not.stringContaining('Error') as string,
       });
   }
-  expect((await look(name)).causes).toEqual([]);
+  expect((await fetchStatus(name)).causes).toEqual([]);
 }

@@ -1,5 +1,5 @@
 /** Lists the sockets on which a container listens. */
-import { docker } from './story.js';
+import { docker } from './scenario.js';
 
 const TABLES = ['tcp', 'tcp6', 'udp', 'udp6'].map((table) => `/proc/net/${table}`);
 /** 0A is a listening TCP socket, and 07 an unconnected UDP socket. */

@@ -3,7 +3,7 @@ import { formatIdentity, parseKeys, TLS_FILE } from '../../src/cluster/model/key
 import type { Engine } from '../../src/engine/index.js';
 
 /** Restarts a member of a secure ensemble with a certificate that is valid for this time, which may be negative. */
-export async function giveCertificate(engine: Engine, container: string, validMs: number): Promise<void> {
+export async function replaceCertificate(engine: Engine, container: string, validMs: number): Promise<void> {
   const keys = parseKeys(String(await engine.readFile(container, TLS_FILE.keys)));
   if (!keys) throw new Error(`${container} has no keys`);
   const content = formatIdentity(await issueMember(keys, [container, 'localhost', '127.0.0.1'], validMs));

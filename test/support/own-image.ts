@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
 import { pack } from 'tar-stream';
-import { docker, IMAGE, type Ensembles } from './story.js';
+import { docker, IMAGE, type Ensembles } from './scenario.js';
 
 /** Builds an image with these files, which only root can read there. It is removed after the test file. */
 export async function buildOwnImage(ensembles: Ensembles, files: Readonly<Record<string, string>>): Promise<string> {
@@ -14,7 +14,7 @@ export async function buildOwnImage(ensembles: Ensembles, files: Readonly<Record
   await execa('docker', ['cp', '-', `${name}-model:/conf`], { input: await buffer(archive) });
   await docker('commit', `${name}-model`, `zkdtest/own:${name}`);
   await docker('rm', '--volumes', `${name}-model`);
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     await ensembles.removeAll();
     await docker('rmi', `zkdtest/own:${name}`);
   });

@@ -4,7 +4,7 @@ import type { ExplicitSettings } from '../../src/cluster/model/settings.js';
 import { observedEnsemble, type Observation } from './worlds/observed-ensemble.js';
 import { sampleRecord } from './worlds/sample-ensemble.js';
 
-export interface Asked {
+export interface PlanOptions {
   readonly explicitSettings?: ExplicitSettings;
   readonly mode?: 'up' | 'run';
   readonly acceptDataLoss?: boolean;
@@ -12,7 +12,7 @@ export interface Asked {
 
 /** Returns the plan for ensemble `zk`, for this request and this observed state. */
 export function planFor(
-  { explicitSettings = {}, mode = 'up', acceptDataLoss = false }: Asked = {},
+  { explicitSettings = {}, mode = 'up', acceptDataLoss = false }: PlanOptions = {},
   observation: Observation = {},
 ): Plan {
   const { ensemble, ports, image } = sampleRecord(explicitSettings);
@@ -26,7 +26,7 @@ export function planFor(
   return planEnsemble(request, observedEnsemble(observation));
 }
 
-export const linesFor = (asked: Asked = {}, observation: Observation = {}): string[] =>
+export const linesFor = (asked: PlanOptions = {}, observation: Observation = {}): string[] =>
   formatPlan(planFor(asked, observation));
 
 /** Returns one line for each operation: `key <- the keys that it waits for`. */
@@ -34,7 +34,7 @@ export const orderOf = (plan: Plan): string[] =>
   plan.operations.map(({ key, after }) => `${key} <- ${after.join(' ')}`.trim());
 
 /** Throws if an operation waits for one that does not precede it, or if two operations have the same key. */
-export function assertDoable(plan: Plan): void {
+export function assertValidOrder(plan: Plan): void {
   const done = new Set<string>();
   for (const { key, after } of plan.operations) {
     for (const before of after)

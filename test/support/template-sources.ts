@@ -2,7 +2,7 @@
 import { parseKey } from '../../src/configuration/store/keys.js';
 import type { Sources } from '../../src/configuration/templates/template-data.js';
 
-export interface SourcesInWords {
+export interface SourcesSpec {
   readonly keys?: Readonly<Record<string, string | Uint8Array>>;
   readonly denied?: readonly string[];
   /** The instances of each service below `/docker`, as `address:port`. */
@@ -13,7 +13,7 @@ export interface SourcesInWords {
 /**
  * Returns the sources for a template. The id, tag and zone of an instance are derived from its position in the list.
  */
-export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: SourcesInWords): Sources {
+export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: SourcesSpec): Sources {
   const entries = Object.entries(keys).map(([text, value]) => {
     const key = parseKey(text);
     const path = `/config/${key.replaceAll('.', '/')}`;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
-import type { Ensembles } from './story.js';
+import type { Ensembles } from './scenario.js';
 
 /** The time from the first to the last heartbeat of a command, in milliseconds since 1970. */
 export interface Term {
@@ -31,9 +31,9 @@ export interface TermLog {
 const PAUSE_S = 0.02;
 const MIN_HEARTBEATS = 5;
 
-export async function makeTermLog({ later }: Pick<Ensembles, 'later'>): Promise<TermLog> {
+export async function makeTermLog({ defer }: Pick<Ensembles, 'defer'>): Promise<TermLog> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-terms.'));
-  later(() => rm(folder, { recursive: true, force: true }));
+  defer(() => rm(folder, { recursive: true, force: true }));
   const file = join(folder, 'log');
   const terms = async (): Promise<Term[]> => {
     const text = await readFile(file, 'utf8').catch(() => '');

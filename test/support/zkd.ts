@@ -49,7 +49,10 @@ export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
 }
 
 /** Starts a zkd that runs until the end of the test. The result can wait for a text on stdout or stderr. */
-export function followZkd(args: readonly string[], options: ZkdOptions = {}): { says(text: string): Promise<void> } {
+export function followZkd(
+  args: readonly string[],
+  options: ZkdOptions = {},
+): { waitForOutput(text: string): Promise<void> } {
   const child = startZkd(args, options);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -57,7 +60,7 @@ export function followZkd(args: readonly string[], options: ZkdOptions = {}): { 
     child.kill();
     await child;
   });
-  return { says: async (text) => await expect.poll(() => output, { timeout: 60_000 }).toContain(text) };
+  return { waitForOutput: async (text) => await expect.poll(() => output, { timeout: 60_000 }).toContain(text) };
 }
 
 interface Ended {
@@ -68,7 +71,7 @@ interface Ended {
 }
 
 /** Returns the exit code and the output of a finished zkd process. */
-export function endOf({ exitCode, signal, stdout, stderr }: Ended): ZkdResult {
+export function resultOf({ exitCode, signal, stdout, stderr }: Ended): ZkdResult {
   return {
     exitCode: exitCode ?? (signal === undefined ? -1 : 128 + constants.signals[signal]),
     stdout: text(stdout),
@@ -89,6 +92,6 @@ export async function zkd(args: readonly string[], options: ZkdOptions = {}): Pr
   // Another user or another PATH needs a real process, because programs are looked up in the process's own PATH.
   const needsOwnProcess = options.uid !== undefined || options.env?.['PATH'] !== undefined;
   const isProcess = isZkdElsewhere() || needsOwnProcess || STARTS_PROGRAMS.includes(args.slice(0, 2).join(' '));
-  if (isProcess) return endOf(await startZkd(args, options));
+  if (isProcess) return resultOf(await startZkd(args, options));
   return runInProcess(args, { ...process.env, ...CLEAN, ...options.env }, options.input);
 }

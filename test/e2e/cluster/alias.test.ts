@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { queryServer } from '../../../src/zookeeper/index.js';
-import { KAZOO } from '../../support/clients/foreign-clients.js';
+import { KAZOO } from '../../support/clients/external-clients.js';
 import { COMPOSE } from '../../support/machines/machine.js';
 import { buildOwnImage } from '../../support/own-image.js';
-import { belongingsOf, docker, IMAGE, succeed, up, useEnsembles, type Cluster } from '../../support/story.js';
+import { listResources, docker, IMAGE, succeed, up, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -29,13 +29,13 @@ describe('an ensemble with an alias', () => {
     const project = ['--file', PROJECT, '--project-name', `${name}-shop`];
     const compose = (...args: string[]) =>
       execa(COMPOSE, [...project, ...args], { env: { ZKD_CLUSTER: name, APP_IMAGE: IMAGE }, all: true });
-    ensembles.later(() => compose('down', '--volumes'));
+    ensembles.defer(() => compose('down', '--volumes'));
     await compose('up', '--detach');
     const read = async () => (await zkd(['znode', 'get', '/hello', '--cluster', name])).stdout;
     await expect.poll(read, { timeout: 60_000, interval: 300 }).toBe('compose');
     expect((await compose('down', '--volumes')).all).not.toMatch(/in use|active endpoints/);
     expect(await docker('network', 'ls', '--quiet', '--filter', `name=${name}-shop`)).toBe('');
-    expect((await belongingsOf(name)).networks).toEqual([`zkd-${name}`]);
+    expect((await listResources(name)).networks).toEqual([`zkd-${name}`]);
   });
 
   it('answers zkCli.sh in a member without further arguments, whatever its published port is', async () => {

@@ -11,8 +11,16 @@ import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import { freePort } from '../../support/free-port.js';
 import { COMPOSE } from '../../support/machines/machine.js';
-import { docker, expectFailure, IMAGE, look, succeed, useEnsembles, type UpDocument } from '../../support/story.js';
-import { endOf, startZkd, zkd } from '../../support/zkd.js';
+import {
+  docker,
+  expectFailure,
+  IMAGE,
+  fetchStatus,
+  succeed,
+  useEnsembles,
+  type UpDocument,
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const before = process.cwd();
@@ -96,22 +104,22 @@ itInSoak('a killed restore keeps the members from starting until the same comman
     const child = startZkd(args, { env: { DOCKER_HOST: engine.url } });
     let isKilled = false;
     // Kill zkd when the first member has its data and the others do not.
-    engine.onAnswer = async ({ what }) => {
+    engine.onResponse = async ({ what }) => {
       const written = engine.calls.filter((call) => /^PUT .*\/archive$/.test(call.what)).length;
       if (!isKilled && what.endsWith('/archive') && written > 6) isKilled = child.kill('SIGKILL');
       if (isKilled) await child;
     };
-    expect(endOf(await child).exitCode).toBe(137);
+    expect(resultOf(await child).exitCode).toBe(137);
   } finally {
     await engine.close();
   }
   await expectFailure(['cluster', 'up', name], {
     exitCode: 12,
     code: 'refused',
-    says: ['is being restored from a backup'],
+    messageParts: ['is being restored from a backup'],
   });
   await succeed<Restored>(args);
-  const { healthy, cluster } = await look(name);
+  const { healthy, cluster } = await fetchStatus(name);
   expect(healthy).toBe(true);
   for (const { address } of cluster.members) expect(await childrenIn(address)).toContain('app');
 });
@@ -119,7 +127,7 @@ itInSoak('a killed restore keeps the members from starting until the same comman
 it('a backup fails on a full disk', { tags: ['linux'] }, async () => {
   const { cluster } = await ensembles.share(3);
   const args = ['cluster', 'backup', '/dev/full', '--no-verify', '--cluster', cluster.name];
-  await expectFailure(args, { exitCode: 1, code: 'failure', says: ['/dev/full', 'no space left on device'] });
+  await expectFailure(args, { exitCode: 1, code: 'failure', messageParts: ['/dev/full', 'no space left on device'] });
 });
 
 itInSoak('a restore imports the data of a server that docker compose has started', async () => {
@@ -137,7 +145,7 @@ itInSoak('a restore imports the data of a server that docker compose has started
   await writeFile(file, JSON.stringify({ services: { zoo1 } }));
   const compose = (...args: string[]) => execa(COMPOSE, ['--project-name', project, '--file', file, ...args]);
   // The compose file no longer exists when this clean-up runs.
-  ensembles.later(() => execa(COMPOSE, ['--project-name', project, 'down', '--volumes']));
+  ensembles.defer(() => execa(COMPOSE, ['--project-name', project, 'down', '--volumes']));
   await compose('up', '--detach');
   const create = ['znode', 'create', '/of-compose', 'x', '--connect', `127.0.0.1:${port}`];
   await expect.poll(async () => (await zkd(create)).exitCode, { timeout: 60_000 }).toBe(0);

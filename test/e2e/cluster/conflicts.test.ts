@@ -3,17 +3,17 @@ import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { listenElsewhere } from '../../support/listener.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
   expectNothingLeft,
   IMAGE,
-  look,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
-} from '../../support/story.js';
+  ensembleResources,
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -40,7 +40,7 @@ async function freePorts(count: number): Promise<number> {
 
 /** Starts a container that zkd does not manage, on a network that the test owns. */
 async function startExternalContainer(container: string, ...options: string[]): Promise<void> {
-  ensembles.later(() => docker('rm', '--force', '--volumes', container));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', container));
   await docker('run', '--detach', '--name', container, ...options, '--entrypoint', 'sleep', IMAGE, '600');
 }
 
@@ -49,7 +49,7 @@ describe('a port that is in use', () => {
     const name = ensembles.name();
     const port = await freePorts(3);
     await docker('network', 'create', `${name}-outer`);
-    ensembles.later(() => docker('network', 'rm', `${name}-outer`));
+    ensembles.defer(() => docker('network', 'rm', `${name}-outer`));
     await startExternalContainer(
       `${name}-holder`,
       '--network',
@@ -60,7 +60,7 @@ describe('a port that is in use', () => {
     const failure = await expectFailure(['cluster', 'up', name, '--client-port', String(port), '--image', IMAGE], {
       exitCode: 4,
       code: 'conflict',
-      says: [`Port 127.0.0.1:${port + 1} is taken by container "${name}-holder"`],
+      messageParts: [`Port 127.0.0.1:${port + 1} is taken by container "${name}-holder"`],
     });
     expect(failure.details).toMatchObject({ reason: 'port-taken', port: port + 1 });
     await expectNothingLeft(name);
@@ -74,7 +74,7 @@ describe('a port that is in use', () => {
       await expectFailure(['cluster', 'up', name, '--client-port', String(port), '--image', IMAGE], {
         exitCode: 4,
         code: 'conflict',
-        says: [`Port 127.0.0.1:${port + 2} is taken by process ${holder.pid} (${holder.command})`],
+        messageParts: [`Port 127.0.0.1:${port + 2} is taken by process ${holder.pid} (${holder.command})`],
       });
       await expectNothingLeft(name);
     } finally {
@@ -111,10 +111,10 @@ describe('a name that is in use', () => {
     const name = ensembles.name();
     const volume = `zkd-${name}-2-data`;
     await docker('volume', 'create', volume);
-    ensembles.later(() => docker('volume', 'rm', volume));
-    const says = [`Volume "${volume}" exists and does not belong to ensemble "${name}"`];
+    ensembles.defer(() => docker('volume', 'rm', volume));
+    const messageParts = [`Volume "${volume}" exists and does not belong to ensemble "${name}"`];
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
-    const failure = await expectFailure(args, { exitCode: 4, code: 'conflict', says });
+    const failure = await expectFailure(args, { exitCode: 4, code: 'conflict', messageParts });
     expect(failure.details).toMatchObject({ volumes: [volume] });
     await expectNothingLeft(name);
     await succeed(['cluster', 'down', name, '--volumes']);
@@ -125,7 +125,11 @@ describe('a name that is in use', () => {
     const name = ensembles.name();
     await startExternalContainer(`zkd-${name}-2`, '--network', 'none');
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
-    await expectFailure(args, { exitCode: 4, code: 'conflict', says: [`Container name "zkd-${name}-2" is taken`] });
+    await expectFailure(args, {
+      exitCode: 4,
+      code: 'conflict',
+      messageParts: [`Container name "zkd-${name}-2" is taken`],
+    });
     await expectNothingLeft(name);
     expect(await docker('inspect', '--format', '{{.State.Status}}', `zkd-${name}-2`)).toBe('running');
   });
@@ -133,9 +137,9 @@ describe('a name that is in use', () => {
   it('by an external network: exit 4, nothing is created, the network is unchanged', async () => {
     const name = ensembles.name();
     await docker('network', 'create', `zkd-${name}`);
-    ensembles.later(() => docker('network', 'rm', `zkd-${name}`));
+    ensembles.defer(() => docker('network', 'rm', `zkd-${name}`));
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE];
-    await expectFailure(args, { exitCode: 4, code: 'conflict', says: [`Network "zkd-${name}" exists`] });
+    await expectFailure(args, { exitCode: 4, code: 'conflict', messageParts: [`Network "zkd-${name}" exists`] });
     await expectNothingLeft(name);
     expect(await docker('network', 'ls', '--filter', `name=^zkd-${name}$`, '--format', '{{.Name}}')).toBe(
       `zkd-${name}`,
@@ -145,9 +149,9 @@ describe('a name that is in use', () => {
   it('a subnet that is in use: exit 4, the new resources are removed', async () => {
     const name = ensembles.name();
     await docker('network', 'create', '--subnet', '10.213.78.0/24', `${name}-outer`);
-    ensembles.later(() => docker('network', 'rm', `${name}-outer`));
+    ensembles.defer(() => docker('network', 'rm', `${name}-outer`));
     const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE, '--subnet', '10.213.78.0/25'];
-    await expectFailure(args, { exitCode: 4, code: 'conflict', says: [/overlap|subnet/i] });
+    await expectFailure(args, { exitCode: 4, code: 'conflict', messageParts: [/overlap|subnet/i] });
     await expectNothingLeft(name);
   });
 });
@@ -163,10 +167,10 @@ describe('down and up of a single-member ensemble', () => {
     const failure = await expectFailure(['cluster', 'down', name], {
       exitCode: 12,
       code: 'refused',
-      says: [`${name}-guest`],
+      messageParts: [`${name}-guest`],
     });
     expect(failure.details).toMatchObject({ containers: [`${name}-guest`], override: '--force' });
-    expect(await look(name)).toMatchObject({ healthy: true });
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
     await succeed(['cluster', 'down', name, '--force']);
     expect(
       await docker('inspect', '--format', '{{.State.Status}} {{len .NetworkSettings.Networks}}', `${name}-guest`),
@@ -179,14 +183,14 @@ describe('down and up of a single-member ensemble', () => {
       await expectFailure(['cluster', 'up', name], {
         exitCode: 4,
         code: 'conflict',
-        says: [`Port 127.0.0.1:${port} is taken by process ${holder.pid} (${holder.command})`],
+        messageParts: [`Port 127.0.0.1:${port} is taken by process ${holder.pid} (${holder.command})`],
       });
     } finally {
       await holder.end();
     }
-    expect(await belongingsOf(name)).toEqual({ ...wholeEnsemble(name, 1), containers: [], networks: [] });
+    expect(await listResources(name)).toEqual({ ...ensembleResources(name, 1), containers: [], networks: [] });
     await up(name);
-    expect(await look(name)).toMatchObject({ healthy: true });
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
   });
 
   it("never adopts another ensemble's volume", async () => {
@@ -202,9 +206,9 @@ describe('down and up of a single-member ensemble', () => {
     );
     await succeed(['cluster', 'down', name, '--volumes']);
     const expectedResources = { containers: [], networks: [], volumes: [volume] };
-    expect(await belongingsOf(name)).toEqual(expectedResources);
+    expect(await listResources(name)).toEqual(expectedResources);
     const args = ['cluster', 'up', name, '--size', '3', '--client-port', 'auto', '--image', IMAGE];
-    await expectFailure(args, { exitCode: 4, code: 'conflict', says: [volume] });
-    expect(await belongingsOf(name)).toEqual(expectedResources);
+    await expectFailure(args, { exitCode: 4, code: 'conflict', messageParts: [volume] });
+    expect(await listResources(name)).toEqual(expectedResources);
   });
 });

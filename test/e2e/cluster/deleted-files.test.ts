@@ -1,19 +1,19 @@
 /** Deletes or replaces the files of real members, and then runs the fixes that zkd suggests. */
 import { afterEach, expect, it } from 'vitest';
-import { damage, expectCure } from '../../support/damage.js';
+import { damage, expectSuggestedFix } from '../../support/damage.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
   expectFailure,
   IMAGE,
-  keep,
-  look,
+  createZnode,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
   WITHOUT_SYNC,
   type Cluster,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -27,14 +27,14 @@ const REMOVE_PROGRESS = 'rm /conf/zkd-progress';
 let name = '';
 const containers = (ids: readonly number[]): string[] => ids.map((id) => `zkd-${name}-${id}`);
 const cluster = (verb: string, ...flags: string[]): Promise<unknown> => succeed(['cluster', verb, name, ...flags]);
-const expectRejected = (verb: string, ...says: string[]): Promise<unknown> =>
-  expectFailure(['cluster', verb, name], { exitCode: 12, code: 'refused', says });
+const expectRejected = (verb: string, ...messageParts: string[]): Promise<unknown> =>
+  expectFailure(['cluster', verb, name], { exitCode: 12, code: 'refused', messageParts });
 
 async function start(...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
   const defaults = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC];
   const { cluster: created } = await up(name, ...defaults, ...settings);
-  await keep(created, '/first', 'precious');
+  await createZnode(created, '/first', 'precious');
   return created;
 }
 
@@ -63,7 +63,7 @@ async function inVolumes(ids: readonly number[], script: string): Promise<void> 
 }
 
 async function expectZnodes(...names: string[]): Promise<void> {
-  expect((await look(name)).causes).toEqual([]);
+  expect((await fetchStatus(name)).causes).toEqual([]);
   const { stdout } = await zkd(['znode', 'ls', '/', '--cluster', name]);
   expect(stdout.split('\n').sort()).toEqual([...names, 'zookeeper']);
 }
@@ -72,8 +72,8 @@ it('a single server saves its in-memory data after its log was deleted, and does
   const created = await start('--size', '1', '--set', 'snapCount=1000');
   await execInMembers([1], REMOVE_LOGS);
   await expectRejected('stop', 'only in memory', 'log.1');
-  await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
-  await keep(created, '/second', 'precious');
+  await expectSuggestedFix(name, /only in memory/, `zkd cluster up ${name}`);
+  await createZnode(created, '/second', 'precious');
   await cluster('down');
   await inVolumes([1], REMOVE_NEWEST_LOG);
   await expectRejected('up', 'had committed');
@@ -84,7 +84,7 @@ it('a single server saves its in-memory data after its log was deleted, and does
 itInSoak('a missing log is detected even if a snapshot is newer than the record', async () => {
   const created = await start('--size', '1');
   await docker('restart', ...containers([1]));
-  await keep(created, '/second', 'precious');
+  await createZnode(created, '/second', 'precious');
   await docker('stop', ...containers([1]));
   await succeed(['cluster', 'up', name, '--dry-run']);
   await inVolumes([1], REMOVE_NEWEST_LOG);
@@ -103,16 +103,16 @@ itInSoak('an observer with the only copy is rescued', async () => {
 itInSoak('members save their in-memory data after the files of one member, and then of all, were deleted', async () => {
   await start();
   await execInMembers([1], 'rm /data/version-2/snapshot.*');
-  await expectCure(name, /all snapshots/, `zkd cluster up ${name}`);
+  await expectSuggestedFix(name, /all snapshots/, `zkd cluster up ${name}`);
   await execInMembers(ALL, REMOVE_LOGS);
   for (const verb of ['stop', 'down', 'restart']) await expectRejected(verb, 'only in memory');
   await expectFailure(['cluster', 'backup', '--cluster', name], {
     exitCode: 12,
     code: 'refused',
-    says: ['would be incomplete'],
+    messageParts: ['would be incomplete'],
   });
   expect((await zkd(['doctor', '--cluster', name])).stdout).toContain('only in memory');
-  await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
+  await expectSuggestedFix(name, /only in memory/, `zkd cluster up ${name}`);
   await cluster('down');
   await cluster('up');
   await expectZnodes('first');
@@ -122,7 +122,7 @@ itInSoak('the last running member passes on data that is only in its memory', as
   await start();
   await execInMembers(ALL, REMOVE_LOGS);
   await docker('stop', '--time', '0', ...containers([2, 3]));
-  await expect.poll(async () => (await look(name)).cluster.leader, { timeout: 60_000 }).toBeNull();
+  await expect.poll(async () => (await fetchStatus(name)).cluster.leader, { timeout: 60_000 }).toBeNull();
   await expectRejected('up', 'members 2, 3');
   await expectRejected('rescue', 'only in memory');
   await cluster('up', '--accept-data-loss');
@@ -134,7 +134,7 @@ itInSoak('the last running member passes on data that is only in its memory', as
 itInSoak('outdated files are repaired on one member, but need consent on all members', async () => {
   const created = await start();
   await execInMembers(ALL, 'cp -a /datalog/version-2 /datalog/older');
-  await keep(created, '/second', 'precious');
+  await createZnode(created, '/second', 'precious');
   await cluster('stop');
   const putBack = 'rm -r /datalog/version-2; cp -a /datalog/older /datalog/version-2';
   await inVolumes(ALL, `cp -a /datalog/version-2 /datalog/newer; ${putBack}`);
@@ -153,16 +153,16 @@ for (const ids of [[1], ALL])
     await damage('true', ...containers(ids));
     await cluster('wait');
     await expectZnodes('first');
-    await keep(created, '/second', 'precious');
+    await createZnode(created, '/second', 'precious');
     await damage(REMOVE_LOGS, ...containers(ids));
     await cluster('wait');
-    expect((await look(name)).causes[0]?.cause).toContain('writes are lost');
+    expect((await fetchStatus(name)).causes[0]?.cause).toContain('writes are lost');
     await cluster('down');
     await expectRejected('up', 'has lost data');
     await cluster('up', '--accept-data-loss');
     await cluster('restart');
     // Only the leader of the first reboot has a snapshot with /first, and the two others may elect one of them.
-    expect((await look(name)).causes).toEqual([]);
+    expect((await fetchStatus(name)).causes).toEqual([]);
     expect((await zkd(['znode', 'get', '/second', '--cluster', name])).exitCode).toBe(3);
   });
 
@@ -177,10 +177,10 @@ itInSoak('without a record, the removal of the newest log is noticed, but an unu
   await expect.poll(hasEpoch, { timeout: 60_000, interval: 1000 }).toBe(true);
   await docker('stop', '--time', '0', ...containers(ALL));
   await cluster('start');
-  await keep(created, '/first', 'precious');
+  await createZnode(created, '/first', 'precious');
   await cluster('stop');
   await cluster('start');
-  await keep(created, '/second', 'precious');
+  await createZnode(created, '/second', 'precious');
   await cluster('stop');
   await inVolumes(ALL, `${REMOVE_PROGRESS}; ${REMOVE_NEWEST_LOG}`);
   await expectRejected('up', 'members 1, 2, 3');
@@ -191,7 +191,7 @@ itInSoak('without a record, the removal of the newest log is noticed, but an unu
 itInSoak('an intact ensemble starts after purges, resizes and a member that was behind', async () => {
   const created = await start('--set', 'snapCount=10');
   await cluster('stop', '--member', '1');
-  for (let count = 0; count < 20; count += 1) await keep(created, `/first/${count}`, 'precious');
+  for (let count = 0; count < 20; count += 1) await createZnode(created, `/first/${count}`, 'precious');
   for (const size of ['3', '1', '3']) {
     await cluster('down');
     await cluster('up', '--size', size, '--yes');

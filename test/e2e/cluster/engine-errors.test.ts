@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { BUILT_IMAGE } from '../../support/images.js';
 import { openCountingEngine, type CountingEngine } from '../../support/machines/counting-engine.js';
-import { openDoor } from '../../support/machines/engine-proxy.js';
+import { openTcpListener } from '../../support/machines/engine-proxy.js';
 import { listenElsewhere } from '../../support/listener.js';
 import { isRoot } from '../../support/machines/machine.js';
 import {
@@ -18,8 +18,8 @@ import {
   IMAGE,
   up,
   useEnsembles,
-} from '../../support/story.js';
-import { endOf, zkd } from '../../support/zkd.js';
+} from '../../support/scenario.js';
+import { resultOf, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -33,7 +33,7 @@ const COMMANDS = [
 
 const createTestFolder = async (): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-engine.'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
   return folder;
 };
 
@@ -42,8 +42,8 @@ describe('an engine that is down', () => {
     '%s exits with 5 if the socket does not exist',
     async (_, args) => {
       const env = { DOCKER_HOST: 'unix:///does/not/exist.sock' };
-      const says = ['/does/not/exist.sock', 'DOCKER_HOST', 'the socket does not exist'];
-      const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', says }, { env });
+      const messageParts = ['/does/not/exist.sock', 'DOCKER_HOST', 'the socket does not exist'];
+      const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', messageParts }, { env });
       expect(failure.suggestions.length).toBeGreaterThan(0);
     },
   );
@@ -51,19 +51,19 @@ describe('an engine that is down', () => {
   it('exits with 5 if nothing listens on the socket', async () => {
     const socket = join(await createTestFolder(), 'dead.sock');
     await (await listenElsewhere(socket)).end('SIGKILL');
-    const says = [socket, '--docker-host', 'nothing is listening'];
+    const messageParts = [socket, '--docker-host', 'nothing is listening'];
     await expectFailure(['cluster', 'up', 'zkdtest-none', '--docker-host', `unix://${socket}`], {
       exitCode: 5,
       code: 'engine-unavailable',
-      says,
+      messageParts,
     });
   });
 
   it('exits with 5 if a TCP address refuses connections', async () => {
-    const closed = await openDoor(() => undefined);
+    const closed = await openTcpListener(() => undefined);
     closed.close();
     const address = `tcp://127.0.0.1:${closed.port}`;
-    const expected = { exitCode: 5, code: 'engine-unavailable', says: [address] };
+    const expected = { exitCode: 5, code: 'engine-unavailable', messageParts: [address] };
     await expectFailure(['cluster', 'ls'], expected, { env: { DOCKER_HOST: address } });
   });
 
@@ -71,7 +71,7 @@ describe('an engine that is down', () => {
     const name = ensembles.name();
     const engine = await openCountingEngine();
     let closed: Promise<void> | undefined;
-    engine.onAnswer = ({ what }) => {
+    engine.onResponse = ({ what }) => {
       if (what === 'POST /networks/create') closed = engine.close();
     };
     const shape = ['--size', '1', '--client-port', 'auto', '--image', IMAGE];
@@ -80,7 +80,7 @@ describe('an engine that is down', () => {
       {
         exitCode: 5,
         code: 'engine-unavailable',
-        says: [engine.socketPath, 'Left behind'],
+        messageParts: [engine.socketPath, 'Left behind'],
       },
     );
     await closed;
@@ -95,7 +95,7 @@ describe('an engine that the user may not access', () => {
     const folder = await createTestFolder();
     const socket = join(folder, 'docker.sock');
     const listener = await listenElsewhere(socket);
-    ensembles.later(() => listener.end());
+    ensembles.defer(() => listener.end());
     await chmod(folder, 0o755);
     await chmod(socket, 0o000);
     // Copy zkd to a folder that this user can read.
@@ -116,8 +116,12 @@ describe('an engine that the user may not access', () => {
           env: { HOME: folder, ZKD_CLUSTER: undefined, DOCKER_HOST: undefined, NO_COLOR: '1' },
         },
       );
-    const says = ['Permission denied', socket];
-    const failure = expectJsonFailure(endOf(await start()), { exitCode: 5, code: 'engine-unavailable', says });
+    const messageParts = ['Permission denied', socket];
+    const failure = expectJsonFailure(resultOf(await start()), {
+      exitCode: 5,
+      code: 'engine-unavailable',
+      messageParts,
+    });
     expect(failure.details).toMatchObject({ reason: 'permission-denied' });
   });
 });
@@ -125,7 +129,7 @@ describe('an engine that the user may not access', () => {
 /** Opens an engine that fails every pull with this message, once it is available. No real registry is contacted. */
 async function openEngineWithRegistry(message: Promise<string> | string): Promise<CountingEngine> {
   const engine = await openCountingEngine();
-  ensembles.later(() => engine.close());
+  ensembles.defer(() => engine.close());
   engine.onCall = (what) => {
     // This machine may have the official image.
     if (decodeURIComponent(what) === 'GET /images/zookeeper:3.9/json') return 'No such image: zookeeper:3.9';
@@ -146,7 +150,7 @@ describe('an image that is not available', () => {
     const expected = {
       exitCode: 5,
       code: 'engine-unavailable',
-      says: [/^(Error: )?Image "zookeeper:3.9" is not available: /m, message],
+      messageParts: [/^(Error: )?Image "zookeeper:3.9" is not available: /m, message],
     };
     const failure = await expectFailure(args, expected, { env: { DOCKER_HOST: engine.url } });
     expect(failure.details).toMatchObject({ reason: 'image-unavailable' });
@@ -182,8 +186,8 @@ describe('usage errors', () => {
         [['cluster', 'up', '-dash'], 'Unknown flag: -dash'],
         [['cluster', 'down', 'one', '--cluster', 'two'], 'Two different ensembles'],
       ];
-      for (const [args, says] of usageErrors)
-        await expectFailure(args, { exitCode: 2, code: 'usage', says: [says] }, { env });
+      for (const [args, messageParts] of usageErrors)
+        await expectFailure(args, { exitCode: 2, code: 'usage', messageParts: [messageParts] }, { env });
       expect(engine.calls).toEqual([]);
       // Check that the proxy does count calls.
       await docker('--host', engine.url, 'version');

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
-import { docker, IMAGE, succeed, useEnsembles } from '../../support/story.js';
+import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -15,7 +15,7 @@ let expected: Record<string, string> = {};
 beforeAll(async () => {
   ({ name } = (await ensembles.share()).cluster);
   folder = await mkdtemp(join(tmpdir(), 'zkd-env.'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
   expected = await succeed<Record<string, string>>(['cluster', 'env', name]);
   expect(Object.keys(expected)).toEqual(['ZKD_CONNECT', 'ZKD_CLUSTER', 'ZOOKEEPER_INTERNAL_CONNECT', 'HOSTS_ENTRY']);
 });

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ZKD } from '../../support/machines/machine.js';
-import { docker, useEnsembles } from '../../support/story.js';
+import { docker, useEnsembles } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -21,7 +21,7 @@ beforeAll(async () => {
   ({ name } = (await ensembles.share()).cluster);
   container = `zkd-${name}-1`;
   folder = await mkdtemp(join(tmpdir(), 'zkd-exec.'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
 });
 
 const argv = (...command: string[]): string[] => ['cluster', 'exec', name, '--member', '1', '--', ...command];

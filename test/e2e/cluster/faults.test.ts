@@ -3,16 +3,16 @@ import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
 import type { DrillResult, FaultResult } from '../../../src/cluster/index.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectNothingLeft,
   IMAGE,
-  look,
+  fetchStatus,
   run,
   succeed,
   useEnsembles,
-  wholeEnsemble,
-} from '../../support/story.js';
+  ensembleResources,
+} from '../../support/scenario.js';
 import { useFolder } from '../../support/worlds/backup-world.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
@@ -32,8 +32,8 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
   expect(await run(['cluster', 'fault', 'kill', '1', '--cluster', name])).toMatchObject({ exitCode: 12 });
   // A rejected `up` leaves the fault in effect.
   expect(await run(['cluster', 'up', name, '--size', '2'])).toMatchObject({ exitCode: 12 });
-  await expect.poll(async () => (await look(name)).cluster.leader ?? old, { timeout: 60_000 }).not.toBe(old);
-  expect(await look(name)).toMatchObject({
+  await expect.poll(async () => (await fetchStatus(name)).cluster.leader ?? old, { timeout: 60_000 }).not.toBe(old);
+  expect(await fetchStatus(name)).toMatchObject({
     healthy: false,
     fault: { kind: 'isolate', members: [old] },
     suggestions: [`zkd cluster heal ${name}`],
@@ -51,7 +51,7 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
   expect((await zkd(['cluster', 'heal', name])).stdout).toContain(
     `removed routes that a fault had left in member ${old}`,
   );
-  expect((await belongingsOf(name)).containers).toEqual(wholeEnsemble(name, 3).containers);
+  expect((await listResources(name)).containers).toEqual(ensembleResources(name, 3).containers);
 });
 
 it('measures the outage in a drill, reads the writes back, and leaves no znode', async () => {

@@ -1,8 +1,8 @@
 /** The engine's disk is full before an ensemble is created. For a running one, see test/soak/full-disk.test.ts. */
 // @module-tag root
 import { afterEach, describe, expect, it } from 'vitest';
-import { expectUpFindsNoSpace, usePrivateEngine } from '../../support/machines/private-engine.js';
-import { expectJsonFailure, expectNothingLeft, IMAGE, useEnsembles } from '../../support/story.js';
+import { expectUpFailsOnFullDisk, usePrivateEngine } from '../../support/machines/private-engine.js';
+import { expectJsonFailure, expectNothingLeft, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const engine = usePrivateEngine();
@@ -15,7 +15,7 @@ describe('up on a full disk', () => {
   // It may fail at the container's layer, at its volumes, or at their files. test/soak/full-disk.test.ts covers more.
   it("exits with 1 and the engine's message, and leaves nothing behind", async () => {
     await engine.fillDisk('root', 200_000);
-    await expectUpFindsNoSpace(ensembles.name());
+    await expectUpFailsOnFullDisk(ensembles.name());
   });
 
   it('exits with 7 and the cause if only the server has no space, and leaves nothing behind', async () => {
@@ -27,7 +27,7 @@ describe('up on a full disk', () => {
       {
         exitCode: 7,
         code: 'timeout',
-        says: [
+        messageParts: [
           'cannot become ready',
           'crash loop: ',
           'no space left on its data volume',

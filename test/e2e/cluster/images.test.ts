@@ -27,8 +27,8 @@ import {
   succeed,
   useEnsembles,
   type UpDocument,
-} from '../../support/story.js';
-import { endOf, startZkd, zkd } from '../../support/zkd.js';
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const LOGIN = 'jane:s3cret';
 const NAMES = ['zookeeper', 'bitnami/zookeeper'];
@@ -80,7 +80,7 @@ itInSoak('pull --always applies a patch release with the same tag, and rejects a
   expect(await docker('exec', container, 'printenv', 'PATH')).toContain('3.9.99');
 
   registry.serve('zookeeper:latest', official(current, '3.8.0'));
-  const older = { exitCode: 12, code: 'refused', says: ['3.8.0 is older'] };
+  const older = { exitCode: 12, code: 'refused', messageParts: ['3.8.0 is older'] };
   await expectFailure(['cluster', 'up', name, '--pull', 'always', '--yes'], older, { env });
   expect(await docker('exec', container, 'printenv', 'PATH')).toContain('3.9.99');
 });
@@ -100,7 +100,7 @@ it('a rate limit of the registry suggests docker login', async () => {
   const limited = await openTinyRegistry({}, { isRateLimited: true });
   onTestFinished(() => limited.close());
   const args = ['cluster', 'up', ensembles.name(), '--client-port', 'auto', '--image', limited.reference];
-  const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', says: ['rate limit'] });
+  const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', messageParts: ['rate limit'] });
   expect(failure.suggestions).toContain(`docker login ${limited.reference.split('/')[0]}`);
 });
 
@@ -109,7 +109,7 @@ it('Ctrl-C cancels a running pull and leaves nothing behind', async () => {
   onTestFinished(() => slow.close());
   const name = ensembles.name();
   const child = startZkd(['cluster', 'up', name, '--client-port', 'auto', '--image', slow.reference]);
-  expect(endOf(await child)).toMatchObject({
+  expect(resultOf(await child)).toMatchObject({
     exitCode: 130,
     stderr: expect.stringContaining(`Pulling image ${slow.reference} ...`) as string,
   });

@@ -13,7 +13,7 @@ import {
   useEnsembles,
   type StatusDocument,
   type UpDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { startZkdContainer, type ZkdContainer } from '../../support/machines/zkd-container.js';
 import { zkd, type ZkdResult } from '../../support/zkd.js';
 
@@ -33,7 +33,7 @@ describe('on the network of the ensemble', () => {
   let name: string;
   beforeAll(async () => {
     await docker('network', 'create', network);
-    ensembles.later(() => docker('network', 'rm', network));
+    ensembles.defer(() => docker('network', 'rm', network));
     job = await startZkdContainer(ensembles, '--network', network);
     name = ensembles.name();
   });
@@ -86,11 +86,11 @@ describe('outside the network of the ensemble', () => {
 
   it('up creates nothing and suggests the network to connect to', async () => {
     const name = ensembles.name();
-    const says = [`zkd runs in container "${job.name}"`, `not on network "zkd-${name}"`];
+    const messageParts = [`zkd runs in container "${job.name}"`, `not on network "zkd-${name}"`];
     const failure = expectJsonFailure(await job.zkd('cluster', 'up', name, ...UP, '--json'), {
       exitCode: 2,
       code: 'usage',
-      says,
+      messageParts,
     });
     expect(failure.suggestions).toContain(`docker network connect ${name}-net ${job.name}`);
     await expectNothingLeft(name);
@@ -103,7 +103,7 @@ describe('outside the network of the ensemble', () => {
     const refused = expectJsonFailure(await job.zkd('cluster', 'env', sharedName, '--json'), {
       exitCode: 6,
       code: 'zookeeper-unavailable',
-      says: ['cannot be reached from here', job.name],
+      messageParts: ['cannot be reached from here', job.name],
     });
     expect(refused.suggestions[0]).toBe(remedy);
     await docker(...remedy.split(' ').slice(1));
@@ -147,7 +147,7 @@ describe('with the network of the host', () => {
         IMAGE,
         '--json',
       ),
-      { exitCode: 4, code: 'conflict', says: [`127.0.0.1:${port} is taken`] },
+      { exitCode: 4, code: 'conflict', messageParts: [`127.0.0.1:${port} is taken`] },
     );
     expect(failure.details).toMatchObject({ reason: 'port-taken', port });
   });

@@ -6,17 +6,17 @@ import { describe, expect, it } from 'vitest';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectHumanFailure,
   expectJsonFailure,
   expectNothingLeft,
   IMAGE,
-  look,
+  fetchStatus,
   up,
   useEnsembles,
-} from '../../support/story.js';
-import { endOf, startZkd, type ZkdResult } from '../../support/zkd.js';
+} from '../../support/scenario.js';
+import { resultOf, startZkd, type ZkdResult } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 const ARGS = ['--client-port', 'auto', '--image', IMAGE, '--timeout', '120s'] as const;
@@ -33,10 +33,10 @@ async function interruptUp(
   try {
     const child = startZkd(['cluster', 'up', name, ...ARGS, ...extra], { env: { DOCKER_HOST: engine.url } });
     let seen = 0;
-    engine.onAnswer = ({ what }) => {
+    engine.onResponse = ({ what }) => {
       if (call.test(what) && (seen += 1) === nth) child.kill(signal);
     };
-    const result = endOf(await child);
+    const result = resultOf(await child);
     expect(seen, `the point was not reached\n${result.stderr}`).toBeGreaterThanOrEqual(nth);
     return result;
   } finally {
@@ -51,7 +51,7 @@ describe('up that is interrupted', () => {
     const name = ensembles.name();
     expectHumanFailure(await interruptUp(name, 'SIGINT', CREATE, 3), {
       exitCode: 130,
-      says: ['Interrupted by SIGINT', 'Everything that was created has been removed'],
+      messageParts: ['Interrupted by SIGINT', 'Everything that was created has been removed'],
     });
     await expectNothingLeft(name);
   });
@@ -62,10 +62,10 @@ describe('up that is interrupted', () => {
     child.stderr.on('data', (chunk: Buffer) => {
       if (chunk.toString().includes('Waiting until the ensemble is ready ...')) child.kill('SIGTERM');
     });
-    const failure = expectJsonFailure(endOf(await child), {
+    const failure = expectJsonFailure(resultOf(await child), {
       exitCode: 143,
       code: 'terminated',
-      says: ['Terminated by SIGTERM'],
+      messageParts: ['Terminated by SIGTERM'],
     });
     expect(failure.details).toMatchObject({ left: [] });
     await expectNothingLeft(name);
@@ -78,7 +78,7 @@ describe('up that is interrupted', () => {
       const child = startZkd(['cluster', 'up', name, ...ARGS, '--size', '1'], { env: { DOCKER_HOST: engine.url } });
       let reached: () => void = () => undefined;
       const isStuck = new Promise<void>((resolve) => (reached = resolve));
-      engine.onAnswer = async ({ what }) => {
+      engine.onResponse = async ({ what }) => {
         if (!CREATE.test(what)) return;
         reached();
         // The engine stops responding, so the cleanup cannot start.
@@ -88,25 +88,25 @@ describe('up that is interrupted', () => {
       child.kill('SIGINT');
       // After a pause, zkd is handling the first signal. The second one must not wait for the engine.
       const second = setInterval(() => child.kill('SIGINT'), 200);
-      const { exitCode } = endOf(await child);
+      const { exitCode } = resultOf(await child);
       clearInterval(second);
       expect(exitCode).toBe(130);
     } finally {
       await engine.close();
     }
-    expect((await belongingsOf(name)).containers.length).toBeGreaterThan(0);
+    expect((await listResources(name)).containers.length).toBeGreaterThan(0);
     await up(name, ...ARGS, '--size', '1');
-    expect(await look(name)).toMatchObject({ healthy: true });
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
   });
 
   itInSoak('during a repair keeps the existing members and data', async () => {
     const { name } = (await ensembles.share(3)).cluster;
     await docker('rm', '--force', '--volumes', `zkd-${name}-2`);
-    const before = await belongingsOf(name);
+    const before = await listResources(name);
     const result = await interruptUp(name, 'SIGINT', CREATE, 1);
-    expectHumanFailure(result, { exitCode: 130, says: ['Interrupted by SIGINT'] });
-    expect(await belongingsOf(name)).toEqual(before);
+    expectHumanFailure(result, { exitCode: 130, messageParts: ['Interrupted by SIGINT'] });
+    expect(await listResources(name)).toEqual(before);
     expect(before.volumes).toHaveLength(9);
-    expect((await look(name)).causes).toEqual([{ member: 2, cause: 'its container is gone' }]);
+    expect((await fetchStatus(name)).causes).toEqual([{ member: 2, cause: 'its container is gone' }]);
   });
 });

@@ -4,22 +4,22 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { BUILT_IMAGE } from '../../support/images.js';
 import { ZKD } from '../../support/machines/machine.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
   expectNothingLeft,
   idleLag,
-  keep,
+  createZnode,
   readFrom,
   status,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type Member,
   type RemovalDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -75,7 +75,7 @@ describe('an ensemble of three', () => {
     const warning = /Warning: Image zookeeper:3.9 is not available.*using zkd\/zookeeper:3.9 instead/;
     expect(warning.test(stderr), stderr).toBe(image === BUILT_IMAGE);
     expect(stderr).toMatch(new RegExp(`next: zkd cluster status ${name}$`));
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   });
 
   it('is healthy, with every field of the contract', async () => {
@@ -144,20 +144,20 @@ describe('an ensemble of three', () => {
     const failure = await expectFailure(['cluster', 'up', name, '--ephemeral'], {
       exitCode: 12,
       code: 'refused',
-      says: ['ephemeral is false, not true'],
+      messageParts: ['ephemeral is false, not true'],
     });
     expect(failure.details).toMatchObject({ differences: [{ setting: 'ephemeral', is: 'false', wanted: 'true' }] });
     await expectFailure(['cluster', 'run', name], {
       exitCode: 4,
       code: 'conflict',
-      says: [`Ensemble "${name}" already exists`],
+      messageParts: [`Ensemble "${name}" already exists`],
     });
     await expectFailure(['cluster', 'rm', name, '--member', '2'], {
       exitCode: 12,
       code: 'refused',
-      says: ['Member 2'],
+      messageParts: ['Member 2'],
     });
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   });
 
   it('is listed by ps and ls in every format', async () => {
@@ -196,7 +196,7 @@ describe('an ensemble of three', () => {
 
   it('has restrictive defaults and hides its credential', async () => {
     const secrets: string[] = [];
-    const { containers, volumes } = await belongingsOf(name);
+    const { containers, volumes } = await listResources(name);
     const inspectOutput = await docker('inspect', ...containers, ...volumes);
     const inspected = JSON.parse(inspectOutput) as Inspection[];
     for (const { container, id } of cluster.members) {
@@ -249,25 +249,29 @@ describe('an ensemble of three', () => {
   });
 
   it('keeps its data across down and up', async () => {
-    await keep(cluster, '/kept', 'written-before-down');
+    await createZnode(cluster, '/kept', 'written-before-down');
     const human = await zkd(['cluster', 'down', name]);
     expect(human).toMatchObject({ exitCode: 0, stdout: `${name}: down` });
-    expect(await belongingsOf(name)).toEqual({ ...wholeEnsemble(name, 3), containers: [], networks: [] });
+    expect(await listResources(name)).toEqual({ ...ensembleResources(name, 3), containers: [], networks: [] });
     const { clusters } = await succeed<{ clusters: { name: string; state: string }[] }>(['cluster', 'ls']);
     expect(clusters.find((entry) => entry.name === name)).toMatchObject({ state: 'stopped' });
-    await expectFailure(['cluster', 'run', name], { exitCode: 4, code: 'conflict', says: ['data volumes were kept'] });
+    await expectFailure(['cluster', 'run', name], {
+      exitCode: 4,
+      code: 'conflict',
+      messageParts: ['data volumes were kept'],
+    });
 
     const recreated = await up(name);
     expect(recreated).toMatchObject({ changed: true, cluster: { connect: cluster.connect } });
     expect(await readFrom(cluster.members[1] as Member, '/kept')).toBe('written-before-down');
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
     expect(await status(name)).toMatchObject({ healthy: true });
   });
 
   it('leaves nothing behind after down --volumes, and a second down changes nothing', async () => {
     const gone = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
     expect(gone).toMatchObject({ cluster: name, changed: true });
-    expect(gone.volumes).toEqual(wholeEnsemble(name, 3).volumes);
+    expect(gone.volumes).toEqual(ensembleResources(name, 3).volumes);
     await expectNothingLeft(name);
     expect(await succeed<RemovalDocument>(['cluster', 'down', name])).toMatchObject({
       changed: false,
@@ -282,7 +286,7 @@ describe('an ensemble of three', () => {
     await expectFailure(['cluster', 'status', name], {
       exitCode: 3,
       code: 'not-found',
-      says: [`Ensemble "${name}" does not exist`],
+      messageParts: [`Ensemble "${name}" does not exist`],
     });
   });
 });

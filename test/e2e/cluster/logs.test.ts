@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
+import { openTcpListener, forwardToEngine } from '../../support/machines/engine-proxy.js';
 import { ZKD } from '../../support/machines/machine.js';
-import { docker, IMAGE, run, look, succeed, up, useEnsembles } from '../../support/story.js';
+import { docker, IMAGE, run, fetchStatus, succeed, up, useEnsembles } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -39,7 +39,7 @@ beforeAll(async () => {
   name = ensembles.name();
   await start();
   folder = await mkdtemp(join(tmpdir(), 'zkd-logs.'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
 });
 
 const container = (member: number): string => `zkd-${name}-${member}`;
@@ -79,7 +79,7 @@ function follow(args: readonly string[] = [], env: Readonly<Record<string, strin
 }
 
 /** Makes the members log something: they log every four-letter word that they receive. */
-const makeNoise = (): Promise<unknown> => look(name);
+const makeNoise = (): Promise<unknown> => fetchStatus(name);
 
 describe('the logs of an ensemble', () => {
   it('are complete, sorted by time, and prefixed with their members', async () => {
@@ -183,8 +183,8 @@ describe('following the logs', () => {
 
   it('continues through an engine outage', { tags: ['linux'] }, async () => {
     let isUnavailable = false;
-    const door = await openDoor((socket) => (isUnavailable ? socket.destroy() : toEngine(socket)));
-    ensembles.later(async () => door.close());
+    const door = await openTcpListener((socket) => (isUnavailable ? socket.destroy() : forwardToEngine(socket)));
+    ensembles.defer(async () => door.close());
     const { child, lines, stderr, waitFor } = follow(['--member', '1'], {
       DOCKER_HOST: `tcp://127.0.0.1:${door.port}`,
     });
@@ -246,7 +246,7 @@ describe('an export', () => {
     const small = join(folder, 'small');
     await mkdir(small);
     await execa('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'tmpfs', small]);
-    ensembles.later(() => execa('umount', [small]));
+    ensembles.defer(() => execa('umount', [small]));
     const { exitCode, document } = await run(['cluster', 'logs', name, '--export', join(small, 'bundle')]);
     expect(exitCode).toBe(1);
     expect(document).toMatchObject({

@@ -3,7 +3,7 @@
  * test/commands/cluster/other-version.test.ts checks every command on fakes.
  */
 import { expect, it } from 'vitest';
-import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/story.js';
+import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -64,8 +64,8 @@ it('is rejected with exit code 12 if one of its containers runs, and nothing is 
   const child = await zkd(['cluster', 'exec', name, '--member', '1', '--', 'touch', '/tmp/touched']);
   expect(child).toMatchObject({ exitCode: 12, stdout: '' });
   expect(await docker('exec', `zkd-${name}-1`, 'ls', '/tmp')).not.toContain('touched');
-  const says = [`Ensemble "${name}" uses label format 3, but this version of zkd reads format 6`];
-  await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', says });
+  const messageParts = [`Ensemble "${name}" uses label format 3, but this version of zkd reads format 6`];
+  await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', messageParts });
   expect(await everythingOf(name)).toEqual(before);
 });
 

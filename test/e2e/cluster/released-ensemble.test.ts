@@ -8,8 +8,8 @@ import { parseEnv } from 'node:util';
 import { expect, it } from 'vitest';
 import { RELEASES, type Release } from '../../released/releases.js';
 import {
-  imageWords,
-  ownerWords,
+  imageReplacements,
+  ownerReplacements,
   readSample,
   recreateEnsemble,
   recreateFolder,
@@ -17,11 +17,11 @@ import {
   SUPER,
   type Labelled,
 } from '../../released/samples.js';
-import { at } from '../../support/stories/balanced-services.js';
+import { at } from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectNothingLeft,
   IMAGE,
@@ -30,9 +30,9 @@ import {
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type RemovalDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -51,7 +51,7 @@ async function recreate(
   const name = ensembles.name();
   const ports = await Promise.all(oldPorts.map(() => freePort()));
   const own = Object.fromEntries(oldPorts.map((port, index) => [port, String(ports[index])]));
-  const words = { ...(await imageWords(ensembles.engine)), ...own, [oldName]: name, ...additional };
+  const words = { ...(await imageReplacements(ensembles.engine)), ...own, [oldName]: name, ...additional };
   await recreateEnsemble(ensembles.engine, readSample(file, words));
   return { name, ports };
 }
@@ -79,7 +79,7 @@ it.each(TESTED)(
 
     await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
     expect(await up(name)).toMatchObject({ changed: true });
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    expect(await listResources(name)).toEqual(ensembleResources(name, 3));
     for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
     expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
 
@@ -136,7 +136,7 @@ it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can b
   const backup = samplePath(`${release}/backup.tar.gz`);
   await succeed(['cluster', 'restore', backup, name, '--size', '1']);
   expect(await readFrom(at((await status(name)).cluster.members, 0), '/kept')).toBe('by three members');
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 1));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
 });
 
 it('a Java property that had no effect in v1 restarts nothing, but applies to all members when one joins', async () => {
@@ -153,7 +153,7 @@ it('a Java property that had no effect in v1 restarts nothing, but applies to al
 it('a secure ensemble of v3 is adopted, and its users connect until they are removed', async () => {
   const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
   const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
   const words = { '/folder-of-the-users': folder, 28151: String(ports[0]) };
   await recreateFolder(folder, readSample('v3/users.json', words));
   const readAs = async (user: string, path: string) => {
@@ -183,7 +183,7 @@ it('a secure ensemble of v3 is adopted, and its users connect until they are rem
 itInSoak('the files of a user of v3 keep working when the keys are rotated', async () => {
   const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
   const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-  ensembles.later(() => rm(folder, { recursive: true }));
+  ensembles.defer(() => rm(folder, { recursive: true }));
   await recreateFolder(
     folder,
     readSample('v3/users.json', { '/folder-of-the-users': folder, 28151: String(ports[0]) }),
@@ -232,16 +232,16 @@ itInSoak('a partition that v3 has started is reported and healed', async () => {
   expect(JSON.stringify(await status(name))).toContain(`zkd cluster heal ${name}`);
   expect(await succeed(['cluster', 'heal', name])).toMatchObject({ changed: true });
   expect(await status(name)).toMatchObject({ healthy: true });
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 });
 
 // The short form is in test/commands/released-leftovers.test.ts.
 itInSoak('a drill takes over the claim of a killed drill of v3', async () => {
   const { name } = await recreate('v3/ensemble.json', 'oldthree', [28111, 28112, 28113]);
   await up(name);
-  const words = { ...(await ownerWords(ensembles.engine)), oldthree: name };
+  const words = { ...(await ownerReplacements(ensembles.engine)), oldthree: name };
   const claim = JSON.parse(readSample('v3/drill.json', words)) as Labelled;
   await ensembles.engine.createVolume(claim.name, claim.labels);
   await succeed(['cluster', 'drill', name, '--scenario', 'pause-follower', '--hold', '1s', '--yes']);
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 });

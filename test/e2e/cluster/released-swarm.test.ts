@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openEngine } from '../../../src/engine/index.js';
-import { imageWords, readSample, recreateEnsemble, recreateFolder } from '../../released/samples.js';
+import { imageReplacements, readSample, recreateEnsemble, recreateFolder } from '../../released/samples.js';
 import { recreateOnSwarm } from '../../released/swarm-sample.js';
 import { useSwarmHosts } from '../../support/machines/swarm-hosts.js';
 import { itInSoak } from '../../support/run/long-forms.js';
@@ -45,7 +45,7 @@ itInSoak('a secure ensemble of v3 on a swarm is adopted, changed and removed', (
 itInSoak('a secure ensemble of v3 gets a new member, and a user keeps the key in the folder of v3', async () => {
   const engine = await openEngine({ dockerHost: hosts.endpoint('host1') });
   onTestFinished(() => engine.close());
-  await recreateEnsemble(engine, readSample('v3/secure-ensemble.json', await imageWords(engine)));
+  await recreateEnsemble(engine, readSample('v3/secure-ensemble.json', await imageReplacements(engine)));
   const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   await recreateFolder(folder, readSample('v3/users.json', { '/folder-of-the-users': folder }));

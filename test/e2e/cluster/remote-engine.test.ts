@@ -11,18 +11,18 @@ import { execa } from 'execa';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { bridgeAddress } from '../../support/machines/bridge-address.js';
 import { makeCertificates } from '../../support/certificates.js';
-import { openDoor, toEngine, type Door } from '../../support/machines/engine-proxy.js';
-import { expectFailure, expectNothingLeft, IMAGE, succeed, useEnsembles } from '../../support/story.js';
-import type { StatusDocument, UpDocument } from '../../support/story.js';
+import { openTcpListener, forwardToEngine, type TcpListener } from '../../support/machines/engine-proxy.js';
+import { expectFailure, expectNothingLeft, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
+import type { StatusDocument, UpDocument } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 const folder = mkdtempSync(join(tmpdir(), 'zkd-remote.'));
-const doors: Door[] = [];
+const doors: TcpListener[] = [];
 /** A non-loopback address of this machine, which stands in for a remote host. */
 const bridge = bridgeAddress();
 
-const door = async (...args: Parameters<typeof openDoor>): Promise<Door> => {
-  const opened = await openDoor(...args);
+const door = async (...args: Parameters<typeof openTcpListener>): Promise<TcpListener> => {
+  const opened = await openTcpListener(...args);
   doors.push(opened);
   return opened;
 };
@@ -48,17 +48,17 @@ async function runLifeCycle(env: Readonly<Record<string, string>>, host: string,
 describe('an engine over tcp', () => {
   it('on a remote host requires --bind, and is reached at that host', async () => {
     const certs = join(folder, 'elsewhere');
-    const { port } = await door((socket) => toEngine(socket), makeCertificates(certs, [bridge]), bridge);
+    const { port } = await door((socket) => forwardToEngine(socket), makeCertificates(certs, [bridge]), bridge);
     const env = { DOCKER_HOST: `tcp://${bridge}:${port}`, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs };
     await runLifeCycle(env, bridge, '--bind', bridge);
     const name = ensembles.name();
-    for (const [flags, says] of [
+    for (const [flags, messageParts] of [
       [[], `The engine is on ${bridge}, whose loopback address cannot be reached from here`],
       [['--bind', '127.0.0.1'], `The engine is on ${bridge}`],
     ] as const) {
       const failure = await expectFailure(
         ['cluster', 'up', name, ...flags],
-        { exitCode: 2, code: 'usage', says: [says] },
+        { exitCode: 2, code: 'usage', messageParts: [messageParts] },
         { env },
       );
       expect(failure.suggestions).toEqual(['--bind ADDRESS']);
@@ -68,11 +68,14 @@ describe('an engine over tcp', () => {
 
   it('exits with 5 for an untrusted certificate, and names the variable that selected the engine', async () => {
     const certs = join(folder, 'of-others');
-    const { port } = await door((socket) => toEngine(socket), makeCertificates(join(folder, 'own'), ['127.0.0.1']));
+    const { port } = await door(
+      (socket) => forwardToEngine(socket),
+      makeCertificates(join(folder, 'own'), ['127.0.0.1']),
+    );
     makeCertificates(certs, ['127.0.0.1']);
     const env = { ZKD_DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs };
-    const says = ['its certificate is not trusted', '(ZKD_DOCKER_HOST)'];
-    await expectFailure(['cluster', 'ls'], { exitCode: 5, code: 'engine-unavailable', says }, { env });
+    const messageParts = ['its certificate is not trusted', '(ZKD_DOCKER_HOST)'];
+    await expectFailure(['cluster', 'ls'], { exitCode: 5, code: 'engine-unavailable', messageParts }, { env });
   });
 });
 
@@ -83,7 +86,7 @@ describe('a context of the docker CLI', () => {
 
   it('with TLS is used by flag, by variable and as the current one', async () => {
     const certs = join(folder, 'context');
-    const { port } = await door((socket) => toEngine(socket), makeCertificates(certs, ['127.0.0.1']));
+    const { port } = await door((socket) => forwardToEngine(socket), makeCertificates(certs, ['127.0.0.1']));
     const files = ['ca', 'cert', 'key'].map((file) => `${file}=${join(certs, `${file}.pem`)}`).join(',');
     await create('secure', `host=tcp://127.0.0.1:${port},${files}`);
     const closed = await door(() => undefined);
@@ -96,14 +99,22 @@ describe('a context of the docker CLI', () => {
     await execa('docker', ['context', 'use', 'secure'], { env });
     await succeed(['cluster', 'ls'], { env });
     const expected = { exitCode: 5, code: 'engine-unavailable' };
-    const says = (source: string): string[] => [dead, `(${source})`];
-    await expectFailure(['cluster', 'ls', '--context', 'dead'], { ...expected, says: says('context "dead"') }, { env });
+    const messageParts = (source: string): string[] => [dead, `(${source})`];
+    await expectFailure(
+      ['cluster', 'ls', '--context', 'dead'],
+      { ...expected, messageParts: messageParts('context "dead"') },
+      { env },
+    );
     const named = { ...env, ZKD_CONTEXT: 'dead' };
-    await expectFailure(['cluster', 'ls'], { ...expected, says: says('context "dead" (ZKD_CONTEXT)') }, { env: named });
+    await expectFailure(
+      ['cluster', 'ls'],
+      { ...expected, messageParts: messageParts('context "dead" (ZKD_CONTEXT)') },
+      { env: named },
+    );
     const unknown = {
       exitCode: 2,
       code: 'usage',
-      says: ['context "typo" does not exist. Available contexts: default, dead, secure'],
+      messageParts: ['context "typo" does not exist. Available contexts: default, dead, secure'],
     };
     await expectFailure(['cluster', 'ls', '--context', 'typo'], unknown, { env });
   });

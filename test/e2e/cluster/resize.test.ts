@@ -7,8 +7,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { testEnsembleName } from '../../support/ensembles.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { testResizing } from '../../support/stories/resize-story.js';
-import { docker, IMAGE } from '../../support/story.js';
+import { testResizing } from '../../support/scenarios/resize.js';
+import { docker, IMAGE } from '../../support/scenario.js';
 import { buildWithoutArchives } from '../../support/without-archives.js';
 
 const image = `zkdtest/without-archives:${testEnsembleName()}`;

@@ -8,24 +8,24 @@ import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { killUp, nth } from '../../support/stories/killed-up.js';
+import { killUp, nth } from '../../support/scenarios/killed-up.js';
 import { until, useWriters } from '../../support/clients/curator-writer.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
   expectHumanFailure,
   expectJsonFailure,
   IMAGE,
   run,
-  look,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type UpDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -57,8 +57,8 @@ async function digestIn(container: string): Promise<string | undefined> {
 
 /** Asserts that every member has the desired settings and this revision. */
 async function expectIntact(revision: number): Promise<void> {
-  const intactEnsemble = wholeEnsemble(name, 3);
-  expect(await belongingsOf(name)).toEqual({
+  const intactEnsemble = ensembleResources(name, 3);
+  expect(await listResources(name)).toEqual({
     ...intactEnsemble,
     volumes: [...intactEnsemble.volumes, `zkd-${name}-settings-${revision}`].sort(),
   });
@@ -79,14 +79,14 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   const rejected = await expectFailure(['cluster', 'up', name, ...desired], {
     exitCode: 2,
     code: 'usage',
-    says: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.9\.\d+/, '--yes'],
+    messageParts: [/an upgrade from ZooKeeper 3\.8\.\d+ to 3\.9\.\d+/, '--yes'],
   });
   expect(rejected.suggestions).toEqual(['Run the same command with --yes']);
 
   const [first = 0, ...others] = leaderLast();
   const oldContainerIsRemoved = nth(1, /^DELETE \/containers\/\w+$/);
   expect(await killUp(name, oldContainerIsRemoved, [...desired, '--yes', '--timeout', '120s'])).toBeDefined();
-  expect((await look(name)).causes.map(({ member }) => member)).toEqual([first]);
+  expect((await fetchStatus(name)).causes.map(({ member }) => member)).toEqual([first]);
   const finished = await roll(...desired, '--yes');
   expect(finished.outages.map(({ member }) => member)).toEqual(others);
   const acknowledged = writer.acknowledged();
@@ -102,29 +102,29 @@ it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowled
   await expectIntact(2);
   expect((await roll()).changed).toBe(false);
   const back = ['cluster', 'up', name, '--image', IMAGE_3_8, '--yes'];
-  await expectFailure(back, { exitCode: 12, code: 'refused', says: ['older'] });
-  expect((await look(name)).healthy).toBe(true);
+  await expectFailure(back, { exitCode: 12, code: 'refused', messageParts: ['older'] });
+  expect((await fetchStatus(name)).healthy).toBe(true);
 });
 
 itInSoak(
   'stops with an intact quorum at an invalid setting, reverts it, and moves all members to new ports',
   async () => {
-    ({ cluster } = await look(name));
+    ({ cluster } = await fetchStatus(name));
     const [first = 0, second = 0] = leaderLast();
     const args = ['cluster', 'up', name, '--set', 'initLimit=abc', '--timeout', '30s'];
     const failure = expectJsonFailure(await run(args), {
       exitCode: 7,
       code: 'timeout',
-      says: [`Member ${first} is not in sync after it was replaced, so the command stopped`, 'abc'],
+      messageParts: [`Member ${first} is not in sync after it was replaced, so the command stopped`, 'abc'],
     });
     expect(failure.details).toMatchObject({ replaced: [], failed: first, remaining: [second, cluster.leader] });
     expect(failure.suggestions).toContain(`zkd cluster up ${name} --set initLimit=`);
     // Repeating the command with the invalid setting affects no other member.
     expectHumanFailure(await zkd(args), {
       exitCode: 7,
-      says: [`Member ${second} was not replaced, so the command stopped`, 'abc'],
+      messageParts: [`Member ${second} was not replaced, so the command stopped`, 'abc'],
     });
-    const seen = await look(name);
+    const seen = await fetchStatus(name);
     expect(seen.causes.map(({ member }) => member)).toEqual([first]);
     expect(seen.cluster.leader).toBe(cluster.leader);
 
@@ -142,7 +142,7 @@ itInSoak(
     expect(await docker('exec', containers[2] ?? '', 'sh', '-c', 'cat /conf/zoo.cfg.dynamic.*')).toContain(
       `server.1=zkd-${name}-1:2888:3888:participant;zkd-${name}-1:${port}`,
     );
-    expect(await look(name)).toMatchObject({ healthy: true });
+    expect(await fetchStatus(name)).toMatchObject({ healthy: true });
     await expectIntact(5);
   },
 );

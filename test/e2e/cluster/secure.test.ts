@@ -1,7 +1,7 @@
 // @module-tag curator
 // @module-tag kazoo
 import { isSoak } from '../../support/run/long-forms.js';
-import { testSecuring } from '../../support/stories/secure-scenario.js';
-import { IMAGE } from '../../support/story.js';
+import { testSecuring } from '../../support/scenarios/secure.js';
+import { IMAGE } from '../../support/scenario.js';
 
 testSecuring(IMAGE, isSoak ? 3 : 1);

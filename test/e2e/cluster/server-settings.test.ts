@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { listeningPorts } from '../../support/listening-ports.js';
-import { docker, IMAGE, look, up, useEnsembles } from '../../support/story.js';
+import { docker, IMAGE, fetchStatus, up, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -24,7 +24,7 @@ it('a Java property, Java options and a four-letter word reach the server; an un
   const result = await zkd(['cluster', 'up', name, '--size', '1', ...SMALL, ...settings, ...options]);
   expect(result, result.stderr).toMatchObject({ exitCode: 0 });
   expect(result.stderr).toContain('has no setting "snapcount"; did you mean "snapCount"?');
-  const { cluster } = await look(name);
+  const { cluster } = await fetchStatus(name);
   expect(await query(cluster.connect, 'isro')).toBe('rw');
   const command = await docker('exec', `zkd-${name}-1`, 'sh', '-c', "tr '\\0' ' ' </proc/1/cmdline");
   expect(command).toContain('-Djute.maxbuffer=3000000 -Dzkd.test=a -Dzkd.test.other=b');

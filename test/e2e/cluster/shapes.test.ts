@@ -9,19 +9,19 @@ import { describe, expect, it } from 'vitest';
 import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
   expectNothingLeft,
   IMAGE,
-  look,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type RemovalDocument,
   type UpDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -38,13 +38,13 @@ describe('sizes', () => {
     await expectFailure(['cluster', 'ps'], {
       exitCode: 2,
       code: 'usage',
-      says: ['several ensembles', name, other.name],
+      messageParts: ['several ensembles', name, other.name],
     });
 
     const failure = await expectFailure(['cluster', 'rm', name], {
       exitCode: 12,
       code: 'refused',
-      says: [`of ensemble "${name}" is still running`],
+      messageParts: [`of ensemble "${name}" is still running`],
     });
     expect(failure.details).toMatchObject({ running: [1], override: '--force' });
     await docker('restart', `zkd-${name}-1`);
@@ -52,16 +52,16 @@ describe('sizes', () => {
     await docker('stop', `zkd-${name}-1`);
     const removed = await succeed<RemovalDocument>(['cluster', 'rm', name]);
     expect(removed).toMatchObject({ changed: true, members: [{ id: 1, action: 'removed' }], volumes: [] });
-    expect(await belongingsOf(name)).toEqual({ ...wholeEnsemble(name, 1), containers: [], networks: [] });
+    expect(await listResources(name)).toEqual({ ...ensembleResources(name, 1), containers: [], networks: [] });
     await expectFailure(['cluster', 'rm', name, '--member', '1'], {
       exitCode: 3,
       code: 'not-found',
-      says: ['no container for member 1'],
+      messageParts: ['no container for member 1'],
     });
     await gone(name);
     await expectNothingLeft(name);
-    expect(await belongingsOf(other.name)).toEqual(wholeEnsemble(other.name, 1));
-    expect(await look(other.name)).toMatchObject({ healthy: true });
+    expect(await listResources(other.name)).toEqual(ensembleResources(other.name, 1));
+    expect(await fetchStatus(other.name)).toMatchObject({ healthy: true });
   });
 
   itInSoak('warns about an even number of voters, and runs them with an observer that does not vote', async () => {
@@ -72,7 +72,7 @@ describe('sizes', () => {
     expect(human.stderr).toContain(
       'Warning: 2 voting members tolerate 0 failures, the same as 1, so an odd size is better',
     );
-    const { healthy, cluster } = await look(name);
+    const { healthy, cluster } = await fetchStatus(name);
     expect(healthy).toBe(true);
     expect(cluster.members.map(({ role }) => role)).toEqual(['participant', 'participant', 'observer']);
     expect(cluster.members.map(({ mode }) => mode).sort()).toEqual(['follower', 'leader', 'observer']);
@@ -129,7 +129,7 @@ describe('settings', () => {
   it('reads a file from a path and from stdin, flags override it, and a growable single member leads its own quorum', async () => {
     const name = ensembles.name();
     const folder = await mkdtemp(join(tmpdir(), 'zkd-file.'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     const file = join(folder, 'zkd.yaml');
     await writeFile(
       file,
@@ -145,14 +145,14 @@ describe('settings', () => {
     await expectFailure(['cluster', 'up', 'other', '--file', file], {
       exitCode: 2,
       code: 'usage',
-      says: [name, 'other'],
+      messageParts: [name, 'other'],
     });
     await gone(name);
   });
 
   it('reports every invalid field of a file with its line, and changes nothing', async () => {
     const input = 'name: Bad_Name\nsize: 12\nsise: 3\nset:\n  dataDir: /tmp\nclientPort: 80\n';
-    const says = [
+    const messageParts = [
       'line 1:',
       'line 2:',
       '1 to 9',
@@ -161,16 +161,16 @@ describe('settings', () => {
       'line 6:',
       '1024 to 65535',
     ];
-    await expectFailure(['cluster', 'up', '--file', '-'], { exitCode: 2, code: 'usage', says }, { input });
+    await expectFailure(['cluster', 'up', '--file', '-'], { exitCode: 2, code: 'usage', messageParts }, { input });
     await expectFailure(
       ['cluster', 'up', '--file', '-'],
-      { exitCode: 2, code: 'usage', says: ['line 1'] },
+      { exitCode: 2, code: 'usage', messageParts: ['line 1'] },
       { input: 'size: [1, 2' },
     );
     await expectFailure(['cluster', 'up', '--file', '/does/not/exist.yaml'], {
       exitCode: 2,
       code: 'usage',
-      says: ['/does/not/exist.yaml'],
+      messageParts: ['/does/not/exist.yaml'],
     });
   });
 
@@ -204,19 +204,19 @@ it('joins an existing network and never removes it; ephemeral volumes are remove
   const name = ensembles.name();
   const network = `${name}-outer`;
   await docker('network', 'create', network);
-  ensembles.later(() => docker('network', 'rm', network));
+  ensembles.defer(() => docker('network', 'rm', network));
   const { cluster } = await up(name, '--size', '1', '--ephemeral', '--network', network, ...AUTO);
   expect(cluster.network).toBe(network);
-  const { networks, volumes } = await belongingsOf(name);
+  const { networks, volumes } = await listResources(name);
   expect(networks).toEqual([]);
   expect(volumes).toEqual(Array(3).fill(expect.stringMatching(/^[0-9a-f]{64}$/)));
-  expect(await look(name)).toMatchObject({ healthy: true });
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true });
   await succeed(['cluster', 'down', name]);
   await expectNothingLeft(name);
   const all = (await docker('volume', 'ls', '--quiet')).split('\n');
   expect(all.filter((volume) => volumes.includes(volume))).toEqual([]);
   expect(await docker('network', 'ls', '--filter', `name=^${network}$`, '--format', '{{.Name}}')).toBe(network);
-  const missing = { exitCode: 3, code: 'not-found', says: [`Network "${name}-nowhere" does not exist`] };
+  const missing = { exitCode: 3, code: 'not-found', messageParts: [`Network "${name}-nowhere" does not exist`] };
   await expectFailure(['cluster', 'up', name, '--network', `${name}-nowhere`, ...AUTO], missing);
   await expectNothingLeft(name);
 });

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bridgeAddress } from '../../support/machines/bridge-address.js';
-import { openDoor } from '../../support/machines/engine-proxy.js';
+import { openTcpListener } from '../../support/machines/engine-proxy.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   expectFailure,
@@ -19,8 +19,8 @@ import {
   IMAGE,
   succeed,
   useEnsembles,
-} from '../../support/story.js';
-import type { StatusDocument, UpDocument } from '../../support/story.js';
+} from '../../support/scenario.js';
+import type { StatusDocument, UpDocument } from '../../support/scenario.js';
 import { startSshd, type Sshd } from '../../support/machines/sshd.js';
 import { startZkdThrough, zkd } from '../../support/zkd.js';
 
@@ -79,8 +79,8 @@ describe('an engine over ssh', () => {
     const name = ensembles.name();
     const config = `Host build-box\n  HostName ${remote.address}\n  Port ${remote.port}\n`;
     const env = { PATH: remote.path({ config }), DOCKER_HOST: 'ssh://build-box' };
-    const says = [`The engine is on ${remote.address}`];
-    await expectFailure(upArgs(name), { exitCode: 2, code: 'usage', says }, { env });
+    const messageParts = [`The engine is on ${remote.address}`];
+    await expectFailure(upArgs(name), { exitCode: 2, code: 'usage', messageParts }, { env });
     await expectNothingLeft(name);
     const { cluster } = await succeed<UpDocument>(upArgs(name, '--size', '1', '--bind', remote.address), { env });
     expect(cluster?.connect).toMatch(new RegExp(`^${remote.address.replaceAll('.', '\\.')}:\\d+$`));
@@ -99,8 +99,11 @@ describe('an engine over ssh', () => {
 describe('an unreachable engine over ssh exits promptly with 5', () => {
   const expected = { exitCode: 5, code: 'engine-unavailable' };
   // Only the JSON output is checked, because each run starts zkd, ssh and sshd.
-  const ls = async (says: string, env: Readonly<Record<string, string>>) =>
-    expectJsonFailure(await zkd(['cluster', 'ls', '--json'], { env }), { ...expected, says: [says, '(DOCKER_HOST)'] });
+  const ls = async (messageParts: string, env: Readonly<Record<string, string>>) =>
+    expectJsonFailure(await zkd(['cluster', 'ls', '--json'], { env }), {
+      ...expected,
+      messageParts: [messageParts, '(DOCKER_HOST)'],
+    });
 
   it('because its host key is not known', async () => {
     const env = { PATH: local.path({ known: false }), DOCKER_HOST: `ssh://127.0.0.1:${local.port}` };
@@ -121,7 +124,7 @@ describe('an unreachable engine over ssh exits promptly with 5', () => {
   });
 
   it('because nothing listens, or the host does not exist', async () => {
-    const closed = await openDoor(() => undefined);
+    const closed = await openTcpListener(() => undefined);
     closed.close();
     await ls('Connection refused', { PATH: local.path(), DOCKER_HOST: `ssh://127.0.0.1:${closed.port}` });
     // A name with two dots in a row is invalid, so no name server is queried.

@@ -6,21 +6,21 @@ import { beforeAll, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import {
-  belongingsOf,
+  listResources,
   docker,
   expectFailure,
   expectHumanFailure,
-  keep,
+  createZnode,
   readFrom,
-  look,
+  fetchStatus,
   succeed,
   useEnsembles,
-  wholeEnsemble,
+  ensembleResources,
   type Cluster,
   type Member,
   type RemovalDocument,
-} from '../../support/story.js';
-import { endOf, startZkd, zkd } from '../../support/zkd.js';
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let name = '';
@@ -41,19 +41,19 @@ const stop = (...args: string[]): Promise<RemovalDocument> => succeed(['cluster'
 const actionsOf = ({ members }: RemovalDocument): string[] => members.map(({ action }) => action);
 
 it('an interrupted stop exits with code 130, stopped members stay stopped, and the next stop finishes', async () => {
-  await keep(cluster, '/kept', 'written-before-stop');
+  await createZnode(cluster, '/kept', 'written-before-stop');
   const engine = await openCountingEngine();
   try {
     const child = startZkd(['cluster', 'stop', name], { env: { DOCKER_HOST: engine.url } });
     let isSent = false;
-    engine.onAnswer = async ({ what }) => {
+    engine.onResponse = async ({ what }) => {
       if (!/^POST \/containers\/\w+\/stop$/.test(what)) return;
       if (!isSent) child.kill('SIGINT');
       isSent = true;
       // The other stop requests never get a response.
       await child;
     };
-    expectHumanFailure(endOf(await child), { exitCode: 130, says: ['Interrupted by SIGINT'] });
+    expectHumanFailure(resultOf(await child), { exitCode: 130, messageParts: ['Interrupted by SIGINT'] });
     expect(isSent).toBe(true);
   } finally {
     await engine.close();
@@ -67,7 +67,7 @@ it('stop shuts the servers down gracefully and keeps containers, identity and da
   // The servers exited on their own, and their restart policy keeps them stopped.
   const facts = '{{.State.Status}} {{.State.ExitCode}} {{.HostConfig.RestartPolicy.Name}}';
   expect(await inspect(facts)).toEqual(Array(3).fill('exited 143 unless-stopped'));
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  expect(await listResources(name)).toEqual(ensembleResources(name, 3));
   const { clusters } = await succeed<{ clusters: { name: string; state: string }[] }>(['cluster', 'ls']);
   expect(clusters.find((entry) => entry.name === name)).toMatchObject({ state: 'stopped' });
   expect(await stop()).toMatchObject({ changed: false });
@@ -76,7 +76,7 @@ it('stop shuts the servers down gracefully and keeps containers, identity and da
   expect(started).toMatchObject({ cluster: name, changed: true, volumes: [] });
   expect(actionsOf(started)).toEqual(['started', 'started', 'started']);
   // `start` has waited, so the ensemble is healthy at the first check.
-  const status = await look(name);
+  const status = await fetchStatus(name);
   expect(status).toMatchObject({ healthy: true, cluster: { connect: cluster.connect } });
   expect(status.cluster.members.map(({ containerId }) => containerId)).toEqual(
     cluster.members.map(({ containerId }) => containerId),
@@ -96,7 +96,7 @@ it('one of three members can be stopped; stopping a second exits with code 12 un
   const failure = await expectFailure(['cluster', 'stop', name, '--member', '1'], {
     exitCode: 12,
     code: 'refused',
-    says: [
+    messageParts: [
       'would break the quorum',
       '2 of 3 voting members are serving, 1 would be left in sync, and a quorum needs 2',
     ],
@@ -105,7 +105,7 @@ it('one of three members can be stopped; stopping a second exits with code 12 un
   await expectFailure(['cluster', 'rm', name, '--member', '3'], {
     exitCode: 12,
     code: 'refused',
-    says: ['would break the quorum'],
+    messageParts: ['would break the quorum'],
   });
   expect(await states()).toEqual(['running', 'exited', 'running']);
 
@@ -120,7 +120,7 @@ it('members start one by one: start does not wait for the first, and waits until
   expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('does not wait for a quorum') as string });
   const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
   expect(second, second.stderr).toMatchObject({ exitCode: 0, stdout: `${name}: started ${container(1)}` });
-  expect((await look(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
+  expect((await fetchStatus(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
 });
 
 it('members that restart with each other’s addresses are reached there immediately', async () => {

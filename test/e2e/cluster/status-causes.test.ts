@@ -2,7 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, expectJsonFailure, look, status, useEnsembles, type StatusDocument } from '../../support/story.js';
+import {
+  docker,
+  expectJsonFailure,
+  fetchStatus,
+  status,
+  useEnsembles,
+  type StatusDocument,
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -20,7 +27,7 @@ async function readFile(id: number, path: string): Promise<string> {
 type Causes = Readonly<Record<number, RegExp>>;
 
 /** Polls until exactly these members have the expected causes. */
-async function pollCauses(expected: Causes, read: typeof look = look): Promise<StatusDocument> {
+async function pollCauses(expected: Causes, read: typeof fetchStatus = fetchStatus): Promise<StatusDocument> {
   let last: StatusDocument | undefined;
   const found = await retryUntil(
     async () => {
@@ -127,7 +134,7 @@ describe('status reports', () => {
     const failure = expectJsonFailure(await zkd(['cluster', 'up', name, '--timeout', '5m', '--json']), {
       exitCode: 7,
       code: 'timeout',
-      says: ['cannot become ready', `member ${victim}: crash loop`],
+      messageParts: ['cannot become ready', `member ${victim}: crash loop`],
     });
     expect(failure.message).not.toContain('removed');
     await expectCauses({ [victim]: /^crash loop/ });
@@ -148,8 +155,8 @@ describe('status reports', () => {
     await startWith('/data/myid', () => `${other}\n`);
     await expectCauses({ [victim]: new RegExp(`wrong myid: .*\\b${other}\\b`) });
     await docker('stop', container(victim));
-    const says = [`/data/myid contains ${other}`];
-    expectJsonFailure(await zkd(['cluster', 'up', name, '--json']), { exitCode: 12, code: 'refused', says });
+    const messageParts = [`/data/myid contains ${other}`];
+    expectJsonFailure(await zkd(['cluster', 'up', name, '--json']), { exitCode: 12, code: 'refused', messageParts });
   });
 
   itInSoak('that a port is closed', async () => {

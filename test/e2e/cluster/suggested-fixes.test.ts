@@ -3,22 +3,22 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { queryServer, openSession, parseConnectString, parseServerStatus } from '../../../src/zookeeper/index.js';
-import { damage, DAMAGE, expectCure } from '../../support/damage.js';
+import { damage, DAMAGE, expectSuggestedFix } from '../../support/damage.js';
 import { IMAGE_3_9_3 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
   expectFailure,
   IMAGE,
-  keep,
-  look,
+  createZnode,
+  fetchStatus,
   readFrom,
   succeed,
   up,
   useEnsembles,
   WITHOUT_SYNC,
   type Cluster,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -34,12 +34,13 @@ async function startWithImage(image: string, ...settings: string[]): Promise<Clu
   name = ensembles.name();
   const defaults = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
   const { cluster } = await up(name, ...defaults, ...settings);
-  await keep(cluster, '/first', 'precious');
+  await createZnode(cluster, '/first', 'precious');
   return cluster;
 }
 
 async function expectKept(): Promise<void> {
-  for (const server of (await look(name)).cluster.members) expect(await readFrom(server, '/first')).toBe('precious');
+  for (const server of (await fetchStatus(name)).cluster.members)
+    expect(await readFrom(server, '/first')).toBe('precious');
 }
 
 async function connect({ connect: servers }: Cluster) {
@@ -52,7 +53,7 @@ it('a member that is missing a write is rebuilt, and two emptied members do not 
   await start();
   await succeed(['cluster', 'restart', name, '--member', '1']);
   await damage(DAMAGE.gap, member(1));
-  await expectCure(name, /^its data differs from that of the majority/, rebuild(1));
+  await expectSuggestedFix(name, /^its data differs from that of the majority/, rebuild(1));
   const old = await docker('volume', 'ls', '--quiet', '--filter', `label=zkd.old-files=${name}`);
   expect(await docker('run', '--rm', '--volume', `${old}:/old`, '--entrypoint', 'ls', IMAGE, '-R', '/old')).toMatch(
     /^log\./m,
@@ -60,8 +61,8 @@ it('a member that is missing a write is rebuilt, and two emptied members do not 
 
   await docker('stop', member(1));
   await damage(DAMAGE.emptied, member(2), member(3));
-  await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', says: ['members 2, 3'] });
-  await expectCure(name, /its data is gone/, `zkd cluster rescue ${name}`, '--yes');
+  await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', messageParts: ['members 2, 3'] });
+  await expectSuggestedFix(name, /its data is gone/, `zkd cluster rescue ${name}`, '--yes');
   await expectKept();
 });
 
@@ -71,11 +72,15 @@ itInSoak('a leader that is missing a write is rebuilt, and is not the source of 
   await succeed(['cluster', 'stop', name]);
   await damage(DAMAGE.gap, member(3));
   await docker('start', member(1));
-  await expect.poll(async () => (await look(name)).cluster.leader, { timeout: 60_000 }).toBe(3);
-  expect((await look(name)).suggestions.join()).toContain('To keep the data of member 1');
+  await expect.poll(async () => (await fetchStatus(name)).cluster.leader, { timeout: 60_000 }).toBe(3);
+  expect((await fetchStatus(name)).suggestions.join()).toContain('To keep the data of member 1');
   await docker('start', member(2));
-  await expectFailure(rebuild(1).split(' ').slice(1), { exitCode: 12, code: 'refused', says: ['Cannot rebuild'] });
-  await expectCure(name, /^its data differs from that of the majority/, rebuild(3));
+  await expectFailure(rebuild(1).split(' ').slice(1), {
+    exitCode: 12,
+    code: 'refused',
+    messageParts: ['Cannot rebuild'],
+  });
+  await expectSuggestedFix(name, /^its data differs from that of the majority/, rebuild(3));
   await expectKept();
 });
 
@@ -88,7 +93,7 @@ for (const [description, script, cause] of [
   itInSoak(`a member with ${description} is rebuilt`, async () => {
     await start();
     await damage(script, member(1));
-    await expectCure(name, cause, rebuild(1));
+    await expectSuggestedFix(name, cause, rebuild(1));
     await expectKept();
   });
 
@@ -102,10 +107,10 @@ for (const [image, cause] of [
     const follower = cluster.leader === 1 ? 2 : 1;
     for (const path of ['/second', '/third']) {
       await succeed(['cluster', 'restart', name, '--member', String(follower)]);
-      await keep(cluster, path, 'precious');
+      await createZnode(cluster, path, 'precious');
     }
     await damage(DAMAGE.gap, member(follower));
-    await expectCure(name, cause, rebuild(follower));
+    await expectSuggestedFix(name, cause, rebuild(follower));
     await expectKept();
   });
 
@@ -124,7 +129,7 @@ itInSoak('a full heap makes the server exit, and the fix doubles the heap', asyn
   };
   await expect(fill()).rejects.toMatchObject({ code: 'zookeeper-unavailable' });
   await expect.poll(() => docker('logs', member(1))).toContain('Terminating due to java.lang.OutOfMemoryError');
-  await expectCure(name, /the Java heap is too small/, `zkd cluster up ${name} --heap 128m --yes`);
+  await expectSuggestedFix(name, /the Java heap is too small/, `zkd cluster up ${name} --heap 128m --yes`);
   await expectKept();
 });
 
@@ -133,7 +138,11 @@ itInSoak('jute.maxbuffer is raised for a transaction that exceeds it', async () 
   await session.create('/large', Buffer.alloc(900_000));
   await succeed(['cluster', 'down', name]);
   await zkd(['cluster', 'up', name, '--set', 'jute.maxbuffer=100000', '--no-wait', '--yes']);
-  await expectCure(name, /larger than its jute.maxbuffer/, `zkd cluster up ${name} --set jute.maxbuffer=1048576 --yes`);
+  await expectSuggestedFix(
+    name,
+    /larger than its jute.maxbuffer/,
+    `zkd cluster up ${name} --set jute.maxbuffer=1048576 --yes`,
+  );
   await expectKept();
 });
 
@@ -141,15 +150,15 @@ itInSoak('a second network that has taken the port is disconnected', async () =>
   await start();
   const network = `a-${name}`;
   await docker('network', 'create', network);
-  ensembles.later(() => docker('network', 'rm', network));
+  ensembles.defer(() => docker('network', 'rm', network));
   await docker('network', 'connect', network, member(1));
-  await expectCure(name, /it is also connected to/, `docker network disconnect ${network} ${member(1)}`);
+  await expectSuggestedFix(name, /it is also connected to/, `docker network disconnect ${network} ${member(1)}`);
 });
 
 itInSoak('a member that hangs is restarted', async () => {
   await start();
   await docker('kill', '--signal', 'STOP', member(1));
-  await expectCure(name, /does not respond/, `zkd cluster restart ${name} --member 1`);
+  await expectSuggestedFix(name, /does not respond/, `zkd cluster restart ${name} --member 1`);
 });
 
 itInSoak('a steady writer causes no false alarm, and a watch writes nothing', async () => {
@@ -159,7 +168,7 @@ itInSoak('a steady writer causes no false alarm, and a watch writes nothing', as
   const writing = Array.from({ length: 8 }, async (_, writer) => {
     for (let count = 0; !over.signal.aborted; count += 1) await session.create(`/${writer}-${count}`, Buffer.alloc(0));
   });
-  for (let round = 0; round < 20; round += 1) expect((await look(name)).causes).toEqual([]);
+  for (let round = 0; round < 20; round += 1) expect((await fetchStatus(name)).causes).toEqual([]);
   over.abort();
   await Promise.all(writing);
 
@@ -180,9 +189,9 @@ itInSoak('a steady writer causes no false alarm, and a watch writes nothing', as
 itInSoak('servers that require authentication, or are at their connection limit, are healthy', async () => {
   const cluster = await start('--set', 'maxClientCnxns=5', '--set', 'localSessionsEnabled=true');
   for (let count = 0; count < 5; count += 1) await connect({ ...cluster, connect: cluster.members[0]?.address ?? '' });
-  expect(await look(name)).toMatchObject({ healthy: true, cluster: { members: [{ inSync: null }, {}, {}] } });
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true, cluster: { members: [{ inSync: null }, {}, {}] } });
   const requireAuth = ['--set', 'enforce.auth.enabled=true', '--set', 'enforce.auth.schemes=digest'];
   const secured = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...requireAuth);
   expect((await zkd(['znode', 'ls', '/', '--connect', secured.cluster.connect])).exitCode).not.toBe(0);
-  expect((await look(secured.cluster.name)).causes).toEqual([]);
+  expect((await fetchStatus(secured.cluster.name)).causes).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { beforeAll, expect, it } from 'vitest';
 import type { SessionEntry } from '../../../src/sessions/index.js';
 import type { LoadReport, MemberResponse } from '../../../src/top/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { succeed, useEnsembles } from '../../support/story.js';
+import { succeed, useEnsembles } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 let name = '';
@@ -13,7 +13,7 @@ let client: ZooKeeperSession;
 beforeAll(async () => {
   ({ name, connect } = (await ensembles.share(3)).cluster);
   client = await openSession({ servers: parseConnectString(connect).servers.slice(-1) });
-  ensembles.later(() => client.close());
+  ensembles.defer(() => client.close());
   await client.create('/busy_app', Buffer.alloc(0));
 });
 

@@ -2,7 +2,7 @@
 /** The files of a user work as zkd writes them: for the command of `cluster run`, Java clients, and a sidecar. */
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { IMAGE, useEnsembles } from '../../support/story.js';
+import { IMAGE, useEnsembles } from '../../support/scenario.js';
 import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

@@ -13,16 +13,16 @@ import {
   expectHumanFailure,
   expectJsonFailure,
   IMAGE,
-  keep,
-  look,
+  createZnode,
+  fetchStatus,
   succeed,
   up,
   useEnsembles,
   type Cluster,
   type StatusDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { linesOnScreen } from '../../support/screen.js';
-import { endOf, startZkd, zkd } from '../../support/zkd.js';
+import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -45,7 +45,7 @@ async function waitWhile(state: string, work: () => Promise<unknown>, ensemble =
     void child.then(() => resolve());
   });
   await work();
-  const { exitCode, stdout, stderr } = endOf(await child);
+  const { exitCode, stdout, stderr } = resultOf(await child);
   expect(exitCode, stderr).toBe(0);
   return JSON.parse(stdout);
 }
@@ -61,7 +61,7 @@ interface Watch {
 
 function startWatch(env: Readonly<Record<string, string>> = {}): Watch {
   const child = startZkd(['cluster', 'status', name, '--watch', '--interval', '200ms', '--json'], { env });
-  ensembles.later(async () => child.kill('SIGKILL'));
+  ensembles.defer(async () => child.kill('SIGKILL'));
   let text = '';
   let stderrText = '';
   child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
@@ -87,7 +87,7 @@ function startWatch(env: Readonly<Record<string, string>> = {}): Watch {
     },
     async end(signal) {
       child.kill(signal);
-      const { exitCode } = endOf(await child);
+      const { exitCode } = resultOf(await child);
       return { exitCode, last: documents().at(-1) };
     },
   };
@@ -116,7 +116,7 @@ describe('wait', () => {
       child.stderr.on('data', (chunk: Buffer) => {
         if (chunk.toString().includes('is gone ...')) child.kill(signal);
       });
-      expectHumanFailure(endOf(await child), { exitCode, says: [signal] });
+      expectHumanFailure(resultOf(await child), { exitCode, messageParts: [signal] });
     }
   });
 });
@@ -148,12 +148,12 @@ describe('status --watch', () => {
 
   it('prints nothing while only counters change', async () => {
     const engine = await openCountingEngine();
-    ensembles.later(() => engine.close());
+    ensembles.defer(() => engine.close());
     const watch = startWatch({ DOCKER_HOST: engine.url });
     await watch.until('the start', ({ healthy }) => healthy);
-    const zxid = async (): Promise<unknown> => (await look(name)).cluster.members[0]?.zxid;
+    const zxid = async (): Promise<unknown> => (await fetchStatus(name)).cluster.members[0]?.zxid;
     const before = await zxid();
-    await keep(cluster, '/counted', 'x');
+    await createZnode(cluster, '/counted', 'x');
     expect(await zxid()).not.toEqual(before);
     // Wait until the watch has checked at least once more.
     const callCount = engine.calls.length;
@@ -178,7 +178,7 @@ describe('status --watch', () => {
     const child = spawn('script', ['-qec', `stty rows 40 cols 200; ${line}`, '/dev/null'], {
       env: { ...process.env, TERM: 'xterm', CI: '', NO_COLOR: '' },
     });
-    ensembles.later(async () => child.kill('SIGKILL'));
+    ensembles.defer(async () => child.kill('SIGKILL'));
     let text = '';
     let isPressed = false;
     child.stdout.on('data', (chunk: Buffer) => {
@@ -196,7 +196,7 @@ describe('status --watch', () => {
 
   it('continues through an engine outage, and reports its start and end once', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-watch.'));
-    ensembles.later(() => rm(folder, { recursive: true, force: true }));
+    ensembles.defer(() => rm(folder, { recursive: true, force: true }));
     const socket = join(folder, 'docker.sock');
     const open = async (): Promise<CountingEngine> => {
       const engine = await openCountingEngine();
@@ -227,7 +227,7 @@ describe('status --watch', () => {
     const watched = startZkd(['cluster', 'status', brief, '--watch', '--interval', '200ms', '--json']);
     await new Promise((resolve) => watched.stdout.once('data', resolve));
     await waitWhile('gone', () => zkd(['cluster', 'down', brief, '--volumes']), brief);
-    const { exitCode, stdout } = endOf(await watched);
+    const { exitCode, stdout } = resultOf(await watched);
     expect(exitCode).toBe(3);
     expect(JSON.parse(stdout.split('\n').at(-1) ?? '')).toMatchObject({
       error: { code: 'not-found', details: { cluster: brief } },
@@ -235,7 +235,7 @@ describe('status --watch', () => {
     expectJsonFailure(await zkd(['cluster', 'wait', brief, '--json']), {
       exitCode: 3,
       code: 'not-found',
-      says: [brief],
+      messageParts: [brief],
     });
     expect(await succeed(['cluster', 'wait', brief, '--for', 'gone'])).toMatchObject({ for: 'gone' });
   });

@@ -9,10 +9,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readConfiguration } from '../../../src/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { digestId, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { openKazoo, openZkCli } from '../../support/clients/foreign-clients.js';
+import { openKazoo, openZkCli } from '../../support/clients/external-clients.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, expectFailure, succeed, type Cluster, useEnsembles } from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import { docker, expectFailure, succeed, type Cluster, useEnsembles } from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const ALICE = 'digest:alice:pass';
@@ -88,7 +88,7 @@ describe('an apply', () => {
       expect(
         (await zkd(['znode', 'create', '/config/killed/secret', '--parents', '--acl', acl], connectOptions)).exitCode,
       ).toBe(0);
-      expect(endOf(await apply(await fileOf('killed', 'first'))).exitCode).toBe(0);
+      expect(resultOf(await apply(await fileOf('killed', 'first'))).exitCode).toBe(0);
 
       const early = apply(await fileOf('killed', 'second'));
       await waitForPhase('staged');
@@ -137,7 +137,7 @@ describe('an apply', () => {
     const one = await fileOf('both', 'one');
     const two = await fileOf('both', 'two');
     for (let round = 0; round < 2; round += 1) {
-      const ends = (await Promise.all([apply(one), apply(two)])).map(endOf);
+      const ends = (await Promise.all([apply(one), apply(two)])).map(resultOf);
       for (const { exitCode, stdout } of ends) expect([0, 4], stdout).toContain(exitCode);
       expect(ends.map(({ exitCode }) => exitCode)).toContain(0);
       expect(await valuesOf('both')).toHaveLength(1);
@@ -155,7 +155,7 @@ describe('an apply', () => {
     // Otherwise the apply would finish before a slow engine has killed the server.
     hit.kill('SIGSTOP');
     await docker('kill', container).finally(() => hit.kill('SIGCONT'));
-    const { exitCode, stdout } = endOf(await hit);
+    const { exitCode, stdout } = resultOf(await hit);
     await docker('start', container);
     expect(exitCode, stdout).toBe(6);
     expect(await succeed(['config', 'apply', file, '--yes', '--timeout', '60s'], connectOptions)).toMatchObject({
@@ -191,7 +191,7 @@ describe('a value', () => {
     await succeed(['config', 'set', 'race/color', 'green', '--version', '0'], connectOptions);
     await expectFailure(
       ['config', 'set', 'race/color', 'red', '--version', '0'],
-      { exitCode: 4, code: 'conflict', says: ['race/color'] },
+      { exitCode: 4, code: 'conflict', messageParts: ['race/color'] },
       connectOptions,
     );
   });

@@ -11,13 +11,13 @@ import { expect, it } from 'vitest';
 import { templateSource } from '../../../src/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { at, useBalancedServices } from '../../support/stories/balanced-services.js';
-import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../../support/stories/deliveries.js';
+import { at, useBalancedServices } from '../../support/scenarios/balanced-services.js';
+import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../../support/scenarios/deliveries.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
 import { PROXY_FILE, proxyTemplate, reloadsOf, startProxy } from '../../support/machines/reloading-proxy.js';
-import { docker } from '../../support/story.js';
-import { endOf, startZkd } from '../../support/zkd.js';
+import { docker } from '../../support/scenario.js';
+import { resultOf, startZkd } from '../../support/zkd.js';
 
 const services = useBalancedServices();
 const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = createDeliveryHelpers(services);
@@ -29,13 +29,13 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   await set('proxy/color', 'blue');
   await set('proxy/maxconn', '500');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-proxy-'));
-  services.ensembles.later(() => rm(folder, { recursive: true }));
+  services.ensembles.defer(() => rm(folder, { recursive: true }));
   const template = join(folder, 'haproxy.cfg.hbs');
   await writeFile(template, proxyTemplate('shop'));
   await startProxy(name, `zkd-${services.cluster.name}`, port);
   const argv = ['config', 'sync', '--template', template, '--target', `${name}:${PROXY_FILE}`, '--signal', 'USR2'];
   const watch = startZkd([...argv, '--watch', '--settle', '1s', '--session-timeout', '4s'], services.only);
-  services.ensembles.later(async () => watch.kill('SIGKILL'));
+  services.ensembles.defer(async () => watch.kill('SIGKILL'));
   const color = async (): Promise<string | null> =>
     fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(1000) }).then(
       ({ headers, ok }) => (ok ? headers.get('x-color') : null),
@@ -50,14 +50,14 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   };
   await awaitColor('blue');
   const load = startLoad(port);
-  await load.hears(servers.map((server) => server.name));
+  await load.waitFor(servers.map((server) => server.name));
 
   await set('proxy/color', 'red');
   await awaitColor('red');
   const first = at(servers, 0);
   const third = at(await services.serve('shop', 1), 0);
   await services.forget('shop', first);
-  await load.hears([third.name]);
+  await load.waitFor([third.name]);
   const isInStep = async () => ((await statusOf(name))?.inStep ? true : undefined);
   expect(await retryUntil(isInStep, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
   expect(await fileIn(name, PROXY_FILE)).not.toContain(first.key);
@@ -87,7 +87,7 @@ it('keeps an HAProxy up to date under load: no request fails, and a thousand cha
   // The delivery is recorded once HAProxy has kept running for a while.
   expect(await retryUntil(isInStep, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);
   watch.kill('SIGINT');
-  expect(endOf(await watch).exitCode).toBe(130);
+  expect(resultOf(await watch).exitCode).toBe(130);
 
   // A file that HAProxy rejects is rolled back, and HAProxy keeps serving.
   await set('proxy/maxconn', '500 or so');

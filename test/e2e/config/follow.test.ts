@@ -5,8 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import { docker, expectFailure, expectJsonFailure, succeed, type Cluster, useEnsembles } from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import {
+  docker,
+  expectFailure,
+  expectJsonFailure,
+  succeed,
+  type Cluster,
+  useEnsembles,
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -42,8 +49,12 @@ describe('a binary value', () => {
     const file = await template('blob.hbs', '{{get "blob/value"}}');
     expect(await zkd(['config', 'render', file, '--out', at('blob')], options)).toMatchObject({ exitCode: 0 });
     expect((await readFile(at('blob'))).equals(value)).toBe(true);
-    const says = ['The value of "blob/value" cannot be used as a variable: it contains null bytes'];
-    await expectFailure(['config', 'exec', 'blob', '--', 'true'], { exitCode: 2, code: 'usage', says }, options);
+    const messageParts = ['The value of "blob/value" cannot be used as a variable: it contains null bytes'];
+    await expectFailure(
+      ['config', 'exec', 'blob', '--', 'true'],
+      { exitCode: 2, code: 'usage', messageParts },
+      options,
+    );
   });
 
   it('becomes a variable unchanged if it fits', async () => {
@@ -64,7 +75,7 @@ describe('a template that never finishes', () => {
   it('fails after --timeout, and stops at once on a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);
     const file = await template('loop.hbs', `${'{{#each (ls "loop")}}'.repeat(4)}x${'{{/each}}'.repeat(4)}`);
-    const timeoutFailure = { exitCode: 2, code: 'usage', says: ['The template takes longer than 4 s'] };
+    const timeoutFailure = { exitCode: 2, code: 'usage', messageParts: ['The template takes longer than 4 s'] };
     expectJsonFailure(await zkd(['config', 'render', file, '--timeout', '4s', '--json'], options), timeoutFailure);
     const rendering = startZkd(['config', 'render', file, '--timeout', '1h'], options);
     // This is CPU time in hundredths of a second. Reaching the template takes less than half of it.
@@ -72,7 +83,7 @@ describe('a template that never finishes', () => {
       Number((await readFile(`/proc/${rendering.pid}/stat`, 'utf8')).split(' ')[13]);
     await expect.poll(hasWorked, { timeout: 60_000, interval: 100 }).toBeGreaterThan(100);
     rendering.kill('SIGTERM');
-    expect(endOf(await rendering).exitCode).toBe(143);
+    expect(resultOf(await rendering).exitCode).toBe(143);
   });
 });
 
@@ -103,7 +114,7 @@ describe('many keys that change at once', () => {
       reads(`${app}-starts`, '\n\n'),
     ]);
     for (const child of [rendering, running]) child.kill('SIGTERM');
-    expect([endOf(await rendering).exitCode, endOf(await running).exitCode]).toEqual([143, 143]);
+    expect([resultOf(await rendering).exitCode, resultOf(await running).exitCode]).toEqual([143, 143]);
     expect([await read(`${app}-reloads`), await read(`${app}-starts`)]).toEqual(['\n\n', '\n\n']);
   });
 });
@@ -148,7 +159,7 @@ describe('a lost ensemble', () => {
     await Promise.all([reads('lost-reloads', 'one\nthree\n'), reads('lost-log', 'one\nthree\n')]);
 
     for (const child of outputs.keys()) child.kill('SIGTERM');
-    expect([endOf(await rendering).exitCode, endOf(await running).exitCode]).toEqual([143, 143]);
+    expect([resultOf(await rendering).exitCode, resultOf(await running).exitCode]).toEqual([143, 143]);
     expect(await read('lost')).toBe('three\n');
   });
 });

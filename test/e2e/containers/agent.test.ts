@@ -6,9 +6,9 @@ import type { Drift } from '../../../src/registry/agent/drift.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
-import { registryScenario, type RegistryScenario } from '../../support/stories/registry-scenario.js';
-import { docker, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
+import { openTcpListener, forwardToEngine } from '../../support/machines/engine-proxy.js';
+import { registryScenario, type RegistryScenario } from '../../support/scenarios/registry.js';
+import { docker, run, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -18,7 +18,7 @@ let only: ZkdOptions;
 beforeAll(async () => {
   ({ cluster } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   only = { env: { ZKD_CONNECT: cluster.connect } };
 });
 const scenario = (topic: string): RegistryScenario =>
@@ -202,8 +202,8 @@ describe('an agent survives', () => {
   it('a temporary outage of the engine', async () => {
     const { serve, agent, list, waitForRegistered } = scenario('engine');
     let isUnavailable = false;
-    const door = await openDoor((socket) => (isUnavailable ? socket.destroy() : toEngine(socket)));
-    ensembles.later(async () => door.close());
+    const door = await openTcpListener((socket) => (isUnavailable ? socket.destroy() : forwardToEngine(socket)));
+    ensembles.defer(async () => door.close());
     const kept = await serve('a', ...label('web'));
     const removed = await serve('b', ...label('web'));
     const runningAgent = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);

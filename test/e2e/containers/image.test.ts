@@ -11,8 +11,8 @@ import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { COMPOSE } from '../../support/machines/machine.js';
-import { registryScenario } from '../../support/stories/registry-scenario.js';
-import { docker, useEnsembles } from '../../support/story.js';
+import { registryScenario } from '../../support/scenarios/registry.js';
+import { docker, useEnsembles } from '../../support/scenario.js';
 import { useZkdImage } from '../../support/machines/zkd-image.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -22,7 +22,7 @@ const image = useZkdImage();
 it('runs the agent of the compose file in the manual, as an ordinary user', async () => {
   const { cluster } = await ensembles.share();
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   const { serve, waitForRegistered } = registryScenario({
     ensembles,
     cluster,
@@ -43,7 +43,7 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
   );
   const compose = (...args: string[]) =>
     execa(COMPOSE, ['--project-name', `${cluster.name}-agent`, ...args], { cwd: folder });
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     await compose('down', '--timeout', '5');
     await rm(folder, { recursive: true });
   });

@@ -12,9 +12,9 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { removeContainers } from '../../support/app-containers.js';
 import { compileJavaServices, type JavaServices } from '../../support/clients/discovery.js';
-import { commandsWithExamples, examplesOf, useTyping } from '../../support/stories/help-examples.js';
-import { docker, expectFailure, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import { commandsWithExamples, examplesOf, useExampleRunner } from '../../support/scenarios/help-examples.js';
+import { docker, expectFailure, IMAGE, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -24,10 +24,10 @@ let java: JavaServices;
 beforeAll(async () => {
   const [start, shared] = await Promise.all([compileJavaServices(ensembles), ensembles.share()]);
   ({ cluster } = shared);
-  ensembles.later(() => removeContainers(`${cluster.name}-`));
+  ensembles.defer(() => removeContainers(`${cluster.name}-`));
   java = start(cluster.connect);
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   only = { env: { ZKD_CONNECT: cluster.connect } };
 });
 
@@ -113,7 +113,7 @@ describe('a container with a record of zkd', () => {
     expect(await health('unhealthy')).toBe(true);
     await expectFailure(
       ['containers', 'resolve', 'own'],
-      { exitCode: 3, code: 'not-found', says: ['none of the registered instances (1) is healthy'] },
+      { exitCode: 3, code: 'not-found', messageParts: ['none of the registered instances (1) is healthy'] },
       only,
     );
     await docker('exec', app.name, 'touch', '/tmp/well');
@@ -161,7 +161,7 @@ describe('a container that an agent registers', () => {
   it('is found by Java services, whatever payload they expect, until the agent ends', async () => {
     const app = await startApp('agent', '--label', 'zkd.service=by-agent', '--label', 'zkd.port=8080');
     const agent = startZkd(['containers', 'agent', '--explicit'], only);
-    ensembles.later(async () => agent.kill('SIGKILL'));
+    ensembles.defer(async () => agent.kill('SIGKILL'));
     const id = `${app.id.slice(0, 12)}-8080`;
     await retryUntil(async () => ((await list('by-agent')).length > 0 ? true : undefined), {
       timeoutMs: 30_000,
@@ -173,7 +173,7 @@ describe('a container that an agent registers', () => {
     await succeed(['containers', 'undrain', app.name], only);
     await expect.poll(() => java.list('Void', 'by-agent')).toHaveLength(1);
     agent.kill('SIGTERM');
-    expect(endOf(await agent).exitCode).toBe(143);
+    expect(resultOf(await agent).exitCode).toBe(143);
     expect(await java.list('Void', 'by-agent')).toEqual([]);
   });
 });
@@ -186,7 +186,7 @@ describe('a container that is registered manually', () => {
       ['containers', 'register', app.name, '--service', service, '--port', '80', '--session-timeout', '4s'],
       only,
     );
-    ensembles.later(async () => child.kill('SIGKILL'));
+    ensembles.defer(async () => child.kill('SIGKILL'));
     const isHeld = async (): Promise<Registration | undefined> =>
       (await list(service)).find(({ session: holder }) => holder !== before);
     const registration = await retryUntil(isHeld, { timeoutMs: 30_000, intervalMs: 50 });
@@ -199,7 +199,10 @@ describe('a container that is registered manually', () => {
     expect(registration).toMatchObject({ address: app.address, usable: true, container: { name: app.name } });
     expect(await java.list('Void', 'hand')).toEqual([`${registration?.id ?? ''} ${app.address} 80`]);
     await docker('kill', app.name);
-    expect(endOf(await child)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('has exited') as string });
+    expect(resultOf(await child)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('has exited') as string,
+    });
     expect(await list('hand')).toEqual([]);
   });
 
@@ -207,7 +210,7 @@ describe('a container that is registered manually', () => {
     const app = await startApp('killed');
     const first = await hold('killed', app);
     first.child.kill('SIGKILL');
-    expect(endOf(await first.child).exitCode).toBe(137);
+    expect(resultOf(await first.child).exitCode).toBe(137);
     const sessionExpiry = sleep(6000);
     const second = await hold('killed', app);
     expect(second.registration?.id).toBe(first.registration?.id);
@@ -215,7 +218,7 @@ describe('a container that is registered manually', () => {
     await sessionExpiry;
     expect(await list('killed')).toMatchObject([{ session: second.registration?.session, usable: true }]);
     second.child.kill('SIGINT');
-    expect(endOf(await second.child).exitCode).toBe(130);
+    expect(resultOf(await second.child).exitCode).toBe(130);
     expect(await list('killed')).toEqual([]);
   });
 });
@@ -263,7 +266,7 @@ const examples = commandsWithExamples(/^containers:(?!run|rollout)/)
 
 describe('the examples in the help', () => {
   let app: App;
-  const typing = useTyping(() => ({ ZKD_CONNECT: cluster.connect }));
+  const typing = useExampleRunner(() => ({ ZKD_CONNECT: cluster.connect }));
   beforeAll(async () => {
     app = await startApp('web-1');
   });
@@ -276,25 +279,25 @@ describe('the examples in the help', () => {
     );
     const commandLine = line.replaceAll('web-1', app.name).replace(/^curl /, 'echo ');
     if (/containers (watch|agent|register)/.test(line) && !/--(persistent|once)/.test(line)) {
-      const { exitCode, said } = await typing.interrupt(
+      const { exitCode, output } = await typing.interrupt(
         commandLine,
         /Watching|Registering the containers|^\/docker\/web\//m,
       );
-      expect(exitCode, said).toBe(130);
+      expect(exitCode, output).toBe(130);
       return;
     }
-    const { exitCode, stdout, said } = await typing.type(commandLine);
-    expect(said).not.toContain('Error:');
+    const { exitCode, stdout, output } = await typing.type(commandLine);
+    expect(output).not.toContain('Error:');
     // The drain would survive the record, and affect the next examples.
     if (line.includes(' drain ')) await succeed(['containers', 'undrain', app.name], only);
     if (line.includes('--once')) {
       // Containers of other tests on this engine may be impossible to register.
       const { problems } = JSON.parse(stdout) as { readonly problems: readonly { readonly container: string }[] };
       expect(problems.filter(({ container }) => container.startsWith(cluster.name))).toEqual([]);
-      expect(exitCode, said).toBe(problems.length > 0 ? 9 : 0);
+      expect(exitCode, output).toBe(problems.length > 0 ? 9 : 0);
     } else {
       // Leftovers of other tests may count as drift.
-      expect(line.includes('containers diff') ? [0, 10] : [0], said).toContain(exitCode);
+      expect(line.includes('containers diff') ? [0, 10] : [0], output).toContain(exitCode);
     }
   });
 });

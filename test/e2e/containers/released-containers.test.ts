@@ -11,7 +11,7 @@ import {
   type Labelled,
   type SampleContainer,
 } from '../../released/samples.js';
-import { docker, succeed, useEnsembles, type Cluster } from '../../support/story.js';
+import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const PROXY = 'zkd/haproxy:2.6';
@@ -21,7 +21,7 @@ let cluster: Cluster;
 let options: { env: Record<string, string> };
 let service: string;
 
-const removeLater = (name: string): void => ensembles.later(() => docker('rm', '--force', '--volumes', name));
+const removeLater = (name: string): void => ensembles.defer(() => docker('rm', '--force', '--volumes', name));
 
 /** Returns the znodes of several exports, in each of which the paths are relative to the root in its first line. */
 function withAbsolutePaths(exports: string): string[] {
@@ -55,7 +55,7 @@ beforeAll(async () => {
   const { servers } = parseConnectString(cluster.connect);
   const credential = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super');
   const tree = await recreateZnodes({ servers, credential }, lines);
-  ensembles.later(() => tree.close());
+  ensembles.defer(() => tree.close());
 });
 
 /** Returns whether each instance gets requests, by the name of its container. */
@@ -82,7 +82,7 @@ it('an instance that v3 has drained gets no requests until it is undrained', asy
 it('the next leader stops a container that a term of v3 has left running', async () => {
   const { engine } = ensembles;
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   await session.create('/leaders', Buffer.alloc(0));
   await session.create('/leaders/cron', Buffer.alloc(0));
   const election = await session.exists('/leaders/cron');
@@ -96,7 +96,7 @@ it('the next leader stops a container that a term of v3 has left running', async
     // The election is identified by the zxid and the time of its creation.
     .replace(/0x[\da-f]+ \d{4}-[\d-]+T[\d:.]+Z/, `${election?.czxid} ${election?.ctime}`);
   const term = JSON.parse(sample) as Labelled;
-  ensembles.later(() => engine.removeVolume(term.name));
+  ensembles.defer(() => engine.removeVolume(term.name));
   await engine.createVolume(term.name, term.labels);
 
   const result = await zkd(['leader', 'run', '/leaders/cron', '--container', successor, '--once'], options);

@@ -11,7 +11,7 @@ import { removeContainers } from '../../support/app-containers.js';
 import { freePort } from '../../support/free-port.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { examplesOf, useTyping } from '../../support/stories/help-examples.js';
+import { examplesOf, useExampleRunner } from '../../support/scenarios/help-examples.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { listenElsewhere } from '../../support/listener.js';
 import {
@@ -22,8 +22,8 @@ import {
   succeed,
   useEnsembles,
   type Cluster,
-} from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let cluster: Cluster;
@@ -33,7 +33,7 @@ beforeAll(async () => {
   image = await httpServerImage();
   ({ cluster } = await ensembles.share());
   only = { env: { ZKD_CLUSTER: cluster.name } };
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     await removeContainers(`${cluster.name}-`);
     const volumes = await docker('volume', 'ls', '--quiet', '--filter', `name=^${cluster.name}-`);
     if (volumes !== '') await docker('volume', 'rm', ...volumes.split('\n'));
@@ -108,7 +108,7 @@ describe('containers run', () => {
   it('passes variables, a command, a user, and volumes that outlive the container', async () => {
     const service = named('tools');
     const folder = await mkdtemp(join(tmpdir(), 'zkd-run.'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     await chmod(folder, 0o755);
     await writeFile(join(folder, 'there'), 'from the host');
     await writeFile(join(folder, 'vars'), 'FROM_FILE=quoted "as it is"\n');
@@ -164,12 +164,12 @@ describe('containers run', () => {
     const args = command(service, '--replicas', '2', image);
     try {
       const child = startZkd(args, { env: { ...only.env, DOCKER_HOST: engine.url } });
-      engine.onAnswer = async ({ what, status }) => {
+      engine.onResponse = async ({ what, status }) => {
         if (status >= 300 || !/POST .*\/start/.test(what)) return;
         child.kill('SIGKILL');
         await child;
       };
-      expect(endOf(await child).exitCode).toBe(137);
+      expect(resultOf(await child).exitCode).toBe(137);
     } finally {
       await engine.close();
     }
@@ -197,7 +197,11 @@ describe('containers run with an obstacle', () => {
     const unrelated = await docker('run', '--detach', '--name', `${service}-2`, image);
     await expectFailure(
       command(service, '--replicas', '2', image),
-      { exitCode: 4, code: 'conflict', says: [`Container "${service}-2" was not created by zkd containers run`] },
+      {
+        exitCode: 4,
+        code: 'conflict',
+        messageParts: [`Container "${service}-2" was not created by zkd containers run`],
+      },
       only,
     );
     expect(await exists(`${service}-1`)).toBe(false);
@@ -207,7 +211,7 @@ describe('containers run with an obstacle', () => {
       {
         exitCode: 4,
         code: 'conflict',
-        says: [`Container "${service}-1" was created with different settings: --env, --memory`],
+        messageParts: [`Container "${service}-1" was created with different settings: --env, --memory`],
       },
       only,
     );
@@ -221,7 +225,7 @@ describe('containers run with an obstacle', () => {
     try {
       await expectFailure(
         command(service, '--publish', `${port}:80`, image),
-        { exitCode: 4, code: 'conflict', says: [`port 127.0.0.1:${port} is already in use`] },
+        { exitCode: 4, code: 'conflict', messageParts: [`port 127.0.0.1:${port} is already in use`] },
         only,
       );
     } finally {
@@ -237,17 +241,21 @@ describe('containers run with an obstacle', () => {
     const service = named('bad');
     await expectFailure(
       command(service, '--replicas', '2', '--user', 'nobody-of-that-name', image),
-      { exitCode: 1, code: 'failure', says: ['nobody-of-that-name'] },
+      { exitCode: 1, code: 'failure', messageParts: ['nobody-of-that-name'] },
       only,
     );
     await expectFailure(
       command(service, 'registry.invalid/no-such:1'),
-      { exitCode: 5, code: 'engine-unavailable', says: ['Image "registry.invalid/no-such:1" is not available'] },
+      {
+        exitCode: 5,
+        code: 'engine-unavailable',
+        messageParts: ['Image "registry.invalid/no-such:1" is not available'],
+      },
       only,
     );
     await expectFailure(
       command(service, '--volume', '/no/such/path:/data', image),
-      { exitCode: 3, code: 'not-found', says: ['/no/such/path'] },
+      { exitCode: 3, code: 'not-found', messageParts: ['/no/such/path'] },
       only,
     );
     for (const number of [1, 2]) expect(await exists(`${service}-${number}`)).toBe(false);
@@ -260,12 +268,12 @@ describe('containers run with an obstacle', () => {
     await document(args);
     await docker('stop', '--time', '0', `${service}-2`);
     await rm(folder, { recursive: true });
-    const says = [
+    const messageParts = [
       `Only some of the 2 containers of service "${service}" are running: ${service}-1`,
       `${service}-2: `,
       folder,
     ];
-    const failure = await expectFailure(args, { exitCode: 9, code: 'partial', says }, only);
+    const failure = await expectFailure(args, { exitCode: 9, code: 'partial', messageParts }, only);
     expect(failure.details).toMatchObject({
       containers: [{ name: `${service}-1`, action: 'kept' }],
       failed: [{ name: `${service}-2` }],
@@ -277,7 +285,7 @@ describe('containers run with an obstacle', () => {
   it('starts a container whose network was recreated', async () => {
     const service = named('anew');
     const network = `${service}-net`;
-    ensembles.later(() => docker('network', 'rm', network));
+    ensembles.defer(() => docker('network', 'rm', network));
     await docker('network', 'create', network);
     const args = [
       'containers',
@@ -299,7 +307,7 @@ describe('containers run with an obstacle', () => {
     const { containers } = await document(args, {});
     expect(containers).toMatchObject([{ action: 'started' }]);
     expect((await fetch(`http://${containers[0]?.address}:80/`)).status).toBe(200);
-    ensembles.later(() => docker('rm', '--force', '--volumes', `${service}-1`));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', `${service}-1`));
   });
 });
 
@@ -337,18 +345,21 @@ describe('containers run --wait', () => {
     const checked = await httpServerImage('checked');
     const health = ['--health-interval', '500ms', '--health-retries', '1', '--health-cmd'];
     const cases = [
-      { suffix: 'none', args: [image], says: [/has no record below \S+: is an agent running\?/] },
-      { suffix: 'unwell', args: [...health, '["server", "no-such"]', checked], says: ['is unhealthy'] },
+      { suffix: 'none', args: [image], messageParts: [/has no record below \S+: is an agent running\?/] },
+      { suffix: 'unwell', args: [...health, '["server", "no-such"]', checked], messageParts: ['is unhealthy'] },
       {
         suffix: 'ended',
         args: [image, '--', 'nonsense'],
-        says: ['is not running (exited, exit code 2)', 'server: does not know "nonsense"'],
+        messageParts: ['is not running (exited, exit code 2)', 'server: does not know "nonsense"'],
       },
     ];
     await Promise.all(
-      cases.map(async ({ suffix, args, says }) => {
+      cases.map(async ({ suffix, args, messageParts }) => {
         const waiting = command(service, '--name', `${service}-${suffix}`, '--wait', '--timeout', '4s', ...args);
-        expectHumanFailure(await zkd(waiting, only), { exitCode: 7, says: [`${service}-${suffix}: `, ...says] });
+        expectHumanFailure(await zkd(waiting, only), {
+          exitCode: 7,
+          messageParts: [`${service}-${suffix}: `, ...messageParts],
+        });
       }),
     );
     await removeContainers(service);
@@ -358,7 +369,7 @@ describe('containers run --wait', () => {
 describe('the examples in the help', () => {
   const examples = examplesOf('containers:run');
   let name = '';
-  const typing = useTyping(() => ({ ZKD_CLUSTER: cluster.name, ZKD_NAME: name }));
+  const typing = useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name, ZKD_NAME: name }));
 
   it.each(examples)('%s', async (text) => {
     name = named(`example-${examples.indexOf(text)}`);
@@ -370,8 +381,8 @@ describe('the examples in the help', () => {
       .replace('8080:80', '80');
     const running = typing.type(line);
     if (line.includes('--wait')) for (const number of [1, 2, 3]) await registerWhenRunning(`${name}-${number}`, 'web');
-    const { exitCode, stdout, said } = await running;
-    expect([exitCode, stdout], said).toEqual([0, expect.stringContaining(name) as string]);
+    const { exitCode, stdout, output } = await running;
+    expect([exitCode, stdout], output).toEqual([0, expect.stringContaining(name) as string]);
   });
 });
 

@@ -1,11 +1,11 @@
 /** Tests the agent and a balancer together under load, while containers start, stop and are killed. */
 // @module-tag gcc
 import { expect, it } from 'vitest';
-import { at, useBalancedServices, type StartedServer } from '../../support/stories/balanced-services.js';
+import { at, useBalancedServices, type StartedServer } from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
-import { docker } from '../../support/story.js';
-import { registryScenario } from '../../support/stories/registry-scenario.js';
+import { docker } from '../../support/scenario.js';
+import { registryScenario } from '../../support/scenarios/registry.js';
 
 const here = useBalancedServices();
 
@@ -46,7 +46,7 @@ it('no request fails while a service scales from one server to five to two, and 
   await here.awaitServers(name, [first, ...others]);
   const said = (): string[] => agent.lines.filter(({ event }) => event === 'balancer').map(({ message }) => message);
   await expect.poll(said).toContainEqual(expect.stringMatching(new RegExp(`^${name}: added`)));
-  await load.hears(['1', '2', '3', '4', '5']);
+  await load.waitFor(['1', '2', '3', '4', '5']);
 
   const stays = at(others, 2);
   const dies = at(others, 3);

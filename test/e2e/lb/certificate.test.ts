@@ -11,12 +11,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { beforeAll, expect, it } from 'vitest';
-import { useBalancedServices } from '../../support/stories/balanced-services.js';
+import { useBalancedServices } from '../../support/scenarios/balanced-services.js';
 import { bridgeAddress } from '../../support/machines/bridge-address.js';
 import { makeCertificates } from '../../support/certificates.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
-import { docker, succeed } from '../../support/story.js';
+import { docker, succeed } from '../../support/scenario.js';
 
 const here = useBalancedServices();
 let folder: string;
@@ -27,7 +27,7 @@ const flagsOf = (name: string): string[] => [
 ];
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-lb-tls-'));
-  here.ensembles.later(() => rm(folder, { recursive: true }));
+  here.ensembles.defer(() => rm(folder, { recursive: true }));
   for (const name of ['first', 'renewed']) makeCertificates(join(folder, name), ['127.0.0.1']);
   trusted = await Promise.all(['first', 'renewed'].map((name) => readFile(join(folder, name, 'cert.pem'))));
 });
@@ -77,7 +77,7 @@ it('servers get the scheme https, and with --mode tcp the decrypted stream', asy
     seen.push(headers);
     response.end();
   }).listen(0, bridgeAddress());
-  here.ensembles.later(async () => void server.close());
+  here.ensembles.defer(async () => void server.close());
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('scheme', { id: 'a'.repeat(64), name: 'scheme-1', address: bridgeAddress() }, 1, serverPort);

@@ -14,10 +14,10 @@ import { applyHaproxyChange, readHaproxyState } from '../../../src/balancer/hapr
 import type { SyncedBalancer } from '../../../src/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
-import { at, HAPROXY, useBalancedServices } from '../../support/stories/balanced-services.js';
+import { at, HAPROXY, useBalancedServices } from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
-import { docker, run, succeed } from '../../support/story.js';
+import { docker, run, succeed } from '../../support/scenario.js';
 
 const here = useBalancedServices();
 interface SyncDocument {
@@ -49,7 +49,7 @@ describe('a change of the servers', () => {
     expect((await sync(name)).balancers).toMatchObject([
       { name, changed: true, servers: { how: 'runtime', added: [third.key] } },
     ]);
-    await load.hears([third.name]);
+    await load.waitFor([third.name]);
     await here.forget('runtime', first);
     expect((await sync(name)).balancers).toMatchObject([{ servers: { how: 'runtime', removed: [first.key] } }]);
     await load.round();
@@ -78,7 +78,7 @@ describe('a change of the servers', () => {
     const now = await here.haproxy(name);
     expect(now.worker).not.toBe(worker);
     expect(now.servers).toHaveLength(3);
-    await load.hears([...servers, third].map((server) => server.name));
+    await load.waitFor([...servers, third].map((server) => server.name));
     // Reload again while the old workers still have clients. A worker with many slots takes long to start, and HAProxy
     // 3 lists it before it responds.
     const checks = [
@@ -180,7 +180,7 @@ describe('custom lines', () => {
     const port = await freePort();
     await here.serve('lines', 1);
     const folder = await mkdtemp(join(tmpdir(), 'zkd-lb-lines-'));
-    here.ensembles.later(() => rm(folder, { recursive: true }));
+    here.ensembles.defer(() => rm(folder, { recursive: true }));
     const file = join(folder, 'haproxy.cfg');
     const up = ['lb', 'up', 'lines', '--name', name, '--image', HAPROXY, '--haproxy-config', file];
     const wrong = "Line 3 of the --haproxy-config file: unknown keyword 'colour' in 'frontend' section";

@@ -7,9 +7,9 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { useBalancedServices } from '../../support/stories/balanced-services.js';
+import { useBalancedServices } from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
-import { docker } from '../../support/story.js';
+import { docker } from '../../support/scenario.js';
 import { bridgeAddress } from '../../support/machines/bridge-address.js';
 
 const here = useBalancedServices();
@@ -20,7 +20,7 @@ it('a server gets the address and scheme of its client, and is checked with the 
     seen.push(headers);
     response.writeHead(headers.host === 'shop.example' || headers['x-forwarded-for'] ? 200 : 404).end();
   }).listen(0, bridgeAddress());
-  here.ensembles.later(async () => void server.close());
+  here.ensembles.defer(async () => void server.close());
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('told', { id: 'a'.repeat(64), name: 'told-1', address: bridgeAddress() }, 1, serverPort);
@@ -38,7 +38,7 @@ it('a server gets the address and scheme of its client, and is checked with the 
 
 it('a request that takes longer than --request-timeout fails with 504', async () => {
   const server = createServer(() => undefined).listen(0, bridgeAddress());
-  here.ensembles.later(async () => void server.close());
+  here.ensembles.defer(async () => void server.close());
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('slow', { id: 'd'.repeat(64), name: 'slow-1', address: bridgeAddress() }, 1, serverPort);
@@ -51,7 +51,7 @@ it('a request that takes longer than --request-timeout fails with 504', async ()
 it('the result of a failed health check is reported for each server', async () => {
   const server = createServer((_, response) => void response.writeHead(404).end()).listen(0, bridgeAddress());
   const silent = createTcpServer((socket) => void socket.on('error', () => undefined)).listen(0, bridgeAddress());
-  for (const one of [server, silent]) here.ensembles.later(async () => void one.close());
+  for (const one of [server, silent]) here.ensembles.defer(async () => void one.close());
   await Promise.all([once(server, 'listening'), once(silent, 'listening')]);
   const portOf = (one: { address(): unknown }): number => (one.address() as AddressInfo).port;
   const answering = portOf(server);
@@ -79,7 +79,7 @@ it('a TCP server gets a header of the PROXY protocol', async () => {
     socket.on('error', () => undefined);
     socket.once('data', (chunk: Buffer) => socket.end(String(chunk.toString('latin1').startsWith(signature))));
   }).listen(0, bridgeAddress());
-  here.ensembles.later(async () => void server.close());
+  here.ensembles.defer(async () => void server.close());
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('raw', { id: 'b'.repeat(64), name: 'raw-1', address: bridgeAddress() }, 1, serverPort);

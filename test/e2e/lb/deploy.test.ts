@@ -6,9 +6,9 @@ import { expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { useBalancedServices } from '../../support/stories/balanced-services.js';
-import { examplesOf } from '../../support/stories/help-examples.js';
-import { docker, succeed } from '../../support/story.js';
+import { useBalancedServices } from '../../support/scenarios/balanced-services.js';
+import { examplesOf } from '../../support/scenarios/help-examples.js';
+import { docker, succeed } from '../../support/scenario.js';
 import { followZkd, zkd } from '../../support/zkd.js';
 
 const here = useBalancedServices();

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../support/free-port.js';
-import { at, useBalancedServices } from '../../support/stories/balanced-services.js';
-import { succeed } from '../../support/story.js';
+import { at, useBalancedServices } from '../../support/scenarios/balanced-services.js';
+import { succeed } from '../../support/scenario.js';
 
 const here = useBalancedServices();
 

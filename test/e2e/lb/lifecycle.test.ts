@@ -10,10 +10,10 @@ import {
   useBalancedServices,
   type StartedServer,
   type UpDocument,
-} from '../../support/stories/balanced-services.js';
+} from '../../support/scenarios/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
-import { docker, expectFailure, succeed } from '../../support/story.js';
+import { docker, expectFailure, succeed } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const here = useBalancedServices();
@@ -121,13 +121,17 @@ describe('a balancer', () => {
     const second = here.balancerName();
     await expectFailure(
       ['lb', 'up', 'life', '--name', second, '--publish', String(port), '--image', HAPROXY],
-      { exitCode: 4, code: 'conflict', says: [`127.0.0.1:${port} is already in use`] },
+      { exitCode: 4, code: 'conflict', messageParts: [`127.0.0.1:${port} is already in use`] },
       here.only,
     );
     expect(await list(second)).toBeUndefined();
     const { name: server } = at(servers, 0);
-    const says = ['is not a zkd balancer'];
-    await expectFailure(['lb', 'up', 'life', '--name', server], { exitCode: 4, code: 'conflict', says }, here.only);
+    const messageParts = ['is not a zkd balancer'];
+    await expectFailure(
+      ['lb', 'up', 'life', '--name', server],
+      { exitCode: 4, code: 'conflict', messageParts },
+      here.only,
+    );
     expect(await answers()).toEqual(namesOf(servers));
   });
 
@@ -156,10 +160,14 @@ describe('a balancer', () => {
       plan: [`start container ${name}`],
       balancer: { up: servers.length },
     });
-    await expectFailure(['lb', 'rm', name], { exitCode: 12, code: 'refused', says: ['is still running'] }, here.only);
+    await expectFailure(
+      ['lb', 'rm', name],
+      { exitCode: 12, code: 'refused', messageParts: ['is still running'] },
+      here.only,
+    );
     await succeed(['lb', 'rm', name, '--force'], here.only);
     expect(await list(name)).toBeUndefined();
-    await expectFailure(['lb', 'rm', name], { exitCode: 3, code: 'not-found', says: [] }, here.only);
+    await expectFailure(['lb', 'rm', name], { exitCode: 3, code: 'not-found', messageParts: [] }, here.only);
   });
 });
 
@@ -168,7 +176,7 @@ it('a balancer works for a service with no instance and an unusual name, and in 
   const service = 'ödd name/with: %everything "quoted"';
   const up = ['lb', 'up', service, '--publish', String(port), '--image', HAPROXY];
   const { balancer } = await succeed<UpDocument>(up, here.only);
-  here.ensembles.later(() => docker('rm', '--force', '--volumes', balancer.name));
+  here.ensembles.defer(() => docker('rm', '--force', '--volumes', balancer.name));
   expect(balancer).toMatchObject({ service, up: 0, total: 0 });
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(503);
   const server = await here.start('odd');
@@ -189,7 +197,7 @@ itInSoak('health checks take a killed server out of use, and no request fails wh
   const names = servers.map((server) => server.name);
   await here.up('bridge', name, '--publish', String(port));
   const load = startLoad(port);
-  await load.hears(names);
+  await load.waitFor(names);
   await docker('kill', at(names, 0));
   const isSeen = async (): Promise<true | undefined> => ((await list(name))?.up === 2 ? true : undefined);
   expect(await retryUntil(isSeen, { timeoutMs: 60_000, intervalMs: 250 })).toBe(true);

@@ -1,7 +1,7 @@
 /** `leader run --container` inside a container, so that killing that container also kills the watchdog. */
 // @module-tag bridge
 import { expect, it } from 'vitest';
-import { docker, IMAGE, useEnsembles } from '../../support/story.js';
+import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { startZkdContainer } from '../../support/machines/zkd-container.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -13,7 +13,7 @@ it('a container that a killed zkd has left running is stopped by the restarted z
   const { name, network } = (await ensembles.share(3)).cluster;
   const first = `${name}-first`;
   const second = `${name}-second`;
-  ensembles.later(() => docker('rm', '--force', '--volumes', first, second));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', first, second));
   await docker('create', '--name', first, '--entrypoint', 'sleep', IMAGE, '300');
   await docker('create', '--name', second, '--entrypoint', 'true', IMAGE);
   const job = await startZkdContainer(ensembles, '--network', network);

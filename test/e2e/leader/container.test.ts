@@ -5,7 +5,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { usePrivateEngine } from '../../support/machines/private-engine.js';
-import { docker, IMAGE, useEnsembles } from '../../support/story.js';
+import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog, type TermLog } from '../../support/term-log.js';
 import { startZkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -17,7 +17,7 @@ const START_MS = 5000;
 const BOUND_MS = SESSION_MS + 1.5 * TICK_MS + 1000 + START_MS;
 const PATH = '/led';
 
-const other = usePrivateEngine({ isBeside: true });
+const other = usePrivateEngine({ isSecondary: true });
 const ensembles = useEnsembles();
 const container = `zkd-led-${process.pid}`;
 let connectOptions: ZkdOptions;
@@ -26,10 +26,10 @@ let session: ZooKeeperSession;
 beforeAll(async () => {
   const { cluster } = await ensembles.share(3);
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: `${SESSION_MS}ms` } };
   log = await makeTermLog(ensembles);
-  ensembles.later(() => docker('rm', '--force', '--volumes', container));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', container));
   await createContainer([], 'here');
   await createContainer(['--host', `unix://${other.socket}`], 'there');
 });

@@ -6,9 +6,9 @@ import { beforeAll, expect, it } from 'vitest';
 import { loadInspection } from '../../../src/recipes/index.js';
 import { readDeclaration } from '../../../src/sessions/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { succeed, useEnsembles } from '../../support/story.js';
+import { succeed, useEnsembles } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog } from '../../support/term-log.js';
-import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
+import { resultOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const { inspectElection } = await loadInspection();
 const ensembles = useEnsembles();
@@ -17,7 +17,7 @@ let connectOptions: ZkdOptions;
 beforeAll(async () => {
   const { cluster } = await ensembles.share();
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   connectOptions = { env: { ZKD_CONNECT: cluster.connect, ZKD_SESSION_TIMEOUT: '6s' } };
 });
 
@@ -83,13 +83,13 @@ it('a leader that is asked to resign stops its command and rejoins the election,
   await leads(path, two, 1);
   await expectEvents(['released', one], ['acquired', two]);
   two.kill('SIGTERM');
-  expect(endOf(await two).exitCode).toBe(143);
+  expect(resultOf(await two).exitCode).toBe(143);
   await leads(path, one, 0);
   await expectEvents(['released', two], ['acquired', one]);
   await hasRun(2);
   one.kill('SIGTERM');
-  expect(endOf(await one)).toMatchObject({ exitCode: 0, stdout: 'one\none' });
+  expect(resultOf(await one)).toMatchObject({ exitCode: 0, stdout: 'one\none' });
   await expectEvents(['released', one]);
   watching.kill('SIGINT');
-  expect(endOf(await watching).exitCode).toBe(130);
+  expect(resultOf(await watching).exitCode).toBe(130);
 });

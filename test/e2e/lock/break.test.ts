@@ -3,8 +3,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import { docker, expectFailure, expectHumanFailure, succeed, useEnsembles, type Cluster } from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import {
+  docker,
+  expectFailure,
+  expectHumanFailure,
+  succeed,
+  useEnsembles,
+  type Cluster,
+} from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 import { startZkdContainer, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
 /** Longer than these tests take, so that no session expires. */
@@ -51,11 +58,11 @@ describe('the lock of a container', () => {
     const refused = {
       exitCode: 12,
       code: 'refused',
-      says: [`"${path}" was not released, because its holder may still be alive`],
+      messageParts: [`"${path}" was not released, because its holder may still be alive`],
     };
     await expectFailure(
       ['lock', 'break', path],
-      { ...refused, says: [...refused.says, 'is connected'] },
+      { ...refused, messageParts: [...refused.messageParts, 'is connected'] },
       connectOptions,
     );
     await docker('pause', name);
@@ -71,7 +78,7 @@ describe('the lock of a container', () => {
       broken: true,
       holders: [{ owner: { declared: {} } }],
     });
-    expect(endOf(await waiter)).toMatchObject({ exitCode: 0, stdout: 'mine' });
+    expect(resultOf(await waiter)).toMatchObject({ exitCode: 0, stdout: 'mine' });
     expect(Date.now() - killedAt).toBeLessThan(30_000);
     expect(await succeed(['lock', 'break', path], connectOptions)).toEqual({
       path,
@@ -95,7 +102,7 @@ describe('the lock of an unknown holder', () => {
     });
     await expectFailure(
       ['lock', 'break', path],
-      { exitCode: 12, code: 'refused', says: ['may still be alive'] },
+      { exitCode: 12, code: 'refused', messageParts: ['may still be alive'] },
       connectOptions,
     );
     expect(await succeed(['lock', 'break', path, '--force'], connectOptions)).toMatchObject({ broken: true });
@@ -106,13 +113,13 @@ describe('the lock of an unknown holder', () => {
     const forced = await zkd(['lock', 'break', path, '--force'], connectOptions);
     expect(forced).toMatchObject({ exitCode: 0 });
     expect(forced.stderr).toContain('The old holder may still be alive');
-    expectHumanFailure(endOf(await holder), { exitCode: 8, says: ['another client removed its znode'] });
+    expectHumanFailure(resultOf(await holder), { exitCode: 8, messageParts: ['another client removed its znode'] });
   });
 
   it('is not found at a missing path', async () => {
     await expectFailure(
       ['lock', 'break', '/break/nothing'],
-      { exitCode: 3, code: 'not-found', says: ['/break/nothing'] },
+      { exitCode: 3, code: 'not-found', messageParts: ['/break/nothing'] },
       connectOptions,
     );
   });

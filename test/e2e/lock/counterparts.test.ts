@@ -4,10 +4,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { startCurator, startKazoo, type Contender, type Taking } from '../../support/clients/contenders.js';
-import { expectJsonFailure, useEnsembles, type FailureDocument } from '../../support/story.js';
+import { startCurator, startKazoo, type Contender, type Acquisition } from '../../support/clients/contenders.js';
+import { expectJsonFailure, useEnsembles, type FailureDocument } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog, type Term } from '../../support/term-log.js';
-import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
+import { resultOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
@@ -19,10 +19,10 @@ beforeAll(async () => {
     cluster: { connect },
   } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   connectOptions = { env: { ZKD_CONNECT: connect } };
   curator = await startCurator(connect);
-  ensembles.later(() => curator.end());
+  ensembles.defer(() => curator.end());
 });
 
 const contenders = async (path: string): Promise<number> =>
@@ -36,18 +36,18 @@ async function held(path: string, ...args: string[]) {
   await new Promise((resolve) => holder.stdout.once('data', resolve));
   const release = async (): Promise<void> => {
     holder.kill('SIGTERM');
-    expect(endOf(await holder)).toMatchObject({ exitCode: 143, stdout: 'held' });
+    expect(resultOf(await holder)).toMatchObject({ exitCode: 143, stdout: 'held' });
   };
   return { release };
 }
 /** Expects that zkd cannot acquire the lock without waiting. */
 async function expectHeld(path: string, ...args: string[]): Promise<void> {
-  const result = endOf(await run(path, ...args, '--no-wait', '--json', '--', 'true'));
-  expectJsonFailure(result, { exitCode: 7, code: 'timeout', says: [`"${path}" is held`] });
+  const result = resultOf(await run(path, ...args, '--no-wait', '--json', '--', 'true'));
+  expectJsonFailure(result, { exitCode: 7, code: 'timeout', messageParts: [`"${path}" is held`] });
 }
 
 /** Acquires the lock with Curator's recipe. */
-async function taken(kind: string, path: string, permits?: number): Promise<Taking> {
+async function taken(kind: string, path: string, permits?: number): Promise<Acquisition> {
   const taking = curator.take({ kind, path, ...(permits === undefined ? {} : { permits }) });
   expect(await taking.had).toBe(true);
   return taking;
@@ -88,7 +88,7 @@ describe("Curator's InterProcessMutex", () => {
       await taking.release();
     });
     await Promise.all(programs);
-    expect((await Promise.all(commands)).map((ended) => endOf(ended).exitCode)).toEqual(commands.map(() => 0));
+    expect((await Promise.all(commands)).map((ended) => resultOf(ended).exitCode)).toEqual(commands.map(() => 0));
     const terms = [...(await log.terms()), ...theirs].sort((a, b) => a.firstMs - b.firstMs);
     expect(terms).toHaveLength(12);
     expectNoOverlap(terms);
@@ -145,7 +145,7 @@ describe("Curator's LeaderLatch", () => {
     await leads;
     expect(await Promise.race([next.had, sleep(500, 'waits')])).toBe('waits');
     ours.kill('SIGTERM');
-    expect(endOf(await ours)).toMatchObject({ exitCode: 143, stdout: 'leading' });
+    expect(resultOf(await ours)).toMatchObject({ exitCode: 143, stdout: 'leading' });
     expect(await next.had).toBe(true);
     await next.release();
   });
@@ -160,11 +160,11 @@ describe('a kazoo lock', () => {
       ['read', 'kazoo-read-write', ['--mode', 'read']],
     ] as const;
     const refuse = async (path: string, mode: readonly string[]): Promise<FailureDocument> => {
-      const result = endOf(await run(path, ...mode, '--json', '--', 'true'));
+      const result = resultOf(await run(path, ...mode, '--json', '--', 'true'));
       return expectJsonFailure(result, {
         exitCode: 4,
         code: 'conflict',
-        says: [`"${path}" is already used by the recipe kazoo-`],
+        messageParts: [`"${path}" is already used by the recipe kazoo-`],
       });
     };
     for (const [kind, recipe, mode] of kinds) {
@@ -179,7 +179,7 @@ describe('a kazoo lock', () => {
       expect((await session.children(path)).children).toEqual([holder]);
       await taking.release();
     }
-    expect(endOf(await run('/kazoo/mutex', '--', 'true')).exitCode).toBe(0);
+    expect(resultOf(await run('/kazoo/mutex', '--', 'true')).exitCode).toBe(0);
     await kazoo.end();
   });
 });

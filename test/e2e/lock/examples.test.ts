@@ -5,8 +5,13 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { testEnsembleName } from '../../support/ensembles.js';
-import { commandsWithExamples, examplesOf, useTyping, type Running } from '../../support/stories/help-examples.js';
-import { docker, IMAGE, useEnsembles, type Cluster } from '../../support/story.js';
+import {
+  commandsWithExamples,
+  examplesOf,
+  useExampleRunner,
+  type Running,
+} from '../../support/scenarios/help-examples.js';
+import { docker, IMAGE, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { startZkdContainer, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
 const ensembles = useEnsembles();
@@ -15,7 +20,7 @@ let cluster: Cluster;
 let session: ZooKeeperSession;
 let holder: ZkdContainer;
 /** Runs the examples, with stubs for the programs that they call. */
-const typing = useTyping(() => ({ ZKD_CONNECT: cluster.connect }), {
+const typing = useExampleRunner(() => ({ ZKD_CONNECT: cluster.connect }), {
   'migrate.sh': 'echo "migrate with $ZKD_LOCK_PATH"',
   'backup.sh': 'echo backup',
   'report.sh': 'echo report',
@@ -28,10 +33,10 @@ const typing = useTyping(() => ({ ZKD_CONNECT: cluster.connect }), {
 beforeAll(async () => {
   ({ cluster } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   const controller = '{"version":2,"brokerid":1,"timestamp":"1700000000000","kraftControllerEpoch":-1}';
   await session.create('/controller', Buffer.from(controller), { mode: 'ephemeral' });
-  ensembles.later(() => docker('rm', '--force', '--volumes', container));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', container));
   await docker('create', '--init', '--name', container, '--entrypoint', '/bin/sleep', IMAGE, 'infinity');
   holder = await startZkdContainer(ensembles, '--network', cluster.network);
 });
@@ -49,18 +54,18 @@ const reaches = (count: number, path: string) =>
 async function typeAll(id: string): Promise<string[]> {
   const answers: string[] = [];
   for (const example of examplesOf(id).map(here)) {
-    const { exitCode, said } = await typing.type(example);
+    const { exitCode, output } = await typing.type(example);
     // With --check, exit code 10 means that the lock is held.
-    expect(exitCode, `${example}\n${said}`).toBe(example.includes('--check') ? 10 : 0);
-    answers.push(said);
+    expect(exitCode, `${example}\n${output}`).toBe(example.includes('--check') ? 10 : 0);
+    answers.push(output);
   }
   return answers;
 }
 
 /** Runs the example, and presses Ctrl-C once its output matches the pattern. */
 async function interrupt(example: string, pattern: RegExp, code = 130): Promise<void> {
-  const { exitCode, said } = await typing.interrupt(here(example), pattern);
-  expect(exitCode, `${example}\n${said}`).toBe(code);
+  const { exitCode, output } = await typing.interrupt(here(example), pattern);
+  expect(exitCode, `${example}\n${output}`).toBe(code);
 }
 
 const UNHELD = ['lock:run', 'lock:hold', 'leader:run'];
@@ -80,7 +85,7 @@ it('the examples of lock:hold work', async () => {
   expect(others).toEqual([]);
   expect(await typing.type(inScript)).toMatchObject({
     exitCode: 0,
-    said: expect.stringMatching(/^held as \/locks\/deploy\//) as string,
+    output: expect.stringMatching(/^held as \/locks\/deploy\//) as string,
   });
   await interrupt(forScript, /"node":"\/locks\/deploy\//);
 });
@@ -117,8 +122,8 @@ it('the examples of lock:graph work while a contender waits', async () => {
   await holdInContainer();
   const waiter = typing.start('zkd lock run /locks/migrate -- true');
   await reaches(2, '/locks/migrate');
-  const [said] = await typeAll('lock:graph');
-  expect(said).toContain('/locks/migrate');
+  const [output] = await typeAll('lock:graph');
+  expect(output).toContain('/locks/migrate');
   expect(await readFile(join(typing.folder, 'locks.svg'), 'utf8')).toContain('/locks/migrate');
   waiter.kill('SIGINT');
   expect((await waiter.end).exitCode).toBe(130);
@@ -157,7 +162,7 @@ async function lead(): Promise<void> {
   if (leaders.length > 0) return;
   const paths = ['/leaders/scheduler', '/leaders/cron', '/leaders/cron'];
   leaders.push(...paths.map((path) => typing.start(`zkd leader run ${path} -- sleep 600`)));
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     for (const leader of leaders) leader.kill('SIGTERM');
     await Promise.all(leaders.map(({ end }) => end));
   });

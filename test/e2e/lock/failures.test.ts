@@ -11,14 +11,14 @@ import { addressOf, cutOff } from '../../support/machines/network-cut.js';
 import {
   docker,
   expectHumanFailure,
-  look,
+  fetchStatus,
   succeed,
   useEnsembles,
   type Cluster,
   type Member,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog, type TermLog } from '../../support/term-log.js';
-import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
+import { resultOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const SESSION_MS = 6000;
 const TICK_MS = 500;
@@ -32,7 +32,7 @@ let connectOptions: ZkdOptions;
 beforeAll(async () => {
   ({ cluster } = await ensembles.share(3));
   session = await openSession({ servers: parseConnectString(cluster.connect).servers, sessionTimeoutMs: 10_000 });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
 });
 
@@ -48,7 +48,7 @@ const start = (
 async function nextHolder(path: string, log: TermLog): Promise<number> {
   const waiter = start(path, log.beat('next', 100));
   const { firstMs } = await log.begins('next');
-  expect(endOf(await waiter).exitCode).toBe(0);
+  expect(resultOf(await waiter).exitCode).toBe(0);
   return firstMs;
 }
 
@@ -84,8 +84,8 @@ describe.concurrent('when zkd is', () => {
     const at = await nextHolder('/stopped', log);
     expect(at - stoppedAt).toBeLessThan(BOUND_MS);
     holder.kill('SIGCONT');
-    const result = endOf(await holder);
-    expectHumanFailure(result, { exitCode: 8, says: ['"/stopped" was lost while the command was running'] });
+    const result = resultOf(await holder);
+    expectHumanFailure(result, { exitCode: 8, messageParts: ['"/stopped" was lost while the command was running'] });
     expectNoOverlap(await log.terms());
   });
 });
@@ -95,7 +95,7 @@ describe.concurrent('when the session of the holder reconnects', () => {
   it('with a shorter timeout, the command is dead before that timeout expires', async () => {
     const log = await makeTermLog(ensembles);
     const proxy = await openServerProxy(parseConnectString(cluster.connect).servers);
-    ensembles.later(() => proxy.close());
+    ensembles.defer(() => proxy.close());
     const { host, port } = proxy.address;
     const holder = start('/shortened', log.beat('old'), { env: { ZKD_CONNECT: `${host}:${port}` }, sessionMs: 10_000 });
     await log.begins('old');
@@ -103,13 +103,13 @@ describe.concurrent('when the session of the holder reconnects', () => {
     proxy.become('frozen');
     await nextHolder('/shortened', log);
     expectNoOverlap(await log.terms());
-    expect(endOf(await holder).exitCode).toBe(8);
+    expect(resultOf(await holder).exitCode).toBe(8);
   });
 });
 
 describe('when the member that the holder is connected to', () => {
   const rolesNow = async () => {
-    const { members } = (await look(cluster.name)).cluster;
+    const { members } = (await fetchStatus(cluster.name)).cluster;
     const [leader, follower] = ['leader', 'follower'].map((role) => members.find(({ mode }) => mode === role));
     return { leader: leader as Member, follower: follower as Member };
   };
@@ -137,7 +137,7 @@ describe('when the member that the holder is connected to', () => {
       await heal();
       await atLeader.close();
     }
-    expect(endOf(await holder).exitCode).toBe(8);
+    expect(resultOf(await holder).exitCode).toBe(8);
   });
 
   it('is killed, another member takes over and the command keeps running', async () => {
@@ -157,7 +157,7 @@ describe('when the member that the holder is connected to', () => {
       .poll(async () => (await log.terms())[0]?.lastMs, { timeout: 30_000, interval: 100 })
       .toBeGreaterThan(killedAt + sessionMs);
     await log.release();
-    const { exitCode, stderr } = endOf(await holder);
+    const { exitCode, stderr } = resultOf(await holder);
     expect(exitCode, stderr).toBe(0);
     await docker('start', member.container);
   });
@@ -170,11 +170,11 @@ describe('when the member that the holder is connected to', () => {
     await new Promise((resolve) => holder.stdout.once('data', resolve));
     const [one, two] = cluster.members as [Member, Member];
     await docker('kill', one.container, two.container);
-    const result = endOf(await holder);
+    const result = resultOf(await holder);
     expect(result.stdout).toBe('on\nwarned\ntold');
     expectHumanFailure(
       { ...result, stdout: '' },
-      { exitCode: 8, says: ['"/quorum" was lost while the command was running'] },
+      { exitCode: 8, messageParts: ['"/quorum" was lost while the command was running'] },
     );
     await docker('start', one.container, two.container);
   });

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { succeed, useEnsembles } from '../../support/story.js';
-import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
+import { succeed, useEnsembles } from '../../support/scenario.js';
+import { resultOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
 const WAITERS = isSoak ? 10_000 : 2000;
 const AT_A_TIME = 1000;
@@ -19,7 +19,7 @@ beforeAll(async () => {
   connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
   open = async () => {
     const session = await openSession({ servers, sessionTimeoutMs: 30_000 });
-    ensembles.later(() => session.close());
+    ensembles.defer(() => session.close());
     return session;
   };
 });
@@ -53,9 +53,9 @@ describe(`a queue of ${WAITERS}`, () => {
     let hasLast = false;
     void last.then(() => (hasLast = true));
     await waiters.delete(first);
-    expect(endOf(await second)).toMatchObject({ exitCode: 0, stdout: 'second' });
+    expect(resultOf(await second)).toMatchObject({ exitCode: 0, stdout: 'second' });
     expect(hasLast).toBe(false);
     await waiters.close();
-    expect(endOf(await last)).toMatchObject({ exitCode: 0, stdout: 'last' });
+    expect(resultOf(await last)).toMatchObject({ exitCode: 0, stdout: 'last' });
   });
 });

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { LIKE_MACOS } from '../../support/machines/like-macos.js';
 import { isRoot } from '../../support/machines/machine.js';
-import { docker, succeed, useEnsembles } from '../../support/story.js';
+import { docker, succeed, useEnsembles } from '../../support/scenario.js';
 import { startContainerWithZkd, type ZkdContainer } from '../../support/machines/zkd-container.js';
 
 /** An unprivileged user who can read the checkout. */

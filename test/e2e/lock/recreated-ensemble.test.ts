@@ -2,7 +2,7 @@
 import { it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { freePort } from '../../support/free-port.js';
-import { IMAGE, succeed, up, useEnsembles } from '../../support/story.js';
+import { IMAGE, succeed, up, useEnsembles } from '../../support/scenario.js';
 import { followZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -26,11 +26,11 @@ it('a lock waiter, a standby leader and a watch report the outage, and continue 
     followZkd(['leader', 'run', '/latch', '--once', '--', 'echo', 'RUNS'], connectOptions),
   ];
   const watch = followZkd(['config', 'watch'], connectOptions);
-  await Promise.all([watch.says('Watching'), ...waiters.map((waiter) => waiter.says('Waiting'))]);
+  await Promise.all([watch.waitForOutput('Watching'), ...waiters.map((waiter) => waiter.waitForOutput('Waiting'))]);
 
   await succeed(['cluster', 'down', name, '--volumes']);
-  for (const command of [watch, ...waiters]) await command.says(`${connect} refuses connections`);
+  for (const command of [watch, ...waiters]) await command.waitForOutput(`${connect} refuses connections`);
   await up(name, ...flags);
   await succeed(['config', 'set', 'app/key', 'new'], connectOptions);
-  await Promise.all([watch.says('app/key'), ...waiters.map((waiter) => waiter.says('RUNS'))]);
+  await Promise.all([watch.waitForOutput('app/key'), ...waiters.map((waiter) => waiter.waitForOutput('RUNS'))]);
 });

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { expectHumanFailure, useEnsembles } from '../../support/story.js';
+import { expectHumanFailure, useEnsembles } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog } from '../../support/term-log.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
@@ -17,10 +17,10 @@ let folder: string;
 beforeAll(async () => {
   const { cluster } = await ensembles.share();
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   connectOptions = { env: { ZKD_CONNECT: cluster.connect } };
   folder = await mkdtemp(join(tmpdir(), 'zkd-lock-run.'));
-  ensembles.later(() => rm(folder, { recursive: true, force: true }));
+  ensembles.defer(() => rm(folder, { recursive: true, force: true }));
 });
 
 const start = (path: string, ...args: string[]) => startZkd(['lock', 'run', path, ...args], connectOptions);
@@ -71,7 +71,7 @@ describe('a command under a lock', () => {
     const waitForOutput = ({ stdout }: typeof polite) => new Promise((resolve) => stdout.once('data', resolve));
     await Promise.all([waitForOutput(polite), waitForOutput(stubborn)]);
     polite.kill('SIGHUP');
-    expect(endOf(await polite).exitCode).toBe(129);
+    expect(resultOf(await polite).exitCode).toBe(129);
     expect(await contenders('/run/polite')).toEqual([]);
     for (let count = 0; count < 2; count += 1) {
       const output = waitForOutput(stubborn);
@@ -79,7 +79,7 @@ describe('a command under a lock', () => {
       await output;
     }
     stubborn.kill('SIGTERM');
-    expect(endOf(await stubborn).exitCode).toBe(137);
+    expect(resultOf(await stubborn).exitCode).toBe(137);
   });
 });
 
@@ -93,7 +93,7 @@ describe('waiting contenders', () => {
     }
     await log.begins('first');
     await log.release();
-    expect((await Promise.all(running)).map((one) => endOf(one).exitCode)).toEqual([0, 0, 0]);
+    expect((await Promise.all(running)).map((one) => resultOf(one).exitCode)).toEqual([0, 0, 0]);
     const terms = await log.terms();
     expect(terms.map(({ id }) => id)).toEqual(['first', 'second', 'third']);
     expectNoOverlap(terms);
@@ -105,22 +105,22 @@ describe('waiting contenders', () => {
     const waiter = start('/wait/held', '--', 'true');
     await queued('/wait/held', 2);
     waiter.kill('SIGINT');
-    expect(endOf(await waiter).exitCode).toBe(130);
+    expect(resultOf(await waiter).exitCode).toBe(130);
     expect(await contenders('/wait/held')).toHaveLength(1);
     const [none, late] = (
       await Promise.all([
         start('/wait/held', '--no-wait', '--', 'true'),
         start('/wait/held', '--wait', '500ms', '--json', '--own-exit-base', '40', '--', 'true'),
       ])
-    ).map(endOf) as [ReturnType<typeof endOf>, ReturnType<typeof endOf>];
-    expectHumanFailure(none, { exitCode: 7, says: ['"/wait/held" is held by process '] });
+    ).map(resultOf) as [ReturnType<typeof resultOf>, ReturnType<typeof resultOf>];
+    expectHumanFailure(none, { exitCode: 7, messageParts: ['"/wait/held" is held by process '] });
     expect(none.stderr.trim().split('\n').at(-1)).toBe("zkd: exit code 7 is zkd's own, not the command's");
     expect(JSON.parse(late.stdout)).toMatchObject({
       error: { code: 'timeout', exitCode: 47, details: { path: '/wait/held' } },
     });
     expect(await contenders('/wait/held')).toHaveLength(1);
     holder.kill('SIGTERM');
-    expect(endOf(await holder).exitCode).toBe(143);
+    expect(resultOf(await holder).exitCode).toBe(143);
   });
 });
 
@@ -137,7 +137,7 @@ describe('other kinds of locks', () => {
     await log.begins('r2');
     const others = [await enter('write', 'w', 3), await enter('read', 'r3', 4)];
     await log.release();
-    for (const { running } of [...readers, ...others]) expect(endOf(await running).exitCode).toBe(0);
+    for (const { running } of [...readers, ...others]) expect(resultOf(await running).exitCode).toBe(0);
     const terms = await log.terms();
     const together = terms.slice(0, 2);
     expect(together.map(({ id }) => id).sort()).toEqual(['r1', 'r2']);
@@ -156,7 +156,7 @@ describe('other kinds of locks', () => {
     // The third lease exists, but is granted only when at most two are left.
     await queued('/kinds/semaphore/leases', 3);
     await log.release();
-    expect((await Promise.all([...holders, third])).map((one) => endOf(one).exitCode)).toEqual([0, 0, 0]);
+    expect((await Promise.all([...holders, third])).map((one) => resultOf(one).exitCode)).toEqual([0, 0, 0]);
     const terms = await log.terms();
     expect(terms[2]?.id).toBe('three');
     expect(terms[2]?.firstMs).toBeGreaterThan(Math.min(...terms.slice(0, 2).map(({ lastMs }) => lastMs)));
@@ -172,7 +172,7 @@ describe('other kinds of locks', () => {
     const isPassedOn = once(follower.stdout, 'data');
     await queued('/kinds/hold', 2);
     held.kill('SIGTERM');
-    const { exitCode, stdout } = endOf(await held);
+    const { exitCode, stdout } = resultOf(await held);
     expect(exitCode).toBe(143);
     expect(JSON.parse(stdout.split('\n')[0] ?? '')).toMatchObject({
       path: '/kinds/hold',
@@ -180,7 +180,7 @@ describe('other kinds of locks', () => {
     });
     await isPassedOn;
     script.kill();
-    expect(endOf(await follower).exitCode).toBe(0);
+    expect(resultOf(await follower).exitCode).toBe(0);
     expect(await contenders('/kinds/hold')).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { queryServer, parseConnectString } from '../../../src/zookeeper/index.js';
-import { useEnsembles } from '../../support/story.js';
+import { useEnsembles } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

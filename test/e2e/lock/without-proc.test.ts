@@ -14,9 +14,9 @@ import { parseConnectString } from '../../../src/zookeeper/index.js';
 import { openServerProxy } from '../../integration/zookeeper/proxy.js';
 import { LIKE_MACOS } from '../../support/machines/like-macos.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { succeed, useEnsembles } from '../../support/story.js';
+import { succeed, useEnsembles } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog } from '../../support/term-log.js';
-import { endOf, startZkd, zkd } from '../../support/zkd.js';
+import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const RUN = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
 const ensembles = useEnsembles();
@@ -44,7 +44,7 @@ function startInTerminal(args: readonly string[], more: Variables = {}, wrap = (
   const terminal = execa('script', ['-qec', line, '/dev/null'], { reject: false, env: { SHELL: '/bin/sh' } });
   let screen = '';
   terminal.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     // This closes the terminal, which also ends a zkd that still runs.
     terminal.kill('SIGKILL');
     await terminal;
@@ -57,7 +57,7 @@ function startInTerminal(args: readonly string[], more: Variables = {}, wrap = (
   };
   const readPid = async (name: string): Promise<number> => {
     const pid = await readNumber(new RegExp(`${name} is (\\d+)\\.`));
-    ensembles.later(async () => void signalCommand({ pid, hasOwnGroup: false }, 'SIGKILL'));
+    ensembles.defer(async () => void signalCommand({ pid, hasOwnGroup: false }, 'SIGKILL'));
     return pid;
   };
   /** Returns the pid of zkd once it forwards signals. By then it has sent its command's pid to the watchdog. */
@@ -114,7 +114,7 @@ async function expectEnd(pid: number): Promise<void> {
 async function expectHandover(topic: 'lock' | 'leader', fault: 'frozen' | 'SIGKILL' | 'SIGSTOP'): Promise<void> {
   const log = await makeTermLog(ensembles);
   const proxy = await openServerProxy(parseConnectString(connect).servers);
-  ensembles.later(() => proxy.close());
+  ensembles.defer(() => proxy.close());
   const command = [topic, 'run', `/no-proc/${topic}-${fault}`, ...(topic === 'leader' ? ['--once'] : [])];
   const terminal = startInTerminal([...command, '--session-timeout', '6s', ...job(log.beat('old'))], {
     ZKD_CONNECT: `${proxy.address.host}:${proxy.address.port}`,
@@ -205,7 +205,7 @@ describe.concurrent('without /proc', () => {
     leader.kill('SIGKILL');
     await expectEnd(Number.parseInt(output));
     // This also waits for the end of the command, which has the same stdout.
-    expect(endOf(await leader).stderr).toContain('Processes that --on-elected started are still running');
+    expect(resultOf(await leader).stderr).toContain('Processes that --on-elected started are still running');
   });
 
   it('and without ps, lock run refuses in a terminal, and warns elsewhere', async () => {
@@ -221,7 +221,7 @@ describe.concurrent('without /proc', () => {
 
   it('a leader whose ps fails later does not claim that all processes have ended, and runs no second term', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-ps-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     const ps = join(folder, 'ps');
     await writeFile(ps, '#!/bin/sh\n[ ! -e "$0.broken" ] && exec ps "$@"\n', { mode: 0o755 });
     const terminal = startInTerminal(['leader', 'run', '/no-proc/broken-ps', ...job()], { TEST_PS: ps });

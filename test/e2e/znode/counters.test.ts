@@ -15,8 +15,8 @@ import {
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
-import { openKazoo, type KazooClient } from '../../support/clients/foreign-clients.js';
-import { succeed, useEnsembles, type Cluster } from '../../support/story.js';
+import { openKazoo, type KazooClient } from '../../support/clients/external-clients.js';
+import { succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

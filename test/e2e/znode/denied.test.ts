@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseAcl, parseConnectString } from '../../../src/zookeeper/index.js';
 import { imageOf } from '../../support/images.js';
-import { expectFailure, expectJsonFailure, run, up, useEnsembles } from '../../support/story.js';
+import { expectFailure, expectJsonFailure, run, up, useEnsembles } from '../../support/scenario.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
 describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
@@ -34,7 +34,7 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
 
   const partial = async (...args: string[]) => {
     const result = await zkd(['znode', ...args, '--json'], stranger);
-    const { details } = expectJsonFailure(result, { exitCode: 9, code: 'partial', says: ['could not be'] });
+    const { details } = expectJsonFailure(result, { exitCode: 9, code: 'partial', messageParts: ['could not be'] });
     return { ...details, failed: (details['failed'] as { path: string }[]).map(({ path }) => path) };
   };
   /** The nodes reported as denied: one whose children may not be listed, and on 3.9 any that may not be read. */
@@ -77,7 +77,7 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
     const failed = ['/tree/closed'];
     await expectFailure(
       ['znode', 'ls', '/tree/closed'],
-      { exitCode: 11, code: 'denied', says: ['"/tree/closed"'] },
+      { exitCode: 11, code: 'denied', messageParts: ['"/tree/closed"'] },
       stranger,
     );
     expect(await partial('rm', '/tree', '--recursive', '--yes')).toMatchObject({ failed });
@@ -93,7 +93,7 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
   it('a wrong password is reported as wrong', async () => {
     const as = (password: string): ZkdOptions => ({ env: { ...stranger.env, ZKD_AUTH: `digest:alice:${password}` } });
     await zkd(['znode', 'create', '/shared', '--acl', 'world:anyone:r,auth::cdrw'], as('secret'));
-    const says = ['The password of "alice" is wrong'];
-    await expectFailure(['znode', 'set', '/shared', 'x'], { exitCode: 11, code: 'denied', says }, as('typo'));
+    const messageParts = ['The password of "alice" is wrong'];
+    await expectFailure(['znode', 'set', '/shared', 'x'], { exitCode: 11, code: 'denied', messageParts }, as('typo'));
   });
 });

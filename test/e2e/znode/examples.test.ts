@@ -4,19 +4,24 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { removeTree } from '../../../src/znodes/index.js';
-import { commandsWithExamples, examplesOf, useTyping, type Running } from '../../support/stories/help-examples.js';
-import { useEnsembles } from '../../support/story.js';
+import {
+  commandsWithExamples,
+  examplesOf,
+  useExampleRunner,
+  type Running,
+} from '../../support/scenarios/help-examples.js';
+import { useEnsembles } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 let connect: string;
 let session: ZooKeeperSession;
-const typing = useTyping(() => ({ ZKD_CONNECT: connect, DOCKER_HOST: 'tcp://127.0.0.1:1' }));
+const typing = useExampleRunner(() => ({ ZKD_CONNECT: connect, DOCKER_HOST: 'tcp://127.0.0.1:1' }));
 beforeAll(async () => {
   ({
     cluster: { connect },
   } = await ensembles.share());
   session = await openSession({ servers: parseConnectString(connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   await writeFile(join(typing.folder, 'logo.png'), Buffer.from([0x89, 0x50]));
   await refresh();
   expect((await typing.type('zkd znode export /app app.jsonl')).exitCode).toBe(0);
@@ -39,8 +44,8 @@ it.each(commandsWithExamples(/^znode:(?!history|restore)/).filter((id) => id !==
     for (const example of examplesOf(id)) {
       await refresh();
       const here = example.replace(/127\.0\.0\.1:\d+/g, connect).replace('VISUAL=nano', 'VISUAL=true');
-      const { exitCode, said } = await typing.type(here);
-      expect(exitCode, `${here}\n${said}`).toBe(0);
+      const { exitCode, output } = await typing.type(here);
+      expect(exitCode, `${here}\n${output}`).toBe(0);
     }
   },
 );
@@ -50,9 +55,9 @@ it(`the examples of ${WATCH} work`, async () => {
   const examples = examplesOf(WATCH);
   const [tree, first, command] = examples.map((example) => typing.start(example)) as [Running, Running, Running];
   expect(examples).toHaveLength(3);
-  await Promise.all([tree, first, command].map((running) => running.hears(/Watching/)));
+  await Promise.all([tree, first, command].map((running) => running.waitFor(/Watching/)));
   await session.set('/app/config', Buffer.from('changed'));
-  await Promise.all([tree, first].map((running) => running.hears(/\/app\/config/)));
+  await Promise.all([tree, first].map((running) => running.waitFor(/\/app\/config/)));
   const copied = () => readFile(join(typing.folder, 'app.conf'), 'utf8').catch(() => '');
   await expect.poll(copied, { timeout: 60_000 }).toBe('changed');
   // `head` has exited after one line, which zkd notices when it writes the next one.

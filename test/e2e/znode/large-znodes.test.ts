@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC } from '../../support/story.js';
+import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

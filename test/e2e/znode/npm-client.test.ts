@@ -1,7 +1,7 @@
 // @module-tag npm-client
 import { expect, it } from 'vitest';
-import { expectEverydayWork } from '../../support/stories/any-server-scenario.js';
-import { useEnsembles } from '../../support/story.js';
+import { expectEverydayWork } from '../../support/scenarios/any-server.js';
+import { useEnsembles } from '../../support/scenario.js';
 import { startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

@@ -13,13 +13,13 @@ import {
   openKazoo,
   openZkCli,
   TTL_MS,
-  type ForeignClient,
+  type ExternalClient,
   type NewNode,
-} from '../../support/clients/foreign-clients.js';
+} from '../../support/clients/external-clients.js';
 import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { docker, succeed, up, useEnsembles, type Cluster } from '../../support/story.js';
-import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
+import { docker, succeed, up, useEnsembles, type Cluster } from '../../support/scenario.js';
+import { resultOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ALICE = 'digest:alice:secret';
 const HASH = digestId('alice:secret');
@@ -71,7 +71,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
   let folder: string;
   let connectOptions: ZkdOptions;
   /** Opening a client starts a program, so one session of each serves all tests. */
-  let clients: Readonly<Record<'kazoo' | 'zkCli.sh', ForeignClient>>;
+  let clients: Readonly<Record<'kazoo' | 'zkCli.sh', ExternalClient>>;
   beforeAll(async () => {
     const settings = ['--size', '1', '--client-port', 'auto', '--set', 'extendedTypesEnabled=true'];
     ({ cluster } = await up(ensembles.name(), '--image', imageOf(release), ...settings));
@@ -128,7 +128,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (
       [0, 1, 2, 3].map((more) => `${next}${`${first + more}`.padStart(10, '0')}`),
     );
     holder.kill('SIGINT');
-    expect(endOf(await holder).exitCode).toBe(130);
+    expect(resultOf(await holder).exitCode).toBe(130);
   });
 
   const writers = [

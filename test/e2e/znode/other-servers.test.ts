@@ -2,9 +2,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { formatServer, openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { openPacketProxy, type Impersonation, type PacketProxy } from '../../integration/zookeeper/packet-proxy.js';
-import { expectEverydayWork } from '../../support/stories/any-server-scenario.js';
-import { at } from '../../support/stories/balanced-services.js';
-import { IMAGE, up, useEnsembles } from '../../support/story.js';
+import { expectEverydayWork } from '../../support/scenarios/any-server.js';
+import { at } from '../../support/scenarios/balanced-services.js';
+import { IMAGE, up, useEnsembles } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile, chmod } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/story.js';
+import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -26,12 +26,12 @@ it(
   { tags: ['linux'] },
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-read-only-'));
-    ensembles.later(() => rm(folder, { recursive: true, force: true }));
+    ensembles.defer(() => rm(folder, { recursive: true, force: true }));
     await writeFile(join(folder, 'zoo.cfg'), ZOO_CFG);
     await writeFile(join(folder, 'myid'), '1');
     await chmod(folder, 0o755);
     const container = `${ensembles.name()}-alone`;
-    ensembles.later(() => docker('rm', '--force', '--volumes', container));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', container));
     const mounts = ['--volume', `${folder}/zoo.cfg:/conf/zoo.cfg`, '--volume', `${folder}/myid:/data/myid`];
     const flags = ['--env', 'SERVER_JVMFLAGS=-Dreadonlymode.enabled=true -Xmx64m', '--publish', '127.0.0.1::2181'];
     await docker('run', '--detach', '--name', container, ...flags, ...mounts, IMAGE);
@@ -44,7 +44,7 @@ it(
       stdout: 'zookeeper',
       stderr: 'Warning: No server has a quorum: the data may be stale',
     });
-    const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: ['has no quorum'] };
+    const failure = { exitCode: 6, code: 'zookeeper-unavailable', messageParts: ['has no quorum'] };
     await expectFailure(['znode', 'ls', '/', '--timeout', '2s'], failure, { env });
   },
 );

@@ -26,7 +26,7 @@ import {
 } from '../../released/samples.js';
 import { freePort } from '../../support/free-port.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
+import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
 describe.each(RELEASES)('what %s has stored:', (release) => {
@@ -48,7 +48,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     const words = { oldone: cluster.name };
     connectOptions = { env: { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${ALICE}` } };
     delivered = `${cluster.name}-conf-1`;
-    ensembles.later(() => docker('rm', '--force', '--volumes', delivered));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', delivered));
     const containerId = await recreateContainer(engine, readSample(`${release}/delivered.json`, words));
     const own = (await engine.findContainer(containerId))?.networks[0]?.address ?? '';
     address = own.replace(/\d+$/, '254');
@@ -68,12 +68,12 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     const { servers } = parseConnectString(cluster.connect);
     const credential = (await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super')).trim();
     tree = await recreateZnodes({ servers, credential }, lines);
-    ensembles.later(() => tree.close());
+    ensembles.defer(() => tree.close());
     session = await openSession({ servers, auth: [{ scheme: 'digest', credential }] });
-    ensembles.later(() => session.close());
+    ensembles.defer(() => session.close());
 
     folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     await recreateFolder(folder, readSample(`${release}/files.json`));
   });
 
@@ -133,7 +133,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   itWithBalancer('a balancer is listed with its held servers, synchronized, changed and removed', async () => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
-    ensembles.later(() => docker('rm', '--force', '--volumes', name));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', name));
     const sample = readSample(`${release}/balancer.json`, {
       oldone: cluster.name,
       28131: String(port),
@@ -310,7 +310,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
     const other = await freePort();
-    ensembles.later(() => docker('rm', '--force', '--volumes', name));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', name));
     const words = { oldone: cluster.name, 28131: String(port), '127.0.9.3': address };
     const sample = readSample(`${release}/tls-balancer.json`, words);
     await recreateContainer(ensembles.engine, sample);

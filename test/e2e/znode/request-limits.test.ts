@@ -1,7 +1,7 @@
 /** Commands that write, on servers whose `jute.maxbuffer` is below or above its default. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isSoak } from '../../support/run/long-forms.js';
-import { failureOf, IMAGE, run, succeed, up, useEnsembles, WITHOUT_SYNC } from '../../support/story.js';
+import { failureOf, IMAGE, run, succeed, up, useEnsembles, WITHOUT_SYNC } from '../../support/scenario.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { startSecuredServer } from '../../support/machines/secured-server.js';
-import { expectFailure, succeed, useEnsembles } from '../../support/story.js';
+import { expectFailure, succeed, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -14,7 +14,11 @@ describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that r
   it('serves all kinds of commands with the same variables, and an error names them if they are missing', async () => {
     const { secure, files } = await startSecuredServer(ensembles, { image: imageOf(release) });
     const connect = { ZKD_CONNECT: `localhost:${secure.port}` };
-    const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: [`${connect.ZKD_CONNECT} requires TLS`] };
+    const failure = {
+      exitCode: 6,
+      code: 'zookeeper-unavailable',
+      messageParts: [`${connect.ZKD_CONNECT} requires TLS`],
+    };
     const { suggestions } = await expectFailure(['znode', 'get', '/'], failure, { env: connect });
     expect(suggestions.join()).toContain('--tls-ca FILE');
 
@@ -26,7 +30,7 @@ describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that r
       ZKD_AUTH: 'sasl:alice:wonder',
     };
     await succeed(['znode', 'create', '/closed', 'hers', '--acl', 'sasl:alice:cdrwa'], { env });
-    const denied = { exitCode: 11, code: 'denied', says: ['permission denied'] };
+    const denied = { exitCode: 11, code: 'denied', messageParts: ['permission denied'] };
     await expectFailure(['znode', 'get', '/closed'], denied, { env: { ...env, ZKD_AUTH: '' } });
     await succeed(['config', 'set', 'shop/db.url', 'jdbc:x'], { env });
     expect(await zkd(['config', 'exec', 'shop', '--pristine', '--', 'env'], { env })).toMatchObject({

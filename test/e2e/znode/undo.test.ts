@@ -12,7 +12,7 @@ import {
 import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { answerPrompt } from '../../support/answer-prompt.js';
-import { examplesOf, useTyping, type Typed } from '../../support/stories/help-examples.js';
+import { examplesOf, useExampleRunner, type ExampleResult } from '../../support/scenarios/help-examples.js';
 import {
   docker,
   IMAGE,
@@ -22,7 +22,7 @@ import {
   WITHOUT_SYNC,
   type Cluster,
   type UpDocument,
-} from '../../support/story.js';
+} from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 const QUICK = ['--client-port', 'auto', '--heap', '64m', '--size', '1', ...WITHOUT_SYNC];
@@ -30,20 +30,20 @@ const SETTINGS = ['preAllocSize=64', 'snapCount=20', 'extendedTypesEnabled=true'
 const X = Buffer.from('x');
 let cluster: Cluster;
 let session: ZooKeeperSession;
-const typing = useTyping(() => ({ ZKD_CLUSTER: cluster.name, ZKD_CONNECT: cluster.connect }));
+const typing = useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name, ZKD_CONNECT: cluster.connect }));
 
 async function connect(to: string, credential?: string): Promise<ZooKeeperSession> {
   const opened = await openSession({
     servers: parseConnectString(to).servers,
     auth: credential ? [{ scheme: 'digest', credential }] : [],
   });
-  ensembles.later(() => opened.close());
+  ensembles.defer(() => opened.close());
   return opened;
 }
 
-async function type(line: string): Promise<Typed> {
+async function type(line: string): Promise<ExampleResult> {
   const typed = await typing.type(line);
-  expect(typed.exitCode, `${line}\n${typed.said}`).toBe(0);
+  expect(typed.exitCode, `${line}\n${typed.output}`).toBe(0);
   return typed;
 }
 
@@ -127,8 +127,8 @@ it('undoes a recursive delete with the two commands of the manual', async () => 
   const [historyCommand = '', restoreCommand = '', ...more] =
     /```sh\n([^]*?)\n```/.exec(manual)?.[1]?.split('\n') ?? [];
   expect(more).toEqual([]);
-  const zxid = /next: zkd znode restore \/app --before (\w+)/.exec((await type(historyCommand)).said)?.[1] ?? '';
-  expect((await type(`${restoreCommand.replace(/0x\w+/, zxid)} --yes`)).said).not.toContain('Warning');
+  const zxid = /next: zkd znode restore \/app --before (\w+)/.exec((await type(historyCommand)).output)?.[1] ?? '';
+  expect((await type(`${restoreCommand.replace(/0x\w+/, zxid)} --yes`)).output).not.toContain('Warning');
   await type(`${as} diff app.jsonl /app`);
   const again = await history(`/app --recursive --since ${zxid}`);
   expect(
@@ -141,7 +141,7 @@ it('undoes a recursive delete with the two commands of the manual', async () => 
 
 it('warns about a copy in which new sequential znodes would collide', async () => {
   await session.delete('/app/jobs/n-0000000000');
-  expect((await type('zkd znode cp /app/jobs /copy')).said).toContain('"/copy" (next number 39, was 40)');
+  expect((await type('zkd znode cp /app/jobs /copy')).output).toContain('"/copy" (next number 39, was 40)');
   await expect(session.create('/copy/n-', X, { mode: 'persistent-sequential' })).rejects.toThrow('exists');
 });
 
@@ -195,7 +195,7 @@ it('restores an ensemble to a point in time, and expires the sessions of that ti
   const { mzxid } = await session.set('/app/config', Buffer.from('mistake'));
   const discarded = new Date().toISOString();
   await type(`zkd cluster restore --from-cluster ${cluster.name} --before ${mzxid} --replace`);
-  expect((await type('zkd znode history /app/config')).said).toContain('the data was restored or rescued at');
+  expect((await type('zkd znode history /app/config')).output).toContain('the data was restored or rescued at');
   expect(await typing.type(`zkd znode restore /app --before ${discarded} --dry-run`)).toMatchObject({ exitCode: 12 });
   expect((await type('zkd znode get /app/config')).stdout).toBe('x');
   expect(await typing.type('zkd znode get /held')).toMatchObject({ exitCode: 3 });
@@ -247,8 +247,8 @@ for (const image of [IMAGE_3_8, IMAGE])
     let fuzzy: string | undefined;
     for (const zxid of snapshotZxids.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
       const file = `${cluster.name}/snapshot.${zxid}`;
-      const { said } = await type(`cp ${file} copy && zkd znode restore /n --dry-run --backup copy`);
-      if (!said.includes('The snapshot is inconsistent')) continue;
+      const { output } = await type(`cp ${file} copy && zkd znode restore /n --dry-run --backup copy`);
+      if (!output.includes('The snapshot is inconsistent')) continue;
       fuzzy = file;
       break;
     }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { docker, expectFailure, succeed, useEnsembles, type Cluster, type Member } from '../../support/story.js';
+import { docker, expectFailure, succeed, useEnsembles, type Cluster, type Member } from '../../support/scenario.js';
 import { startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -65,7 +65,7 @@ describe('a tree', () => {
     expect(await succeed(['znode', 'export', '/tree', file], connectOptions)).toMatchObject({ nodes: 6 });
     await expectFailure(
       ['znode', 'rm', '/tree', '--recursive'],
-      { exitCode: 2, code: 'usage', says: ['--yes'] },
+      { exitCode: 2, code: 'usage', messageParts: ['--yes'] },
       connectOptions,
     );
     expect(await succeed(['znode', 'rm', '/tree', '--recursive', '--yes'], connectOptions)).toMatchObject({
@@ -73,7 +73,7 @@ describe('a tree', () => {
     });
     await expectFailure(
       ['znode', 'stat', '/tree'],
-      { exitCode: 3, code: 'not-found', says: ['/tree'] },
+      { exitCode: 3, code: 'not-found', messageParts: ['/tree'] },
       connectOptions,
     );
     expect(await succeed(['znode', 'import', file], connectOptions)).toMatchObject({ created: 6 });

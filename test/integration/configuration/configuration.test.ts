@@ -17,7 +17,7 @@ import {
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { useEnsembles } from '../../support/story.js';
+import { useEnsembles } from '../../support/scenario.js';
 import { openServerProxy } from '../zookeeper/proxy.js';
 
 const KEYS = ['app/a', 'app/b.c', 'app/b.d', 'other/a'] as const;

@@ -12,17 +12,17 @@ import type { Engine } from '../../../src/engine/index.js';
 import type { EngineErrorReason } from '../../../src/reasons.js';
 import { makeCertificates } from '../../support/certificates.js';
 import { IMAGE } from '../../support/images.js';
-import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
-import type { Door } from '../../support/machines/engine-proxy.js';
+import { openTcpListener, forwardToEngine } from '../../support/machines/engine-proxy.js';
+import type { TcpListener } from '../../support/machines/engine-proxy.js';
 import { startSshd } from '../../support/machines/sshd.js';
 
 const RUN = `c${process.pid}`;
 const folder = mkdtempSync(join(tmpdir(), 'zkd-engine-'));
-const doors: Door[] = [];
+const doors: TcpListener[] = [];
 const environment = { ...process.env };
 
-async function door(...args: Parameters<typeof openDoor>): Promise<Door> {
-  const opened = await openDoor(...args);
+async function door(...args: Parameters<typeof openTcpListener>): Promise<TcpListener> {
+  const opened = await openTcpListener(...args);
   doors.push(opened);
   return opened;
 }
@@ -223,10 +223,10 @@ describe('an engine that cannot be reached', () => {
 
   it('is distinguished from a TLS mismatch in either direction', { tags: ['openssl'] }, async () => {
     const certs = join(folder, 'one-sided');
-    const secure = await door((socket) => toEngine(socket), makeCertificates(certs, ['localhost']));
+    const secure = await door((socket) => forwardToEngine(socket), makeCertificates(certs, ['localhost']));
     const plain = await openEngine({ dockerHost: `tcp://127.0.0.1:${secure.port}` });
     await rejection(plain, plain.info(), 'unreachable');
-    const open = await door((socket) => toEngine(socket));
+    const open = await door((socket) => forwardToEngine(socket));
     Object.assign(process.env, { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs });
     const wanting = await openEngine({ dockerHost: `tcp://127.0.0.1:${open.port}` });
     expect((await rejection(wanting, wanting.info(), 'unreachable')).message).toContain('it does not use TLS');
@@ -234,14 +234,14 @@ describe('an engine that cannot be reached', () => {
 
   it('fails pending requests if it disappears in the middle of a response', async () => {
     for (const cutAfter of [0, 10, 150, 400]) {
-      const cut = await door((socket) => toEngine(socket, { cutAfter }));
+      const cut = await door((socket) => forwardToEngine(socket, { cutAfter }));
       const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${cut.port}` });
       await rejection(engine, engine.listImages({}), 'unreachable');
     }
   });
 
   it('ends an event stream with an error, so that the outage is not mistaken for a quiet period', async () => {
-    const way = await door((socket) => toEngine(socket));
+    const way = await door((socket) => forwardToEngine(socket));
     const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${way.port}` });
     const watching = (async () => {
       for await (const event of engine.events({
@@ -259,7 +259,7 @@ describe('an engine that cannot be reached', () => {
 
 describe('a reachable engine', () => {
   it('works the same over TCP as over its socket', async () => {
-    const way = await door((socket) => toEngine(socket));
+    const way = await door((socket) => forwardToEngine(socket));
     const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${way.port}` });
     await worksThrough(engine);
     await engine.close();
@@ -269,7 +269,7 @@ describe('a reachable engine', () => {
   it('is verified by its certificate over TCP with TLS', { tags: ['openssl'] }, async () => {
     const certs = join(folder, 'certs');
     const tls = makeCertificates(certs, ['localhost', '127.0.0.1']);
-    const way = await door((socket) => toEngine(socket), tls);
+    const way = await door((socket) => forwardToEngine(socket), tls);
     const dockerHost = `tcp://127.0.0.1:${way.port}`;
 
     Object.assign(process.env, { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certs });
@@ -391,7 +391,7 @@ describe('a reachable engine', () => {
 
 it('an engine that did not respond at first is tried again', async () => {
   let isThere = false;
-  const { port } = await door((socket) => (isThere ? toEngine(socket) : socket.destroy()));
+  const { port } = await door((socket) => (isThere ? forwardToEngine(socket) : socket.destroy()));
   const engine = await openEngine({ dockerHost: `tcp://127.0.0.1:${port}` });
   await expect(engine.findImage(IMAGE)).rejects.toMatchObject({ code: 'engine-unavailable' });
   isThere = true;

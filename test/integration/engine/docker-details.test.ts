@@ -14,7 +14,7 @@ import { openEngine } from '../../../src/engine/index.js';
 import type { ContainerSpec, Engine, LogLine } from '../../../src/engine/index.js';
 import { IMAGE } from '../../support/images.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
-import { openDoor, type Door } from '../../support/machines/engine-proxy.js';
+import { openTcpListener, type TcpListener } from '../../support/machines/engine-proxy.js';
 import { LAYER_BYTES, openTinyRegistry } from '../../support/machines/tiny-registry.js';
 
 const RUN = `d${process.pid}`;
@@ -28,10 +28,10 @@ let count = 0;
  * parallel with all other tests.
  */
 let givenUp: Promise<unknown>;
-let mute: Door;
+let mute: TcpListener;
 beforeAll(async () => {
   engine = await openEngine();
-  mute = await openDoor((socket) => void socket.resume().on('end', () => socket.end()));
+  mute = await openTcpListener((socket) => void socket.resume().on('end', () => socket.end()));
   const patient = await openEngine({ dockerHost: `tcp://127.0.0.1:${mute.port}` });
   givenUp = patient
     .info()

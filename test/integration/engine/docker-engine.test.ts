@@ -3,7 +3,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { openEngine } from '../../../src/engine/index.js';
 import { describeEngineContract } from '../../support/contracts/engine-contract.js';
 import { BUILT_IMAGE } from '../../support/images.js';
-import { docker } from '../../support/story.js';
+import { docker } from '../../support/scenario.js';
 
 describeEngineContract('DockerEngine', async () => {
   const engine = await openEngine();

@@ -1,6 +1,6 @@
 // @module-tag root
 import { openEngine } from '../../../src/engine/index.js';
-import { IMAGE } from '../../support/story.js';
+import { IMAGE } from '../../support/scenario.js';
 import { describeSwarmContract } from '../../support/contracts/swarm-contract.js';
 import { useSwarmHosts } from '../../support/machines/swarm-hosts.js';
 

@@ -7,8 +7,8 @@ import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { inspectElection, inspectLock } from '../../../src/recipes/inspect/inspect.js';
 import { declareSelf } from '../../../src/sessions/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { startCurator, startKazoo, type Contender, type Taking } from '../../support/clients/contenders.js';
-import { useEnsembles } from '../../support/story.js';
+import { startCurator, startKazoo, type Contender, type Acquisition } from '../../support/clients/contenders.js';
+import { useEnsembles } from '../../support/scenario.js';
 
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
@@ -17,9 +17,9 @@ let kazoo: Contender;
 beforeAll(async () => {
   const { cluster } = await ensembles.share();
   session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   [curator, kazoo] = await Promise.all([startCurator(cluster.connect), startKazoo(cluster.connect)]);
-  for (const program of [curator, kazoo]) ensembles.later(() => program.end());
+  for (const program of [curator, kazoo]) ensembles.defer(() => program.end());
 });
 
 interface Shape {
@@ -40,7 +40,7 @@ async function shapeOf(path: string): Promise<Shape> {
 const expectShape = (path: string, shape: Shape): Promise<void> =>
   expect.poll(() => shapeOf(path).catch(String), { timeout: 15_000 }).toEqual(shape);
 
-async function releaseAll(...takings: readonly Taking[]): Promise<void> {
+async function releaseAll(...takings: readonly Acquisition[]): Promise<void> {
   for (const taking of takings) {
     expect(await taking.had).toBe(true);
     await taking.release();
@@ -85,7 +85,7 @@ describe.each([
 
   it('readers hold together, a writer waits for all of them, and readers after it wait for the writer', async () => {
     const path = `/${name}/read-write`;
-    const takings: Taking[] = [];
+    const takings: Acquisition[] = [];
     const take = (kind: string): void => void takings.push(program().take({ kind, path }));
     take('read');
     await expectShape(path, { recipe: readWrite, holders: ['read'], waiters: [] });
@@ -130,7 +130,7 @@ describe.each([
           candidates: state.candidates.map(({ data, position }) => `${data} ${position}`),
         };
       };
-      const takings: Taking[] = [];
+      const takings: Acquisition[] = [];
       for (let count = 0; count < 3; count += 1) {
         takings.push(program().take({ kind, path }));
         const [leader, ...candidates] = takings.map(({ number }) => `${kind}-${number}`);

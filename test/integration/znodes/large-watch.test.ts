@@ -9,7 +9,7 @@ import {
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
 import { failureOf } from '../../support/failure-of.js';
-import { useEnsembles } from '../../support/story.js';
+import { useEnsembles } from '../../support/scenario.js';
 import { openServerProxy } from '../zookeeper/proxy.js';
 
 const NODES = 5000;

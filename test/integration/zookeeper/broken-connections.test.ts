@@ -14,7 +14,7 @@ import {
 import { runChild } from '../../../src/runtime/process/run-child.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { failureOf } from '../../support/failure-of.js';
-import { docker, look, useEnsembles, type Cluster } from '../../support/story.js';
+import { docker, fetchStatus, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { openEcho, openServerProxy, type ServerProxy } from './proxy.js';
 
 const SESSION_TIMEOUT_MS = 4000;
@@ -292,7 +292,7 @@ describe('a session whose connection breaks', () => {
     const session = await open({ sessionTimeoutMs: 10_000 });
     const root = await fresh(session);
     const names = Array.from({ length: 3000 }, (_, index) => String(index));
-    const leader = `zkd-${cluster.name}-${(await look(cluster.name)).cluster.leader}`;
+    const leader = `zkd-${cluster.name}-${(await fetchStatus(cluster.name)).cluster.leader}`;
     let next = 0;
     let killing: Promise<unknown> | undefined;
     const reads: Promise<unknown>[] = [];

@@ -18,7 +18,7 @@ import {
 import { makeCertificates, makeExpiredCertificate } from '../../support/certificates.js';
 import { failureOf } from '../../support/failure-of.js';
 import { startSecuredServer, type SecuredServer } from '../../support/machines/secured-server.js';
-import { useEnsembles } from '../../support/story.js';
+import { useEnsembles } from '../../support/scenario.js';
 import { openServerProxy } from './proxy.js';
 
 const ensembles = useEnsembles();
@@ -36,7 +36,7 @@ const LONG_TIMEOUT = { timeoutMs: 20_000 };
 
 const open = async (options: Partial<SessionOptions>) => {
   const session = await openSession({ servers: [server.secure], ...LONG_TIMEOUT, ...options });
-  ensembles.later(() => session.close());
+  ensembles.defer(() => session.close());
   return session;
 };
 const problemOf = async (options: Partial<SessionOptions>): Promise<readonly [unknown, string]> => {
@@ -48,7 +48,7 @@ const problemOf = async (options: Partial<SessionOptions>): Promise<readonly [un
 describe('a server that requires TLS and a client certificate', () => {
   it('supports reads, writes and watches, and resumes the session after a connection loss', async () => {
     const proxy = await openServerProxy([server.secure]);
-    ensembles.later(() => proxy.close());
+    ensembles.defer(() => proxy.close());
     const session = await open({ servers: [{ ...proxy.address, host: 'localhost' }], tls: server.tls });
     const path = await session.create('/tls-', Buffer.alloc(900_000, 'zkd'), { mode: 'ephemeral-sequential' });
     const { node, watch } = await session.watchNode(path);
@@ -66,7 +66,7 @@ describe('a server that requires TLS and a client certificate', () => {
   it('reports each kind of TLS mismatch together with its fix', async () => {
     const { ca } = server.tls;
     const folder = mkdtempSync(join(tmpdir(), 'zkd-other-'));
-    ensembles.later(async () => rmSync(folder, { recursive: true, force: true }));
+    ensembles.defer(async () => rmSync(folder, { recursive: true, force: true }));
     const stranger = makeCertificates(folder, ['localhost']).ca as Buffer;
     expect(
       await Promise.all([
@@ -87,7 +87,7 @@ describe('a server that requires TLS and a client certificate', () => {
 
   it('is rejected if its certificate has expired', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-expired-'));
-    ensembles.later(async () => rmSync(folder, { recursive: true, force: true }));
+    ensembles.defer(async () => rmSync(folder, { recursive: true, force: true }));
     const { cert, key } = makeExpiredCertificate(folder, 'localhost');
     const expired = createTlsServer({ cert: readFileSync(cert), key: readFileSync(key) }).on(
       'tlsClientError',
@@ -95,7 +95,7 @@ describe('a server that requires TLS and a client certificate', () => {
     );
     expired.listen(0, '127.0.0.1');
     await once(expired, 'listening');
-    ensembles.later(async () => void expired.close());
+    ensembles.defer(async () => void expired.close());
     const { port } = expired.address() as AddressInfo;
     const [problem, message] = await problemOf({
       servers: [{ host: 'localhost', port }],
@@ -107,7 +107,7 @@ describe('a server that requires TLS and a client certificate', () => {
   it('times out if it does not respond', async () => {
     const silent = createServer().listen(0, '127.0.0.1');
     await once(silent, 'listening');
-    ensembles.later(async () => void silent.close());
+    ensembles.defer(async () => void silent.close());
     const { port } = silent.address() as AddressInfo;
     const startedAt = performance.now();
     expect((await problemOf({ servers: [{ host: '127.0.0.1', port }], tls: server.tls, timeoutMs: 1000 }))[0]).toBe(
@@ -125,7 +125,7 @@ describe('a server that authenticates with SASL', () => {
 
   it('accepts the correct password, also after a connection loss', async () => {
     const proxy = await openServerProxy([server.plain]);
-    ensembles.later(() => proxy.close());
+    ensembles.defer(() => proxy.close());
     const session = await open({ servers: [proxy.address], auth: alice });
     await session.create('/alice', Buffer.from('hers'), { acl: onlyAlice, mode: 'ephemeral' });
     for (let round = 0; round < 3; round++) {

@@ -9,18 +9,18 @@ import { CACHE } from '../machines/machine.js';
 
 const WAIT_MS = 30_000;
 
-export interface Take {
+export interface AcquireRequest {
   readonly kind: string;
   readonly path: string;
   /** How long to wait for the lock. Default: 30 seconds. */
   readonly waitMs?: number;
   readonly permits?: number;
   /** An earlier acquisition whose thread makes this one, too. */
-  readonly after?: Taking;
+  readonly after?: Acquisition;
 }
 
 /** An attempt to acquire a lock or a leadership. */
-export interface Taking {
+export interface Acquisition {
   readonly number: string;
   /** Resolves with true when it is acquired, or with false on timeout. */
   readonly had: Promise<boolean>;
@@ -29,7 +29,7 @@ export interface Taking {
 
 export interface Contender {
   readonly session: string;
-  take(take: Take): Taking;
+  take(take: AcquireRequest): Acquisition;
   /** Kills the process without closing its session, which lasts until it expires. */
   kill(): void;
   end(): Promise<void>;

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, expect } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { JARS, javaClasses } from './java-classes.js';
-import type { useEnsembles } from '../story.js';
+import type { useEnsembles } from '../scenario.js';
 
 const SOURCE = fileURLToPath(new URL('curator/Writer.java', import.meta.url));
 
@@ -29,7 +29,7 @@ export interface WriterRequest {
 }
 
 /** Compiles the writer before the tests of a file, and returns a way to start it. Writers are killed after the file. */
-export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'later'>) {
+export function useWriters({ defer }: Pick<ReturnType<typeof useEnsembles>, 'defer'>) {
   let classes = '';
   beforeAll(async () => {
     classes = await javaClasses(SOURCE);
@@ -55,7 +55,7 @@ export function useWriters({ later }: Pick<ReturnType<typeof useEnsembles>, 'lat
           : ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', hosts, ...java];
       const child = spawn(command[0] ?? '', command.slice(1), { stdio: ['pipe', 'pipe', 'pipe'] });
       const closed = once(child, 'close');
-      later(async () => child.kill('SIGKILL'));
+      defer(async () => child.kill('SIGKILL'));
       const lines: string[] = [];
       let stderr = '';
       child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-4000)));

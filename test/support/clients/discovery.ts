@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { JARS, javaClasses } from './java-classes.js';
-import type { Ensembles } from '../story.js';
+import type { Ensembles } from '../scenario.js';
 
 const SOURCE = fileURLToPath(new URL('curator/Discovery.java', import.meta.url));
 const JVM = ['-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp'];
@@ -23,13 +23,13 @@ export interface JavaServices {
  * the registry at `/docker`.
  */
 export async function compileJavaServices({
-  later,
-}: Pick<Ensembles, 'later'>): Promise<(connect: string) => JavaServices> {
+  defer,
+}: Pick<Ensembles, 'defer'>): Promise<(connect: string) => JavaServices> {
   const classes = await javaClasses(SOURCE);
   return (connect) => {
     const args = [...JVM, `${classes}:${JARS}`, 'Discovery', connect, '/docker'];
     const child = spawn('java', args, { stdio: ['pipe', 'pipe', 'ignore'] });
-    later(async () => child.kill('SIGKILL'));
+    defer(async () => child.kill('SIGKILL'));
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
     const sendCommand = async (...words: (string | number)[]): Promise<string[]> => {
       child.stdin.write(`${words.join(' ')}\n`);

@@ -17,7 +17,7 @@ export interface Load {
   /** Resolves when every client has started and finished a request after this call, on its current connection. */
   round(): Promise<void>;
   /** Resolves when each of these servers has responded at least once. */
-  hears(names: readonly string[]): Promise<void>;
+  waitFor(names: readonly string[]): Promise<void>;
   stop(): Promise<LoadResult>;
 }
 
@@ -94,7 +94,7 @@ export function startLoad(port: number, trusted?: readonly Buffer[]): Load {
         targets.every((count, number) => (requestCounts[number] ?? 0) >= count),
       );
     },
-    hears: (names) => until(`answers of ${names.join(', ')}`, () => names.every((name) => answers.has(name))),
+    waitFor: (names) => until(`answers of ${names.join(', ')}`, () => names.every((name) => answers.has(name))),
     async stop() {
       isStopped = true;
       await Promise.all(clients);

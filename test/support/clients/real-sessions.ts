@@ -13,7 +13,7 @@ import {
 import { npmClient } from '../../../src/zookeeper/npm-client/index.js';
 import { describeSession } from '../contracts/session-contract.js';
 import { imageOf } from '../images.js';
-import { up, useEnsembles, WITHOUT_SYNC } from '../story.js';
+import { up, useEnsembles, WITHOUT_SYNC } from '../scenario.js';
 import { openServerProxy, type ServerProxy } from '../../integration/zookeeper/proxy.js';
 
 interface Client {

@@ -33,7 +33,7 @@ export interface CountingEngine {
   /** The completed calls, in the order of their responses. */
   readonly calls: readonly EngineCall[];
   /** Called when the engine has responded. The response is held back until this function resolves. */
-  onAnswer: ((call: EngineCall) => Promise<void> | void) | undefined;
+  onResponse: ((call: EngineCall) => Promise<void> | void) | undefined;
   /**
    * Called before a call is forwarded. If it returns a message, the proxy responds with HTTP 500 and that message
    * instead of forwarding the call.
@@ -75,7 +75,7 @@ export async function openCountingEngine(
     const body = await bodyOf(response);
     const call = { number: calls.length + 1, what, status: response.statusCode ?? 0 };
     calls.push(call);
-    await proxy.onAnswer?.(call);
+    await proxy.onResponse?.(call);
     const isBodiless = method === 'HEAD' || call.status === 204 || call.status === 304;
     const length = isBodiless ? {} : { 'content-length': body.length };
     outgoing.writeHead(call.status, { ...withoutFraming(response.headers), ...length });
@@ -96,7 +96,7 @@ export async function openCountingEngine(
     url: `unix://${socketPath}`,
     socketPath,
     calls,
-    onAnswer: undefined,
+    onResponse: undefined,
     onCall: undefined,
     async close() {
       const closed = new Promise((resolve) => server.close(resolve));

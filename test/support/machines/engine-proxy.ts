@@ -7,18 +7,18 @@ import type { TlsOptions } from 'node:tls';
 import { ENGINE_SOCKET } from './machine.js';
 
 /** A listening port. `sockets` are its currently open connections. */
-export interface Door {
+export interface TcpListener {
   readonly port: number;
   readonly sockets: Set<Socket>;
   close(): void;
 }
 
 /** Listens on a free port, by default on loopback, and passes each connection to the handler. */
-export async function openDoor(
+export async function openTcpListener(
   onConnection: (socket: Socket) => void,
   tls?: TlsOptions,
   host = '127.0.0.1',
-): Promise<Door> {
+): Promise<TcpListener> {
   const sockets = new Set<Socket>();
   const accept = (socket: Socket): void => {
     sockets.add(socket);
@@ -51,7 +51,7 @@ function isOfThisUser({ remotePort = 0, localPort = 0 }: Socket): boolean {
 }
 
 /** Forwards a connection to the engine's socket. Drops it after `cutAfter` bytes of responses. */
-export function toEngine(socket: Socket, { cutAfter = Infinity }: { readonly cutAfter?: number } = {}): void {
+export function forwardToEngine(socket: Socket, { cutAfter = Infinity }: { readonly cutAfter?: number } = {}): void {
   if (!isOfThisUser(socket)) {
     socket.destroy();
     return;

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect } from 'vitest';
 import { CACHE } from './machine.js';
-import type { Cluster } from '../story.js';
+import type { Cluster } from '../scenario.js';
 import { zkd } from '../zkd.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -173,7 +173,10 @@ export async function expectWorking(home: Home, command: readonly string[] = ['z
 }
 
 /** Runs commands of each kind against a server, to cover code that is loaded lazily or that starts other programs. */
-export async function expectAtWork(home: Home, { name, connect }: Pick<Cluster, 'name' | 'connect'>): Promise<void> {
+export async function expectCommandsWork(
+  home: Home,
+  { name, connect }: Pick<Cluster, 'name' | 'connect'>,
+): Promise<void> {
   await expectWorking(home);
   const env = { ZKD_CONNECT: connect };
   const key = `on-${home.release}`;

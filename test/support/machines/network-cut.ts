@@ -1,7 +1,7 @@
 /** Partitions a container from other addresses, as `cluster fault` does. */
 import { endPartition, startPartition } from '../../../src/cluster/apply/partition.js';
 import { openEngine } from '../../../src/engine/index.js';
-import { docker } from '../story.js';
+import { docker } from '../scenario.js';
 
 /** Starts a partition that lasts until the returned function is called. The container needs perl. */
 export async function cutOff(name: string, ...addresses: string[]): Promise<() => Promise<unknown>> {

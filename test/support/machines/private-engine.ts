@@ -14,7 +14,7 @@ import { DEFAULT_IMAGE } from '../../../src/images/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { BUILT_IMAGE } from '../images.js';
 import { CACHE } from './machine.js';
-import { expectJsonFailure, expectNothingLeft, IMAGE } from '../story.js';
+import { expectJsonFailure, expectNothingLeft, IMAGE } from '../scenario.js';
 import { startZkdThrough, zkd } from '../zkd.js';
 
 const PREFIX = 'zkd-own-engine.';
@@ -39,7 +39,7 @@ export interface PrivateEngine {
 
 export interface PrivateEngineOptions {
   /** Whether everything else keeps using the machine's engine instead of the private one. */
-  readonly isBeside?: boolean;
+  readonly isSecondary?: boolean;
 }
 
 /**
@@ -47,16 +47,16 @@ export interface PrivateEngineOptions {
  * zkd that the file starts use it. Its data is on a small ext4 disk image. Call this before anything else that
  * registers hooks.
  */
-export function usePrivateEngine({ isBeside = false }: PrivateEngineOptions = {}): PrivateEngine {
+export function usePrivateEngine({ isSecondary = false }: PrivateEngineOptions = {}): PrivateEngine {
   let engine: NamespacedEngine | undefined;
   const before = process.env['DOCKER_HOST'];
   beforeAll(async () => {
     await removeAbandoned();
     const disk = await diskWithImage();
-    engine = new NamespacedEngine(await newFolder(), isBeside);
+    engine = new NamespacedEngine(await newFolder(), isSecondary);
     await engine.takeDisk(disk);
     await engine.start();
-    if (!isBeside) process.env['DOCKER_HOST'] = `unix://${engine.socket}`;
+    if (!isSecondary) process.env['DOCKER_HOST'] = `unix://${engine.socket}`;
   });
   afterAll(async () => {
     if (before === undefined) delete process.env['DOCKER_HOST'];
@@ -103,7 +103,7 @@ export class NamespacedEngine {
 
   constructor(
     readonly folder: string,
-    readonly isBeside: boolean,
+    readonly isSecondary: boolean,
     readonly parts?: MachineParts,
   ) {}
 
@@ -190,7 +190,7 @@ export class NamespacedEngine {
       );
     }
     this.#daemon = { ended: daemon, pid: await childOf(daemon.pid) };
-    if (!this.isBeside) startZkdThrough(['nsenter', `--net=/proc/${init}/ns/net`]);
+    if (!this.isSecondary) startZkdThrough(['nsenter', `--net=/proc/${init}/ns/net`]);
   }
 
   async kill(): Promise<void> {
@@ -312,9 +312,13 @@ async function removeOutdated(ready: string): Promise<void> {
 const NO_SPACE = /no space left on device|\/overlay2\/[\w-]+\/work\/work: no such file/;
 
 /** Checks that `up` fails cleanly if the disk is full even for the engine. */
-export async function expectUpFindsNoSpace(name: string): Promise<void> {
+export async function expectUpFailsOnFullDisk(name: string): Promise<void> {
   const args = ['cluster', 'up', name, '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--json'];
-  const failure = expectJsonFailure(await zkd(args), { exitCode: 1, code: 'failure', says: [/^Cannot /, NO_SPACE] });
+  const failure = expectJsonFailure(await zkd(args), {
+    exitCode: 1,
+    code: 'failure',
+    messageParts: [/^Cannot /, NO_SPACE],
+  });
   expect(failure.details).toMatchObject({ reason: 'disk-full', engine: expect.stringMatching(NO_SPACE) as string });
   expect(failure.suggestions).toEqual(['docker system df']);
   await expectNothingLeft(name);

@@ -1,6 +1,6 @@
 /** An HAProxy that `zkd lb` does not manage. It starts once it has a configuration, and reloads on SIGUSR2. */
 import { execa } from 'execa';
-import { docker } from '../story.js';
+import { docker } from '../scenario.js';
 
 export const PROXY_FILE = '/tmp/haproxy.cfg';
 

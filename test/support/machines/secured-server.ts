@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { sendFourLetterWord, type ServerAddress, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { makeCertificates } from '../certificates.js';
-import { docker, IMAGE, type Ensembles } from '../story.js';
+import { docker, IMAGE, type Ensembles } from '../scenario.js';
 
 const PLAIN = 2181;
 const SECURE = 2281;
@@ -43,11 +43,11 @@ export interface SecuredServer {
  * 127.0.0.1. `isFipsMode` keeps the default of 3.9, with which 3.9.6 accepts no SASL passwords.
  */
 export async function startSecuredServer(
-  { name, later }: Pick<Ensembles, 'name' | 'later'>,
+  { name, defer }: Pick<Ensembles, 'name' | 'defer'>,
   { image = IMAGE, isFipsMode = false } = {},
 ): Promise<SecuredServer> {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-secured-'));
-  later(async () => rmSync(folder, { recursive: true, force: true }));
+  defer(async () => rmSync(folder, { recursive: true, force: true }));
   makeCertificates(folder, ['localhost', '127.0.0.1']);
   const files = { ca: join(folder, 'ca.pem'), cert: join(folder, 'cert.pem'), key: join(folder, 'key.pem') };
   const conf = join(folder, 'conf');
@@ -60,7 +60,7 @@ export async function startSecuredServer(
   for (const path of [folder, conf]) chmodSync(path, 0o755);
   execFileSync('chmod', ['-R', 'a+r', conf]);
   const container = `${name()}-secured`;
-  later(() => docker('rm', '--force', '--volumes', container));
+  defer(() => docker('rm', '--force', '--volumes', container));
   const ports = [PLAIN, SECURE].flatMap((port) => ['--publish', `127.0.0.1::${port}`]);
   const flags = '-Djava.security.auth.login.config=/conf/jaas.conf -XX:+UseSerialGC -Xmx64m';
   const settings = ['--volume', `${conf}:/conf`, '--env', `SERVER_JVMFLAGS=${flags}`];

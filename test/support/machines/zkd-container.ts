@@ -7,7 +7,7 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { DEFAULT_SOCKET, ENGINE_SOCKET } from './machine.js';
-import { docker, IMAGE, type Ensembles } from '../story.js';
+import { docker, IMAGE, type Ensembles } from '../scenario.js';
 import type { ZkdResult } from '../zkd.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\/$/, '');
@@ -28,7 +28,7 @@ export const startZkdContainer = (ensembles: Ensembles, ...options: string[]): P
 /** Starts such a container without the engine's socket. */
 export async function startContainerWithZkd(ensembles: Ensembles, ...options: string[]): Promise<ZkdContainer> {
   const name = `zkdtest-${process.pid}-${randomBytes(4).toString('hex')}-job`;
-  ensembles.later(() => docker('rm', '--force', '--volumes', name));
+  ensembles.defer(() => docker('rm', '--force', '--volumes', name));
   const mounts = [
     '/usr:/usr:ro',
     `${process.execPath}:${NODE}:ro`,

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll } from 'vitest';
-import { docker } from '../story.js';
+import { docker } from '../scenario.js';
 
 const BUILD = fileURLToPath(new URL('../../../bin/images/zkd/build', import.meta.url));
 

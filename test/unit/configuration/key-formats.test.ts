@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { formatKeys, KEY_FORMATS, type KeyFormat } from '../../../src/configuration/formats/key-formats.js';
 import { failureOf } from '../../support/failure-of.js';
-import { sourcesOf, type SourcesInWords } from '../../support/template-sources.js';
+import { sourcesOf, type SourcesSpec } from '../../support/template-sources.js';
 
-const format = (keys: SourcesInWords['keys'], as: KeyFormat, prefix = 'app'): Promise<Buffer> =>
+const format = (keys: SourcesSpec['keys'], as: KeyFormat, prefix = 'app'): Promise<Buffer> =>
   formatKeys(sourcesOf({ keys: keys ?? {} }).configuration, { prefix, format: as });
 
 const PLAIN = { 'app/db.url': 'jdbc:x', 'app/db.port': '5432', 'app/color': 'blue' };

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { bytesOf, textOf } from '../../../src/configuration/formats/bytes-as-text.js';
 import { renderTemplate } from '../../../src/configuration/templates/render-template.js';
 import { findTemplateNeeds } from '../../../src/configuration/templates/template-needs.js';
-import { sourcesOf, type SourcesInWords } from '../../support/template-sources.js';
+import { sourcesOf, type SourcesSpec } from '../../support/template-sources.js';
 
-const WORLD: SourcesInWords = {
+const WORLD: SourcesSpec = {
   keys: {
     'app/db.url': 'pg://<db>?a=1&b="2"',
     'app/db.user': 'joe',
@@ -17,7 +17,7 @@ const WORLD: SourcesInWords = {
   services: { web: ['10.0.0.1:80', '10.0.0.2:81'] },
   env: { HOME: '/root' },
 };
-const rendered = async (template: string, world: SourcesInWords = WORLD) =>
+const rendered = async (template: string, world: SourcesSpec = WORLD) =>
   (await renderTemplate(template, sourcesOf(world))).toString();
 
 describe('a template', () => {

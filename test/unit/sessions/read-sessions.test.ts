@@ -5,7 +5,7 @@ import { readSessions, type ReadSessionsOptions } from '../../../src/sessions/re
 import { declareSelf, readDeclaration, readPermits } from '../../../src/sessions/declared-owner.js';
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
-import { FOLLOWER, LEADER, SESSION } from '../../support/session-words.js';
+import { FOLLOWER, LEADER, SESSION } from '../../support/session-responses.js';
 
 const OPTIONS = { timeoutMs: 1, signal: new AbortController().signal, now: () => 5 };
 

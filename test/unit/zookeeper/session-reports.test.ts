@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseConnections, parseDump, parseWatches } from '../../../src/zookeeper/session-reports.js';
-import { FOLLOWER, LEADER, SESSION } from '../../support/session-words.js';
+import { FOLLOWER, LEADER, SESSION } from '../../support/session-responses.js';
 
 const EXPIRY = Date.parse('2026-12-17T06:03:39Z');
 

@@ -12,7 +12,7 @@ import { networkLabels } from '../../../../src/cluster/model/record.js';
 import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { hasReason, ZkdError } from '../../../../src/errors.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { assertDoable } from '../../../support/plan-text.js';
+import { assertValidOrder } from '../../../support/plan-text.js';
 import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
@@ -123,7 +123,7 @@ it('restores a healthy ensemble from any state in one run, and then has nothing 
           if (!(error instanceof ZkdError) || error.details['override'] !== '--accept-data-loss') throw error;
           return planOnce(world, explicitSettings, true);
         });
-        assertDoable(plan);
+        assertValidOrder(plan);
         await apply(world, plan);
 
         expect(formatPlan(await planOnce(world, explicitSettings))).toEqual([]);

@@ -5,7 +5,7 @@ import { findLoggingProblem } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
-import { setLastZxid, loseData } from '../../../support/stories/lost-members.js';
+import { setLastZxid, loseData } from '../../../support/scenarios/lost-members.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();

@@ -17,7 +17,7 @@ import {
   loseData,
   makeUnloadable,
   writeAtStart,
-} from '../../../support/stories/lost-members.js';
+} from '../../../support/scenarios/lost-members.js';
 import { sampleSteps } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 

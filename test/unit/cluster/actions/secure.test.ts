@@ -22,7 +22,7 @@ import { DAY_MS } from '../../../../src/cluster/model/security.js';
 import { findPemBlocks } from '../../../../src/runtime/text/pem.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { failureOf } from '../../../support/failure-of.js';
-import { giveCertificate } from '../../../support/member-certificate.js';
+import { replaceCertificate } from '../../../support/member-certificate.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../support/worlds/kill-at-each-step.js';
@@ -142,7 +142,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
     [100 * DAY_MS, { healthy: true, warnings: [expect.stringMatching(/member 2 expires on .*: zkd cluster up zk$/)] }],
   ])('names a certificate that is valid for %d ms, and up renews it', async (validMs, expectedText) => {
     const world = await worldWith({ secure: true });
-    await giveCertificate(world.engine, 'zkd-zk-2', validMs);
+    await replaceCertificate(world.engine, 'zkd-zk-2', validMs);
     expect(await statusOf(world)).toMatchObject(expectedText);
     expect((await world.up({ timeoutMs })).plan).toEqual([
       expect.stringMatching(/^restart member 2 .*a new certificate/),

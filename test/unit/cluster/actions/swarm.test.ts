@@ -11,7 +11,7 @@ import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engi
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { restore } from '../../../../src/backup/index.js';
-import { setLastZxid } from '../../../support/stories/lost-members.js';
+import { setLastZxid } from '../../../support/scenarios/lost-members.js';
 import { SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';

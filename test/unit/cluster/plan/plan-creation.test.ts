@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { assertDoable, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
+import { assertValidOrder, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 describe('the creation of an ensemble', () => {
@@ -82,7 +82,7 @@ describe('the creation of an ensemble', () => {
 it('can be applied in the printed order, for every size and number of observers', () => {
   for (let size = 1; size <= 9; size += 1) {
     for (let observers = 0; observers <= 9; observers += 1) {
-      expect(() => assertDoable(planFor({ explicitSettings: { size, observers } }))).not.toThrow();
+      expect(() => assertValidOrder(planFor({ explicitSettings: { size, observers } }))).not.toThrow();
     }
   }
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { NO_CONTAINERS } from '../../../support/worlds/observed-ensemble.js';
 import { failureOf } from '../../../support/failure-of.js';
-import { assertDoable, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
+import { assertValidOrder, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const record = sampleRecord();
@@ -118,7 +118,7 @@ describe('a voter whose data is missing', () => {
       {},
       { record: observed, members: { 1: { state: 'exited' }, 2: null, 4: null }, lostVolumes: ['2/data'] },
     );
-    assertDoable(plan);
+    assertValidOrder(plan);
     expect(orderOf(plan)).toEqual([
       'create-4 <-',
       'configure-4 <- create-4',
@@ -135,7 +135,7 @@ describe('a voter whose data is missing', () => {
 
   it('after down: the claim is a member that has data', () => {
     const plan = planFor({}, { record, members: NO_CONTAINERS, networks: [], lostVolumes: ['1/data'] });
-    assertDoable(plan);
+    assertValidOrder(plan);
     expect(orderOf(plan).slice(0, 3)).toEqual(['create-2 <-', 'network <- create-2', 'configure-2 <- create-2']);
     expect(plan.operations.at(-1)).toMatchObject({ key: 'start-1', kind: 'start-member' });
   });
@@ -160,7 +160,7 @@ describe('a voter whose data is missing', () => {
     });
     expect(failure.suggestions.join()).toContain('--accept-data-loss');
     const plan = planFor({ acceptDataLoss: true }, observation);
-    assertDoable(plan);
+    assertValidOrder(plan);
     expect(plan.operations.some(({ kind }) => kind === 'await-quorum')).toBe(false);
     expect(
       linesFor({ acceptDataLoss: true }, observation).filter((line) => line.includes(': its data is gone')),

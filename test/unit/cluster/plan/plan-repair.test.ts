@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CREATED_AT, NO_CONTAINERS, observedMember } from '../../../support/worlds/observed-ensemble.js';
-import { assertDoable, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
+import { assertValidOrder, linesFor, orderOf, planFor } from '../../../support/plan-text.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const record = sampleRecord();
@@ -56,7 +56,7 @@ describe('a member that is not running', () => {
       'configure member 2',
       'start member 2: new container',
     ]);
-    assertDoable(planFor({}, observation));
+    assertValidOrder(planFor({}, observation));
   });
 
   it('is unpaused if it is paused', () => {
@@ -109,7 +109,7 @@ describe('the repair of the network', () => {
       'unpause member 2',
       'reconnect member 2 to network zkd-zk',
     ]);
-    assertDoable(plan);
+    assertValidOrder(plan);
     expect(plan.operations[1]?.after).toContain(plan.operations[0]?.key);
   });
 
@@ -162,7 +162,7 @@ describe('an interrupted creation', () => {
       'start member 2: new container',
       'start member 3: new container',
     ]);
-    assertDoable(planFor({}, observation));
+    assertValidOrder(planFor({}, observation));
   });
 
   it('resumes member by member: the first is the claim, and nothing is configured before the old containers are removed', () => {
@@ -175,7 +175,7 @@ describe('an interrupted creation', () => {
       'configure-2 <- create-2 create-1 configure-1',
       'configure-3 <- create-3 create-1 create-2 configure-1',
     ]);
-    assertDoable(plan);
+    assertValidOrder(plan);
   });
 
   it('is dated by the containers that were replaced', () => {
@@ -233,7 +233,7 @@ describe('after down, with the volumes kept', () => {
       'create-2 <- create-1',
       'configure-2 <- create-2 configure-1',
     ]);
-    assertDoable(planFor({}, observation));
+    assertValidOrder(planFor({}, observation));
   });
 
   it('the settings are those of the volumes, not of the creation', () => {

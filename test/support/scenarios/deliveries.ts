@@ -13,7 +13,7 @@ import { viewEngine } from '../../../src/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import type { useBalancedServices } from './balanced-services.js';
-import { docker } from '../story.js';
+import { docker } from '../scenario.js';
 
 /** A command to run after a delivery. It creates a file when it starts, and blocks until `unblockCommand` is called. */
 export const BLOCKING_COMMAND = {

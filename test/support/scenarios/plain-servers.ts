@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { CheckResult } from '../../../src/doctor/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { freePort } from '../free-port.js';
-import { docker, IMAGE, succeed, type Ensembles } from '../story.js';
+import { docker, IMAGE, succeed, type Ensembles } from '../scenario.js';
 import { zkd, type ZkdOptions } from '../zkd.js';
 
 export interface PlainServers {
@@ -15,7 +15,7 @@ export interface PlainServers {
 
 /** Starts the servers, and waits until they are ready. `options` are passed to `docker run`. */
 export async function runPlainServers(
-  ensembles: Pick<Ensembles, 'name' | 'later'>,
+  ensembles: Pick<Ensembles, 'name' | 'defer'>,
   count: number,
   ...options: string[]
 ): Promise<PlainServers> {
@@ -23,7 +23,7 @@ export async function runPlainServers(
   const containers = Array.from({ length: count }, (_, index) => `${network}-${index + 1}`);
   const addresses: string[] = [];
   await docker('network', 'create', network);
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     await docker('rm', '--force', '--volumes', ...containers);
     await docker('network', 'rm', network);
   });
@@ -56,7 +56,7 @@ export async function runPlainServers(
       sessionTimeoutMs,
       timeoutMs: 30_000,
     });
-    ensembles.later(() => session.close());
+    ensembles.defer(() => session.close());
     return session;
   };
   return { containers, addresses, connect, open };

@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import type { Member, StatusDocument } from '../story.js';
+import type { Member, StatusDocument } from '../scenario.js';
 
 /** `lag`: the member is stopped, and falls so far behind that it gets a snapshot. */
 const OUTAGES = ['kill', 'pause', 'partition', 'lag'] as const;

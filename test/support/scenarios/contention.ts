@@ -10,7 +10,7 @@ import { readDeclaration } from '../../../src/sessions/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { openServerProxy } from '../../integration/zookeeper/proxy.js';
 import { addressOf, cutOff } from '../machines/network-cut.js';
-import { docker, look, type Cluster, type Ensembles } from '../story.js';
+import { docker, fetchStatus, type Cluster, type Ensembles } from '../scenario.js';
 import { expectNoOverlap, makeTermLog } from '../term-log.js';
 import { startZkd } from '../zkd.js';
 
@@ -96,7 +96,7 @@ export async function contend({
   };
   const running = Array.from({ length: contenders }, contender);
   // After a failure, the contenders would otherwise keep restarting through all later tests.
-  ensembles.later(async () => {
+  ensembles.defer(async () => {
     isOver = true;
     await log.release();
   });
@@ -185,7 +185,7 @@ export async function contend({
 }
 
 async function modesOf(cluster: Cluster) {
-  const { members } = (await look(cluster.name)).cluster;
+  const { members } = (await fetchStatus(cluster.name)).cluster;
   return {
     leader: members.find(({ mode }) => mode === 'leader'),
     follower: members.find(({ mode }) => mode === 'follower'),

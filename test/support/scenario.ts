@@ -95,18 +95,18 @@ export interface FailureDocument {
 }
 
 /** The names of the resources that have an ensemble's label. */
-export interface Belongings {
+export interface EnsembleResources {
   readonly containers: readonly string[];
   readonly networks: readonly string[];
   readonly volumes: readonly string[];
 }
 
-const NOTHING: Belongings = { containers: [], networks: [], volumes: [] };
+const NOTHING: EnsembleResources = { containers: [], networks: [], volumes: [] };
 
 const sortedLines = (text: string): string[] => text.split('\n').filter(Boolean).sort();
 
 /** Lists the containers, networks and volumes that have the ensemble's label. */
-export async function belongingsOf(name: string): Promise<Belongings> {
+export async function listResources(name: string): Promise<EnsembleResources> {
   const label = `label=zkd.cluster=${name}`;
   const [containers, networks, volumes] = await Promise.all([
     docker('ps', '--all', '--filter', label, '--format', '{{.Names}}'),
@@ -118,11 +118,11 @@ export async function belongingsOf(name: string): Promise<Belongings> {
 
 /** Checks that no resource with the ensemble's label is left. */
 export async function expectNothingLeft(name: string): Promise<void> {
-  expect(await belongingsOf(name)).toEqual(NOTHING);
+  expect(await listResources(name)).toEqual(NOTHING);
 }
 
 /** Returns the resources of a complete ensemble of this size. */
-export function wholeEnsemble(name: string, size: number): Belongings {
+export function ensembleResources(name: string, size: number): EnsembleResources {
   const ids = Array.from({ length: size }, (_, index) => index + 1);
   return {
     containers: ids.map((id) => `zkd-${name}-${id}`).sort(),
@@ -169,7 +169,7 @@ export async function up(name: string, ...args: string[]): Promise<UpDocument & 
 }
 
 /** Creates a znode, so that the test can check later with `readFrom` that it has survived. */
-export async function keep({ connect }: Cluster, path: string, data: string): Promise<void> {
+export async function createZnode({ connect }: Cluster, path: string, data: string): Promise<void> {
   expect(await zkd(['znode', 'create', path, data, '--connect', connect])).toMatchObject({ exitCode: 0, stdout: path });
 }
 
@@ -192,7 +192,7 @@ export async function status(name: string): Promise<StatusDocument> {
  * Returns the document of `cluster status`, computed in this process if the members are reachable from it. Scenarios
  * poll the status often, and would otherwise spend most of their time starting the command.
  */
-export async function look(name: string): Promise<StatusDocument> {
+export async function fetchStatus(name: string): Promise<StatusDocument> {
   if (isZkdElsewhere()) return status(name);
   const engine = await openEngine();
   try {
@@ -211,29 +211,32 @@ export function failureOf(result: ZkdResult): FailureDocument {
   return document.error;
 }
 
-export interface WantedFailure {
+export interface ExpectedFailure {
   readonly exitCode: number;
   readonly code: string;
   /** Texts or patterns that the message must contain, with and without `--json`. */
-  readonly says: readonly (string | RegExp)[];
+  readonly messageParts: readonly (string | RegExp)[];
 }
 
 /** Checks a failed run without `--json`: the error is on stderr, and stdout is empty. */
 export function expectHumanFailure(
   result: ZkdResult,
-  { exitCode, says }: Pick<WantedFailure, 'exitCode' | 'says'>,
+  { exitCode, messageParts }: Pick<ExpectedFailure, 'exitCode' | 'messageParts'>,
 ): void {
   expect(result.exitCode, result.stderr).toBe(exitCode);
   expect(result.stdout).toBe('');
   expect(result.stderr).toMatch(/^Error: /m);
-  for (const part of says) expect(result.stderr).toMatch(asPattern(part));
+  for (const part of messageParts) expect(result.stderr).toMatch(asPattern(part));
 }
 
 /** Checks a failed run with `--json`: stdout has one failure document with the expected codes and message. */
-export function expectJsonFailure(result: ZkdResult, { exitCode, code, says }: WantedFailure): FailureDocument {
+export function expectJsonFailure(
+  result: ZkdResult,
+  { exitCode, code, messageParts }: ExpectedFailure,
+): FailureDocument {
   const failure = failureOf(result);
   expect(failure, result.stderr).toMatchObject({ exitCode, code });
-  for (const part of says) expect(failure.message).toMatch(asPattern(part));
+  for (const part of messageParts) expect(failure.message).toMatch(asPattern(part));
   expect(result.stderr).not.toMatch(/^Error: /m);
   return failure;
 }
@@ -244,7 +247,7 @@ const asPattern = (part: string | RegExp): RegExp =>
 /** Runs a command with and without `--json`, checks that both runs fail as expected, and returns the document. */
 export async function expectFailure(
   args: readonly string[],
-  expected: WantedFailure,
+  expected: ExpectedFailure,
   options: ZkdOptions = {},
 ): Promise<FailureDocument> {
   expectHumanFailure(await zkd(args, options), expected);
@@ -266,7 +269,7 @@ export interface Ensembles {
   /** Removes the ensembles created so far, unless a test has failed. For files whose tests each create their own. */
   removeAll(): Promise<void>;
   /** Registers a cleanup that runs after the file, in reverse order of registration. Its errors are ignored. */
-  later(undo: () => Promise<unknown>): void;
+  defer(undo: () => Promise<unknown>): void;
   readonly engine: Engine;
 }
 
@@ -320,7 +323,7 @@ export function useEnsembles(): Ensembles {
       await clearTree(cluster.connect, await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zkd-super'));
       return { cluster };
     },
-    later: (undo) => void undos.push(undo),
+    defer: (undo) => void undos.push(undo),
     get engine() {
       if (!engine) throw new Error('the engine is open in tests and hooks only');
       return engine;
@@ -337,7 +340,7 @@ async function dump(test: string, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const label = `label=zkd.cluster=${name}`;
     const ps = await dockerOutput('ps', '--all', '--no-trunc', '--filter', label);
-    const containers = (await belongingsOf(name)).containers;
+    const containers = (await listResources(name)).containers;
     const rest = await Promise.all([
       dockerOutput('network', 'ls', '--filter', label),
       dockerOutput('volume', 'ls', '--filter', label),

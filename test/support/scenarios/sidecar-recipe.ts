@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { freePort } from '../free-port.js';
-import { docker, type Ensembles } from '../story.js';
+import { docker, type Ensembles } from '../scenario.js';
 
 const MANUAL = new URL('../../../docs/security.md', import.meta.url);
 const ZKD = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
@@ -29,7 +29,7 @@ export async function startSidecar({ cluster, folder, client }: SidecarRequest, 
     .replace('shop-zk', name)
     .replace('haproxy:2.6', 'zkd/haproxy:2.6')
     .replace('12181', String(port));
-  ensembles.later(() => docker('rm', '--force', name));
+  ensembles.defer(() => docker('rm', '--force', name));
   await execa('sh', ['-ec', `zkd() { "$0" "${ZKD}" "$@"; }\n${script}`, process.execPath], { cwd: folder });
   return `127.0.0.1:${port}`;
 }

@@ -37,7 +37,7 @@ export async function readSwarmManual(): Promise<SwarmManual> {
 }
 
 /** Runs each block on its hosts. The first block of the manual creates the swarm. */
-export async function typeManual(hosts: SwarmHosts, blocks: readonly Block[]): Promise<void> {
+export async function runManual(hosts: SwarmHosts, blocks: readonly Block[]): Promise<void> {
   const outputs: string[] = [];
   for (const { on, without, commands } of blocks) {
     if (without !== undefined) await loseHost(hosts, without);

@@ -3,8 +3,17 @@ import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
 import { openCountingEngine, type EngineCall } from '../machines/counting-engine.js';
 import type { PrivateEngine } from '../machines/private-engine.js';
-import { belongingsOf, docker, expectJsonFailure, IMAGE, look, succeed, up, wholeEnsemble } from '../story.js';
-import { endOf, startZkd, zkd, type ZkdResult } from '../zkd.js';
+import {
+  listResources,
+  docker,
+  expectJsonFailure,
+  IMAGE,
+  fetchStatus,
+  succeed,
+  up,
+  ensembleResources,
+} from '../scenario.js';
+import { resultOf, startZkd, zkd, type ZkdResult } from '../zkd.js';
 
 /** The flags for three small members of the default image. It is never pulled, so a locally built image is used. */
 export const UP = '--size 3 --client-port auto --pull never --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
@@ -28,7 +37,7 @@ export async function killUp(
   try {
     const child = startZkd(['cluster', 'up', name, ...args], { env: { DOCKER_HOST: engine.url } });
     let point: EngineCall | undefined;
-    engine.onAnswer = async (call) => {
+    engine.onResponse = async (call) => {
       if (!point && isTargetCall(call)) {
         point = call;
         child.kill('SIGKILL');
@@ -36,7 +45,7 @@ export async function killUp(
       // Concurrent calls get no response either.
       if (point) await child;
     };
-    const { exitCode, stderr } = endOf(await child);
+    const { exitCode, stderr } = resultOf(await child);
     expect(exitCode, stderr).toBe(point ? 137 : 0);
     return point;
   } finally {
@@ -48,10 +57,10 @@ export async function killUp(
  * Checks that another `up` completes the ensemble: it is healthy, and has three containers, one network, nine volumes,
  * one id and one credential. Then removes it.
  */
-export async function expectUpMakesWhole(name: string): Promise<void> {
+export async function expectUpCompletes(name: string): Promise<void> {
   const { cluster } = await up(name, ...UP);
   expect(cluster.leader).not.toBeNull();
-  await expectWhole(name);
+  await expectCompleteEnsemble(name);
   await succeed(['cluster', 'down', name, '--volumes']);
 }
 
@@ -59,15 +68,15 @@ export async function expectUpMakesWhole(name: string): Promise<void> {
  * Kills a change of the heap after the engine call that satisfies the predicate, and checks that the same command
  * finishes the change.
  */
-export async function expectRollGoesOn(name: string, isTargetCall: (call: EngineCall) => boolean): Promise<void> {
+export async function expectRollResumes(name: string, isTargetCall: (call: EngineCall) => boolean): Promise<void> {
   await up(name, '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms');
   expect(await killUp(name, isTargetCall, ['--heap', '80m', '--timeout', '120s'])).toBeDefined();
   await up(name, '--heap', '80m');
-  expect(await look(name)).toMatchObject({ healthy: true });
-  const { containers, networks, volumes } = wholeEnsemble(name, 3);
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true });
+  const { containers, networks, volumes } = ensembleResources(name, 3);
   const memory = await docker('inspect', '--format', '{{.HostConfig.Memory}}', ...containers);
   expect(memory.split('\n')).toEqual(Array(3).fill(String((80 + 256) * 1024 ** 2)));
-  expect(await belongingsOf(name)).toEqual({
+  expect(await listResources(name)).toEqual({
     containers,
     networks,
     volumes: [...volumes, `zkd-${name}-settings-2`].sort(),
@@ -82,10 +91,10 @@ interface Inspected {
 }
 
 /** Checks that the ensemble is healthy, and contains no parts of a second one. */
-export async function expectWhole(name: string): Promise<void> {
-  expect(await look(name)).toMatchObject({ healthy: true, causes: [] });
-  const belongings = await belongingsOf(name);
-  expect(belongings).toEqual(wholeEnsemble(name, 3));
+export async function expectCompleteEnsemble(name: string): Promise<void> {
+  expect(await fetchStatus(name)).toMatchObject({ healthy: true, causes: [] });
+  const belongings = await listResources(name);
+  expect(belongings).toEqual(ensembleResources(name, 3));
   const networksOfName = await docker('network', 'ls', '--filter', `name=^zkd-${name}$`, '--format', '{{.ID}}');
   expect(networksOfName.split('\n')).toHaveLength(1);
   const all = [...belongings.containers, ...belongings.volumes, ...belongings.networks];
@@ -113,7 +122,7 @@ export async function expectWhole(name: string): Promise<void> {
  * Stalls an `up` at the engine call that satisfies the predicate until a second `up` has finished, and checks that they
  * create one ensemble. Returns that call, or undefined if the first `up` never made it.
  */
-export async function expectSlowAndQuickUpMakeOne(
+export async function expectStalledUpCreatesOneEnsemble(
   name: string,
   isTargetCall: (call: EngineCall) => boolean,
 ): Promise<EngineCall | undefined> {
@@ -121,7 +130,7 @@ export async function expectSlowAndQuickUpMakeOne(
   try {
     let point: EngineCall | undefined;
     let quick: Promise<ZkdResult> | undefined;
-    engine.onAnswer = async (call) => {
+    engine.onResponse = async (call) => {
       if (!point && isTargetCall(call)) {
         point = call;
         quick = zkd(['cluster', 'up', name, ...UP]);
@@ -137,7 +146,7 @@ export async function expectSlowAndQuickUpMakeOne(
 }
 
 /** Checks that two concurrent `up` commands create one ensemble. Each exits with 0 or 4, and at least one with 0. */
-export async function expectTwoUpsMakeOne(name: string): Promise<void> {
+export async function expectConcurrentUpsCreateOneEnsemble(name: string): Promise<void> {
   const both = await Promise.all([1, 2].map(() => zkd(['cluster', 'up', name, ...UP, '--image', IMAGE])));
   await expectOneEnsemble(name, both);
 }
@@ -154,7 +163,7 @@ async function expectOneEnsemble(name: string, both: readonly ZkdResult[]): Prom
     both.some(({ exitCode }) => exitCode === 0),
     output,
   ).toBe(true);
-  await expectWhole(name);
+  await expectCompleteEnsemble(name);
   await succeed(['cluster', 'down', name, '--volumes']);
 }
 
@@ -172,19 +181,19 @@ export async function upUntilEngineDies(
   try {
     let point: EngineCall | undefined;
     let killed: Promise<void> | undefined;
-    proxy.onAnswer = async (call) => {
+    proxy.onResponse = async (call) => {
       if (!point && isTargetCall(call)) {
         point = call;
         killed = engine.kill().then(() => proxy.close());
       }
       await killed;
     };
-    const result = endOf(
+    const result = resultOf(
       await startZkd(['cluster', 'up', name, ...args, '--image', IMAGE, '--json'], { env: { DOCKER_HOST: proxy.url } }),
     );
     expect(point, result.stderr).toBeDefined();
-    const says = ['Cannot reach the container engine', proxy.socketPath];
-    const failure = expectJsonFailure(result, { exitCode: 5, code: 'engine-unavailable', says });
+    const messageParts = ['Cannot reach the container engine', proxy.socketPath];
+    const failure = expectJsonFailure(result, { exitCode: 5, code: 'engine-unavailable', messageParts });
     expect(failure.details).toMatchObject({ reason: 'unreachable' });
   } finally {
     await proxy.close().catch(() => undefined);
@@ -203,7 +212,9 @@ async function freePorts(engine: PrivateEngine, name: string, args: readonly str
   const failure = expectJsonFailure(result, {
     exitCode: 4,
     code: 'conflict',
-    says: [/Port 127\.0\.0\.1:\d+ is taken by process \d+ \(docker-proxy\) for a container this engine does not have/],
+    messageParts: [
+      /Port 127\.0\.0\.1:\d+ is taken by process \d+ \(docker-proxy\) for a container this engine does not have/,
+    ],
   });
   expect(failure.suggestions).toEqual(['sudo systemctl restart docker']);
   await engine.kill();

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { run, succeed } from '../story.js';
+import { run, succeed } from '../scenario.js';
 import { zkd } from '../zkd.js';
 import type { RoundAudit } from './drill.js';
 

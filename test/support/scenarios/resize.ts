@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { until, useWriters } from '../clients/curator-writer.js';
 import { killUp, nth } from './killed-up.js';
-import { docker, expectFailure, look, succeed, up, useEnsembles, type UpDocument } from '../story.js';
+import { docker, expectFailure, fetchStatus, succeed, up, useEnsembles, type UpDocument } from '../scenario.js';
 
 /** Returns the ids of the servers in a member's dynamic configuration. */
 async function serversOf(container: string): Promise<number[]> {
@@ -31,7 +31,7 @@ export function testResizing(image: string, largest: 3 | 5): void {
     await expectFailure(['cluster', 'up', name, '--size', '3'], {
       exitCode: 12,
       code: 'refused',
-      says: ['outage', '--yes'],
+      messageParts: ['outage', '--yes'],
     });
 
     const grown = await resize(3, '--yes');
@@ -43,17 +43,17 @@ export function testResizing(image: string, largest: 3 | 5): void {
     if (largest === 5) {
       const joinerIsStarted = nth(1, /^POST \/containers\/\w+\/start$/);
       expect(await killUp(name, joinerIsStarted, ['--size', '5', '--timeout', '120s'])).toBeDefined();
-      expect((await look(name)).cluster.leader).toBe(grown.cluster?.leader);
+      expect((await fetchStatus(name)).cluster.leader).toBe(grown.cluster?.leader);
       expect((await succeed<UpDocument>(['cluster', 'up', name, '--timeout', '120s'])).cluster?.size).toBe(5);
       expect(await serversOf(`zkd-${name}-5`)).toEqual([1, 2, 3, 4, 5]);
-      expect(await look(name)).toMatchObject({ healthy: true, cluster: { members: { length: 5 } } });
+      expect(await fetchStatus(name)).toMatchObject({ healthy: true, cluster: { members: { length: 5 } } });
       await writes();
     }
 
     await expectFailure(['cluster', 'up', name, '--size', '1'], {
       exitCode: 12,
       code: 'refused',
-      says: [largest === 5 ? '2, 3, 4, 5' : '2, 3'],
+      messageParts: [largest === 5 ? '2, 3, 4, 5' : '2, 3'],
     });
     const shrunk = await resize(1, '--yes');
     expect(shrunk.cluster?.members.map(({ id }) => id)).toEqual([1]);

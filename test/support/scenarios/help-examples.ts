@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { ZKD } from '../machines/machine.js';
-import { endOf, startZkd, zkd } from '../zkd.js';
+import { resultOf, startZkd, zkd } from '../zkd.js';
 
 interface Manifest {
   readonly commands: Readonly<Record<string, { readonly examples?: readonly { readonly command: string }[] }>>;
@@ -41,37 +41,37 @@ function wordsOf(line: string): string[] | undefined {
   return (line.match(/('[^']*'|[^\s'])+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
 }
 
-export interface Typed {
+export interface ExampleResult {
   readonly exitCode: number | undefined;
   readonly stdout: string;
   /** Both stdout and stderr. */
-  readonly said: string;
+  readonly output: string;
 }
 
 export interface Running {
   /** Resolves when the output matches the pattern. */
-  hears(pattern: RegExp): Promise<void>;
+  waitFor(pattern: RegExp): Promise<void>;
   kill(signal: NodeJS.Signals): void;
-  readonly end: Promise<Typed>;
+  readonly end: Promise<ExampleResult>;
 }
 
-export interface Typing {
+export interface ExampleRunner {
   readonly folder: string;
-  type(line: string): Promise<Typed>;
+  type(line: string): Promise<ExampleResult>;
   /** Starts a command that runs until it is stopped. */
   start(line: string): Running;
   /** Starts a command, and presses Ctrl-C once its output matches the pattern. */
-  interrupt(line: string, pattern: RegExp): Promise<Typed>;
+  interrupt(line: string, pattern: RegExp): Promise<ExampleResult>;
 }
 
 /**
  * Creates the folder for the examples of a test file. `env` is called for each command. `scripts` maps the names of
  * additional programs to their shell code.
  */
-export function useTyping(
+export function useExampleRunner(
   env: () => Readonly<Record<string, string>>,
   scripts: Readonly<Record<string, string>> = {},
-): Typing {
+): ExampleRunner {
   const before = { folder: process.cwd(), path: process.env['PATH'] };
   let folder = '';
   beforeAll(async () => {
@@ -96,34 +96,34 @@ export function useTyping(
   // The shell gets its own process group, so that Ctrl-C reaches everything that the line has started.
   const shell = (line: string) =>
     execa('bash', ['-o', 'pipefail', '-c', line], { reject: false, stdin: 'ignore', env: allEnv(), detached: true });
-  const typing: Typing = {
+  const typing: ExampleRunner = {
     get folder() {
       return folder;
     },
     async interrupt(line, pattern) {
       const running = typing.start(line);
-      await running.hears(pattern);
+      await running.waitFor(pattern);
       running.kill('SIGINT');
       return running.end;
     },
     async type(line) {
       const words = wordsOf(line);
       const { exitCode, stdout, stderr } = await (words ? zkd(words, { env: allEnv() }) : shell(line));
-      return { exitCode, stdout, said: [stdout, stderr].filter(Boolean).join('\n') };
+      return { exitCode, stdout, output: [stdout, stderr].filter(Boolean).join('\n') };
     },
     start(line) {
       const words = wordsOf(line);
       const child = words ? startZkd(words, { env: allEnv() }) : shell(line);
-      let said = '';
+      let output = '';
       for (const stream of [child.stdout, child.stderr])
-        stream.on('data', (chunk: Buffer) => (said += chunk.toString()));
+        stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
       return {
-        hears: (pattern) => expect.poll(() => said, { timeout: 60_000, interval: 20 }).toMatch(pattern),
+        waitFor: (pattern) => expect.poll(() => output, { timeout: 60_000, interval: 20 }).toMatch(pattern),
         kill(signal) {
           if (words) child.kill(signal);
           else process.kill(-(child.pid ?? 0), signal);
         },
-        end: child.then((end) => ({ ...endOf(end), said })),
+        end: child.then((end) => ({ ...resultOf(end), output })),
       };
     },
   };

@@ -10,8 +10,8 @@ import { openSession, parseConnectString, type ZooKeeperSession } from '../../..
 import { removeContainers } from '../app-containers.js';
 import { openCountingEngine } from '../machines/counting-engine.js';
 import { httpServerImage } from '../http-server.js';
-import { docker, succeed, useEnsembles, type Cluster } from '../story.js';
-import { endOf, startZkd, type ZkdOptions } from '../zkd.js';
+import { docker, succeed, useEnsembles, type Cluster } from '../scenario.js';
+import { resultOf, startZkd, type ZkdOptions } from '../zkd.js';
 
 /** The image of all balancers. test/soak/latest-haproxy.test.ts repeats the tests with another one. */
 export const HAPROXY = process.env['ZKD_TEST_HAPROXY'] ?? 'zkd/haproxy:2.6';
@@ -38,8 +38,8 @@ export function useBalancedServices() {
   beforeAll(async () => {
     [{ cluster }, image] = await Promise.all([ensembles.share(), httpServerImage()]);
     session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-    ensembles.later(() => session.close());
-    ensembles.later(() => removeContainers(`${cluster.name}-`));
+    ensembles.defer(() => session.close());
+    ensembles.defer(() => removeContainers(`${cluster.name}-`));
   });
   const here = {
     ensembles,
@@ -104,7 +104,7 @@ export function useBalancedServices() {
     /** Starts `lb sync --watch`, and resolves once it is watching. `stop` sends Ctrl-C, and returns the exit code. */
     async watch(name: string, ...args: string[]) {
       const child = startZkd(['lb', 'sync', name, '--watch', ...args], here.only);
-      ensembles.later(async () => child.kill('SIGKILL'));
+      ensembles.defer(async () => child.kill('SIGKILL'));
       await new Promise<void>((resolve, reject) => {
         child.stderr.on('data', (chunk: Buffer) => {
           if (chunk.toString().includes('Watching')) resolve();
@@ -114,7 +114,7 @@ export function useBalancedServices() {
       return {
         stop: async (): Promise<number> => {
           child.kill('SIGINT');
-          return endOf(await child).exitCode;
+          return resultOf(await child).exitCode;
         },
       };
     },
@@ -129,13 +129,13 @@ export function useBalancedServices() {
         const env = { ...here.only.env, DOCKER_HOST: engine.url, ZKD_SESSION_TIMEOUT: '4s' };
         const child = startZkd([...args, '--json'], { env });
         let isHit = false;
-        engine.onAnswer = async ({ what, status }) => {
+        engine.onResponse = async ({ what, status }) => {
           if (isHit || status >= 300 || !call.test(what)) return;
           isHit = true;
           child.kill(signal);
           if (signal === 'SIGKILL') await child;
         };
-        return endOf(await child).exitCode;
+        return resultOf(await child).exitCode;
       } finally {
         await engine.close();
       }

@@ -15,7 +15,7 @@ export interface NewNode {
   readonly mode: CreateMode;
 }
 
-export interface ForeignNode {
+export interface ExternalNode {
   readonly path: string;
   /** The data, or null if it is binary and the client can show only text. */
   readonly data: Buffer | null;
@@ -25,11 +25,11 @@ export interface ForeignNode {
   readonly session: string | null;
 }
 
-export interface ForeignClient {
+export interface ExternalClient {
   readonly session: string;
   /** Creates the nodes, and returns their paths in the same order. */
   create(nodes: readonly NewNode[]): Promise<string[]>;
-  read(paths: readonly string[]): Promise<ForeignNode[]>;
+  read(paths: readonly string[]): Promise<ExternalNode[]>;
   /** Closes the session. */
   end(): Promise<void>;
 }
@@ -43,7 +43,7 @@ const PEER = fileURLToPath(new URL('kazoo/peer.py', import.meta.url));
 /** The text of each node of a tree, by its path relative to the root. */
 export type KazooTree = Readonly<Record<string, string>>;
 
-export interface KazooClient extends ForeignClient {
+export interface KazooClient extends ExternalClient {
   tree(root: string): Promise<KazooTree>;
   /** Returns the paths whose data is null, as opposed to empty. */
   findNullData(paths: readonly string[]): Promise<string[]>;
@@ -76,7 +76,7 @@ export async function openKazoo(connect: string, ...auth: readonly string[]): Pr
         nodes.map(({ data, ...node }) => ({ ...node, base64: data.toString('base64') })),
       ),
     async read(paths) {
-      const nodes = await request<(Omit<ForeignNode, 'data'> & { readonly base64: string })[]>('read', paths);
+      const nodes = await request<(Omit<ExternalNode, 'data'> & { readonly base64: string })[]>('read', paths);
       return nodes.map(({ base64, ...node }) => ({ ...node, data: Buffer.from(base64, 'base64') }));
     },
     tree: (root) => request('tree', root),
@@ -110,7 +110,7 @@ const FLAGS: Readonly<Record<CreateMode, readonly string[]>> = {
 const PROMPT = /\[zk: [^\]]*\] /;
 
 /** Opens an interactive `zkCli.sh` session. It can write only text without quotes, backslashes or exclamation marks. */
-export async function openZkCli({ container, address, auth }: ZkCliOptions): Promise<ForeignClient> {
+export async function openZkCli({ container, address, auth }: ZkCliOptions): Promise<ExternalClient> {
   const child = execa('docker', ['exec', '--interactive', container, 'zkCli.sh', '-server', address], {
     stdin: 'pipe',
     buffer: false,

@@ -6,8 +6,8 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { removeContainers } from '../app-containers.js';
 import { httpServerImage } from '../http-server.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { docker, type Cluster, type Ensembles } from '../story.js';
-import { endOf, startZkd, type ZkdResult } from '../zkd.js';
+import { docker, type Cluster, type Ensembles } from '../scenario.js';
+import { resultOf, startZkd, type ZkdResult } from '../zkd.js';
 
 /** A line of an agent's log. */
 export interface AgentLine {
@@ -58,7 +58,7 @@ export function registryScenario({
   topic,
 }: RegistryScenarioOptions): RegistryScenario {
   const only = { env: { ZKD_CONNECT: connect } };
-  ensembles.later(() => removeContainers(`${prefix}-`));
+  ensembles.defer(() => removeContainers(`${prefix}-`));
   const root = `/${topic}`;
   const prefix = `${cluster}-${topic}`;
   const list = async (): Promise<readonly Registration[]> => {
@@ -80,7 +80,7 @@ export function registryScenario({
       const child = startZkd(['containers', 'agent', '--json', '--explicit', '--root', root, ...flags], only);
       const lines: AgentLine[] = [];
       createInterface({ input: child.stdout }).on('line', (line) => lines.push(JSON.parse(line) as AgentLine));
-      ensembles.later(async () => child.kill('SIGKILL'));
+      ensembles.defer(async () => child.kill('SIGKILL'));
       return {
         lines,
         async waitForEvent(event) {
@@ -90,7 +90,7 @@ export function registryScenario({
           return found;
         },
         signal: (signal) => void child.kill(signal),
-        end: async () => endOf(await child),
+        end: async () => resultOf(await child),
       };
     },
     async waitForRegistered(...containers) {

@@ -13,10 +13,10 @@ import { readTlsFiles } from '../../../src/connection/tls-files.js';
 import { findPemBlocks } from '../../../src/runtime/text/pem.js';
 import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
-import { KAZOO, openKazoo } from '../clients/foreign-clients.js';
+import { KAZOO, openKazoo } from '../clients/external-clients.js';
 import { failureOf } from '../failure-of.js';
 import { IMAGE_3_8 } from '../images.js';
-import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../story.js';
+import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../scenario.js';
 import { zkd } from '../zkd.js';
 import { startSidecar } from './sidecar-recipe.js';
 
@@ -52,7 +52,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
   beforeAll(async () => {
     name = ensembles.name();
     folder = await mkdtemp(join(tmpdir(), 'zkd-secure-'));
-    ensembles.later(() => rm(folder, { recursive: true }));
+    ensembles.defer(() => rm(folder, { recursive: true }));
     const shape = size === 1 ? ['--size', '1', '--growable'] : [];
     const settings = ['--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC];
     ({ cluster } = await up(name, ...shape, ...settings));
@@ -118,7 +118,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
 
   it('zkCli.sh can connect from a container that has the files of a user', async () => {
     const app = `${name}-app`;
-    ensembles.later(() => docker('rm', '--force', '--volumes', app));
+    ensembles.defer(() => docker('rm', '--force', '--volumes', app));
     const { exitCode, stderr } = await zkd([
       'containers',
       'run',
@@ -180,7 +180,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
   it('a removed user is disconnected and rejected, while other sessions continue', async () => {
     const shop = await connect(await tlsOf('shop'));
     const bob = await connect(await tlsOf('bob'));
-    ensembles.later(() => Promise.all([shop.close(), bob.close()]));
+    ensembles.defer(() => Promise.all([shop.close(), bob.close()]));
     await user('rm', 'bob', ...consent);
     expect(bob.state).not.toBe('connected');
     expect((await failureOf(connect(await tlsOf('bob')))).message).toContain('removed or expired');
@@ -194,7 +194,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
       expect(members).toMatchObject([{ mode: 'leader' }, { mode: 'observer' }]);
       const servers = parseConnectString(members[1]?.address ?? '').servers;
       const shop = await openSession({ servers, tls: await tlsOf('shop'), timeoutMs: 60_000 });
-      ensembles.later(() => shop.close());
+      ensembles.defer(() => shop.close());
       expect(await shop.exists('/secure')).not.toBeNull();
       await shop.close();
     });
