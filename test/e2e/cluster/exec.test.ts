@@ -5,6 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ZKD } from '../../support/machines/machine.js';
@@ -149,7 +150,12 @@ describe('a signal', () => {
     const deaf = 'trap "" INT; echo ready; while :; do sleep 0.1; done';
     const child = startZkd(argv('sh', '-c', deaf, 'deaf-one'));
     await new Promise<void>((resolve) => child.stdout.once('data', () => resolve()));
-    const timer = setInterval(() => child.kill('SIGINT'), 300);
+    for (let count = 0; count < 3; count += 1) {
+      await sleep(300);
+      child.kill('SIGINT');
+    }
+    // On a busy machine, two signals can arrive as one. An additional one must not hit a zkd that is already exiting.
+    const timer = setInterval(() => child.kill('SIGINT'), 10_000);
     const { exitCode, stderr } = await child;
     clearInterval(timer);
     expect(exitCode).toBe(130);
