@@ -5,7 +5,10 @@ import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 import { ignoreError } from './runtime/ignore-error.js';
 
-/** Returns the functions that stop and kill the container. It connects now, because the deadline leaves no time. */
+/**
+ * Returns the functions that stop and kill the container. It connects to the engine in advance, because there is no
+ * time to connect when the container has to be killed.
+ */
 export async function createContainerTarget(
   { id, engine: options }: WatchedTarget & { readonly kind: 'container' },
   tree: ProcessTree,

@@ -1,7 +1,8 @@
 /**
  * The watchdog process. It stops the command or container that zkd runs under a lock, either at the deadline or when
- * zkd exits without telling the watchdog that the work is over. It has its own session, reads one message per line from
- * stdin, and writes one report per line to stdout.
+ * zkd exits without telling the watchdog that the work is over. The deadline is the time at which the lock may pass to
+ * another contender. The watchdog runs in its own process session, reads one message per line from stdin, and writes
+ * one report per line to stdout.
  */
 import { createInterface } from 'node:readline';
 import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from './runtime/watchdog/deadline.js';
@@ -15,9 +16,9 @@ import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/w
  * deadline is checked at least this often.
  */
 const MAX_CHECK_INTERVAL_MS = 200;
-/** How often to list the process tree on systems where the environment mark does not identify all of its members. */
+/** How often to list the process tree on systems where not all of its processes can be found by their environment. */
 const POLL_INTERVAL_MS = 1000;
-/** How long to retry after zkd's exit if the processes cannot be listed. */
+/** How long to keep trying to kill the processes after zkd has exited, if they cannot be listed. */
 const KILL_RETRY_TIMEOUT_MS = 30_000;
 
 interface Target {
@@ -91,8 +92,8 @@ class Watchdog {
   }
 
   /**
-   * Kills the process tree. This is repeated until zkd responds, so it reports only changed findings: a stopped zkd
-   * does not read the pipe.
+   * Kills the process tree. The kill is repeated until zkd responds. Findings are reported only when they change,
+   * because a paused zkd does not read the pipe, which would fill up.
    */
   #killTree(): void {
     const { uncertainty } = this.#tree;
@@ -101,7 +102,7 @@ class Watchdog {
     });
   }
 
-  /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end first. */
+  /** Returns the time until the target must be killed. A process listing blocks this thread, so it must end sooner. */
   #timeToKillMs(): number {
     if (!this.#deadline) return 0;
     const { rules, proof } = this.#deadline;
@@ -109,7 +110,7 @@ class Watchdog {
     return Math.min(toDeadlineMs, (this.#killAtMs ?? Infinity) - performance.now());
   }
 
-  /** Lists the process tree if that is due, so that members stay known after their parents have exited. */
+  /** Lists the process tree if the poll interval has passed, so that processes stay known after their parents exit. */
   #poll(): void {
     if (!this.#tree.needsPolling || performance.now() < this.#pollAtMs) return;
     this.#tree.list({ timeoutMs: this.#timeToKillMs() / 2 });
@@ -133,8 +134,8 @@ class Watchdog {
   }
 
   /**
-   * Checks the deadline after all pending input has been read. After a delay, an outdated proof may be queued before
-   * the newest one.
+   * Checks the deadline after all pending input has been read. If the watchdog was delayed, the input may contain a
+   * newer `proof` message, which extends the deadline.
    */
   #scheduleCheck(): void {
     clearTimeout(this.#timer);
@@ -167,7 +168,7 @@ class Watchdog {
   }
 }
 
-// Ignore signals that are sent to zkd's terminal, process group or service. The watchdog exits only after zkd has.
+// Ignore signals that are sent to zkd's terminal, process group or service. The watchdog must outlive zkd.
 for (const signal of TERMINATING_SIGNALS) process.on(signal, () => undefined);
 process.stdout.on('error', () => undefined);
 const watchdog = new Watchdog();

@@ -14,6 +14,6 @@ export { takeLock } from './hold/take-lock.js';
 export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';
 export type { GraphResult } from './inspect/reports.js';
-/** Loads the code that runs a leader's container, and with it the engine client. */
+/** Loads the code that runs a leader's container. This also loads the client for the container engine. */
 export const loadContainerWork = () => import('./hold/container-work.js');
 export { runWithLock } from './hold/run-with-lock.js';

@@ -5,7 +5,7 @@ import { MIB } from '../runtime/bytes.js';
 
 /** The limit for decompressed data. A znode of 1 MB can expand to a thousand times that size. */
 const MAX_DECOMPRESSED_MB = 32;
-/** The compression levels for the two level bits of a zlib header. Solr recognizes its data by that header. */
+/** The compression level for each value of a zlib header's level bits. Solr recognizes its data by that header. */
 const ZLIB_LEVELS = [1, 5, 6, 9];
 
 export interface DecompressedData {
@@ -20,7 +20,10 @@ interface InflateInfo {
   readonly engine: { readonly bytesWritten: number };
 }
 
-/** Decompresses gzip or zlib data, and returns other or damaged data unchanged. Throws `refused` above the limit. */
+/**
+ * Decompresses gzip or zlib data, and returns other or damaged data unchanged. Throws `refused` if the result would be
+ * larger than `MAX_DECOMPRESSED_MB`.
+ */
 export function decompress(path: string, stored: Buffer): DecompressedData {
   const uncompressed: DecompressedData = { data: stored, compress: (data) => data };
   const header = stored.length > 2 ? stored.readUInt16BE() : 0;
@@ -31,7 +34,7 @@ export function decompress(path: string, stored: Buffer): DecompressedData {
     const options = { maxOutputLength: MAX_DECOMPRESSED_MB * MIB, info: true };
     const inflate = isGzip ? gunzipSync : inflateSync;
     const { buffer, engine } = inflate(stored, options) as unknown as InflateInfo;
-    // An edit would lose any bytes after the compressed part.
+    // Treat data with extra bytes after the compressed part as uncompressed, because an edit would lose those bytes.
     if (engine.bytesWritten < stored.length) return uncompressed;
     return {
       data: buffer,

@@ -40,8 +40,8 @@ export function parentMissingError(path: string, suggestion: Suggestion, cause?:
 }
 
 /**
- * Creates missing parents only, because creating an existing one may be denied. Another client may create them at the
- * same time.
+ * Creates the missing parents of a path. It does not try to create the existing ones, because that request may be
+ * denied. Another client may create the parents at the same time.
  */
 async function createParents(session: ZooKeeperSession, path: string): Promise<void> {
   const parent = parentPath(path);

@@ -27,9 +27,9 @@ export interface EditResult {
 }
 
 /**
- * Reads the data, lets the user edit it in a file that only this user can read, and writes it back if nobody has
- * changed the node meanwhile (else `conflict`). If it cannot be written, the file stays, and the error names it.
- * Rejects with `usage` if the data is not text. Removes a final line break that the editor has added. A dry run
+ * Lets the user edit a node's data in a private temporary file, and writes the result back. Rejects with `conflict` if
+ * another client has changed the node meanwhile, and with `usage` if the data is not text. If the result cannot be
+ * written, the file is kept, and the error names it. A final line break that the editor has added is removed. A dry run
  * writes nothing to ZooKeeper, and keeps the file.
  */
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {

@@ -1,10 +1,10 @@
-/** Watches an ephemeral node for the session that owns it. */
+/** Lets a session watch an ephemeral node that it owns. */
 import { hasReason, ZkdError } from '../errors.js';
 import { nodeName, parentPath, type Watch, type ZooKeeperSession } from '../zookeeper/index.js';
 
 /**
  * Waits while the node exists; never resolves. Rejects with `not-found` if somebody removes the node, and with
- * `zookeeper-unavailable` if the session expires and the node with it. `onConnection` is called each time the
+ * `zookeeper-unavailable` if the session expires, which also removes the node. `onConnection` is called each time the
  * connection is lost or restored.
  */
 export async function holdNode(
@@ -30,7 +30,7 @@ export async function holdNode(
   }
 }
 
-/** Sets a watch on the session's own node. If it may not be read, the parent's children show whether it exists. */
+/** Sets a watch on the session's own node. Without permission to read the node, watches its parent's children. */
 async function watchOwnNode(
   session: ZooKeeperSession,
   path: string,
@@ -47,7 +47,7 @@ async function watchOwnNode(
   }
 }
 
-/** Replaces the error of an expired session by one about the node, because the caller does not know about the watch. */
+/** Rewords a `session-expired` error to say that the node was removed, which matters more than the failed watch. */
 async function explainExpiry<T>(request: Promise<T>, path: string): Promise<T> {
   try {
     return await request;

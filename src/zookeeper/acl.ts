@@ -41,8 +41,8 @@ export function parseAcl(text: string): AclEntry[] {
 }
 
 /**
- * `user:hash`, with a hash in base64 that has the length of SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512. Other lengths
- * may be passwords.
+ * Matches `user:hash`, where the base64 hash has the length of SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512. Text of any
+ * other length is rejected, because it may be a plain password.
  */
 const DIGEST_ID =
   /^[^:]+:([A-Za-z0-9+/]{27}=|[A-Za-z0-9+/]{38}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64}|[A-Za-z0-9+/]{86}==)$/;

@@ -1,5 +1,5 @@
 /**
- * The interface between a session and its client: one connection that carries the session. There are two
+ * The interface between a session and its client. A client is one connection over which the session runs. There are two
  * implementations: `protocol-client.ts`, and one for the npm package `zookeeper`.
  */
 import type { Timestamp } from '../runtime/timestamp.js';
@@ -61,9 +61,13 @@ export interface ClientRequests {
     steps: readonly TransactionStep[],
     done: Callback<{ readonly failedStep: TransactionStep | undefined }>,
   ): void;
-  /** Sends a credential. If that fails before the server has checked the credential, the response says why. */
+  /**
+   * Sends a credential. If authentication fails before the server has checked the credential, the response says why.
+   */
   authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void;
-  /** Watches a tree, and returns the latest zxid before the watch. Fails if the server does not support this. */
+  /**
+   * Watches a tree, and returns the latest zxid before the watch was set. Fails if the server lacks recursive watches.
+   */
   watchTree(path: string, done: Callback<bigint>): void;
   /** Counts all descendants of a node. A client that cannot send this request omits the method. */
   countBelow?(path: string, done: Callback<number>): void;
@@ -78,7 +82,7 @@ export interface ResumeToken {
   readonly id: string;
   /** Anybody who has the password can take over the session. */
   readonly password: Buffer;
-  /** The last server of the session. If sessions are local, only this server knows it. */
+  /** The server to which the session was last connected. With local sessions enabled, no other server knows it. */
   readonly server: string | undefined;
   /** The latest zxid that the session has seen. A server that lags behind it refuses the connection. */
   readonly zxid: bigint;
@@ -90,7 +94,7 @@ export type EndReason = 'session-expired' | 'auth-failed' | 'closed';
 export interface ClientEvents {
   /** Called when the watches of this kind on this path have fired. */
   readonly onFired: (kind: WatchKind, path: string, isDeleted: boolean) => void;
-  /** Called when a node has changed, which may concern a watch on a tree. */
+  /** Called for every change notification, so that recursive watches can handle those in their trees. */
   readonly onChange: (change: NodeChange) => void;
   /**
    * Called when the connection is lost, so that another client can resume the session. No more events follow, and all
@@ -137,8 +141,8 @@ export interface OpenClientOptions extends Pick<
 }
 
 /**
- * Makes one attempt to connect, until `signal` aborts. Returns a connected client, with a new session or the one in
- * `resumeToken`. Returns the reason if that session has ended, and undefined if the attempt has failed.
+ * Makes one attempt to connect, which `signal` can abort. Returns a client that is connected to a new session, or to
+ * the session in `resumeToken`. If that session has ended, returns why. Returns undefined if the attempt has failed.
  */
 export type OpenClient = (
   addresses: readonly ResolvedAddress[],

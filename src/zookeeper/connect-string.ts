@@ -32,15 +32,16 @@ export function parseConnectString(text: string): ConnectTarget {
 }
 
 /**
- * Moves a chroot that is repeated after every host, as people write it for Kafka and Solr, to the end. Throws `usage`
- * if the chroots differ, because the remaining hosts would otherwise be read as part of the first chroot.
+ * Rewrites `a:1/x,b:2/x`, a common form in Kafka and Solr settings, to `a:1,b:2/x`. Throws `usage` if the hosts have
+ * different chroots, because the remaining hosts would otherwise be read as part of the first chroot.
  */
 function withOneChroot(text: string): string {
   const parts = text.split(',').map((part) => part.trim());
   const isHost = (part: string): boolean => /^(\[[^\]]+\]|[^:/[\]\s]+):\d+(\/|$)/.test(part);
   const chrootOf = (part: string): string => /\/.*$/.exec(part)?.[0] ?? '';
   const chroots = new Set(parts.map(chrootOf));
-  // A chroot may contain a comma, as in `a:1/x,y`. So for hosts without ports, only a repeated chroot is unambiguous.
+  // A chroot may contain a comma, as in `a:1/x,y`. So a part without a port counts as a host only if it repeats the
+  // chroot.
   const isRepeated = chroots.size === 1 && !chroots.has('');
   const hasEarlyChroot = parts.every(isHost) && parts.slice(0, -1).some((part) => chrootOf(part) !== '');
   if (parts.length < 2 || (!isRepeated && !hasEarlyChroot)) return text;

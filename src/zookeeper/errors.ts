@@ -47,7 +47,7 @@ const EXIT_CODES: Readonly<Record<SessionReason, ExitCodeName>> = {
   closed: 'failure',
 };
 
-/** The codes of `KeeperException.Code` and `zookeeper.h` (3.9) that have a reason of their own here. */
+/** Maps the codes of `KeeperException.Code` and `zookeeper.h` (3.9) to zkd's reasons. Not every code has a reason. */
 const CODES: ReadonlyMap<number, SessionReason> = new Map([
   [-2, 'connection-lost'],
   [-4, 'connection-lost'],

@@ -39,7 +39,8 @@ export type FourLetterProbe = (
  * Sends a four-letter word and returns the response when the server closes the connection. Rejects with
  * `zookeeper-unavailable` and one of these values of `details.reason`: `port-closed` (refused, or no route), `closed`
  * (accepted, then closed without a response, as by a port proxy with no server behind it), `silent` (no response within
- * `timeoutMs`), `not-serving` (up, but without a quorum), `not-whitelisted`, `certificate-expired` or `tls-failed`.
+ * `timeoutMs`), `not-serving` (running, but without a quorum), `not-whitelisted`, `certificate-expired` or
+ * `tls-failed`.
  */
 export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
   new Promise((resolve, reject) => {
@@ -88,7 +89,7 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
     });
   });
 
-/** Returns the TLS problem that made a four-letter word fail, to complete "the server ...", or undefined if none. */
+/** Returns the TLS problem that made a four-letter word fail, such as "has an expired certificate", or undefined. */
 export function tlsProblemOf(error: unknown): string | undefined {
   const problem = error instanceof ZkdError ? error.details['tlsProblem'] : undefined;
   return typeof problem === 'string' ? problem : undefined;
@@ -108,7 +109,7 @@ export interface ServerStatus {
   readonly nodeCount: number | null;
   readonly connections: number | null;
   readonly outstanding: number | null;
-  /** The number of packets received since the server started serving. */
+  /** The number of packets received since the server started to serve requests. */
   readonly received?: number | undefined;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
 }
@@ -177,7 +178,7 @@ export function parseServerConfiguration(text: string): ServerConfiguration {
     (match) => [Number(match[1]), match[2] ?? ''] as const,
   );
   const tick = /^tickTime=(\d+)/m.exec(text)?.[1];
-  // Matches the type of the server itself, and those of the servers it lists.
+  // An observer is either this server itself (`peerType=1`) or one of the servers that it lists.
   const hasObservers = /^peerType=1$|^server\.\d+=\S+:observer\b/m.test(text);
   return {
     serverId: serverId === undefined ? null : Number(serverId),

@@ -70,7 +70,7 @@ export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
 
 export type { RoundTrip, RoundTripOptions };
 
-/** Probes one server, either with a four-letter word or with a round trip to its leader. */
+/** Probes one server, either with a four-letter word or with a test write that has to reach the server's leader. */
 export interface ServerProbe extends FourLetterProbe {
   readonly roundTrip: (address: Address, options: RoundTripOptions) => Promise<RoundTrip>;
 }

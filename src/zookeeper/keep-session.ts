@@ -12,8 +12,8 @@ export interface SessionSource {
 }
 
 /**
- * Yields what `follow` yields, and calls it again with a new session after each loss. `follow` may report a lost
- * connection before the session ends. Each session is closed after use.
+ * Yields the values of `follow`, and calls `follow` again with a new session whenever the session is lost. `follow` may
+ * report a lost connection before the session ends. Each session is closed after use.
  */
 export async function* keepSession<T>(
   { open, signal, onConnection }: SessionSource,

@@ -4,13 +4,13 @@
  */
 import { parseMonitor } from './four-letter-words.js';
 
-/** Observations of one kind, such as fsyncs. */
+/** The count and the sum of the measurements of one metric, such as the duration of fsyncs. */
 export interface Summary {
   readonly count: number;
   readonly sum: number;
 }
 
-/** When a sample was requested and when it arrived, by a monotonic clock. The server took it in between. */
+/** When a sample was requested and when it arrived, by a monotonic clock. The server measured between those times. */
 export interface SampleTime {
   readonly requestedAtMs: number;
   readonly receivedAtMs: number;
@@ -79,8 +79,8 @@ export class Metrics {
   }
 
   /**
-   * Returns the largest observation of a summary since the server's start. The Prometheus provider has no maximum, so
-   * there it is the highest quantile, which covers the last ten minutes.
+   * Returns the largest observation of a summary since the server started. The Prometheus provider reports no maximum,
+   * so its highest quantile is returned instead, which covers only the last ten minutes.
    */
   peak(name: string): number | undefined {
     const quantiles = this.names
@@ -151,9 +151,9 @@ function subtract(after: Summary, before: Summary): Summary | undefined {
 }
 
 /**
- * Returns the interval between two samples, or undefined if they cannot be compared: after a restart, an election or
- * `srst`, or if they are evidently from different servers. Two followers have almost the same uptime, so the caller has
- * to know which server it has queried.
+ * Returns the interval between two samples. Returns undefined if a restart, an election or `srst` has reset the metrics
+ * in between, or if the samples are evidently from different servers. Samples from two followers may go undetected,
+ * because their uptimes are almost the same, so the caller has to know which server it has queried.
  */
 export function measureInterval(earlier: Metrics, later: Metrics): MetricsInterval | undefined {
   if (earlier.text('server_state') !== later.text('server_state')) return undefined;

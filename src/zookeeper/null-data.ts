@@ -1,8 +1,8 @@
 /** ZooKeeper distinguishes null data from empty data, and so do Java clients. */
 
 /**
- * The data of a znode that was written with null. It is an empty buffer to all code that does not care, and is
- * recognized by its identity.
+ * The data of a znode that was written with null. Most code can treat it as an empty buffer. Code that needs the
+ * difference compares it with `===`.
  */
 export const NULL_DATA: Buffer = Buffer.alloc(0);
 

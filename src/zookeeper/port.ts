@@ -19,11 +19,11 @@ export type CreateMode =
 export type NodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
 export interface Stat {
-  /** Lower-case hex with `0x`. */
+  /** The zxid of the node's creation. All zxids are lower-case hex with `0x`. */
   readonly czxid: string;
   readonly mzxid: string;
   readonly pzxid: string;
-  /** ISO 8601, UTC. */
+  /** The time of the node's creation. All times are in ISO 8601 and UTC. */
   readonly ctime: string;
   readonly mtime: string;
   readonly version: number;
@@ -75,7 +75,7 @@ export interface CreateOptions {
 
 /**
  * One step of a transaction: creates a persistent node with its data and ACL, sets data, deletes a node without
- * children, or only checks that a node exists. `version`: the expected version, including the changes of previous
+ * children, or only checks that a node exists. `version` is the version that the node must have after the previous
  * steps.
  */
 export type TransactionStep =
@@ -116,14 +116,15 @@ export type SessionState = 'connected' | 'disconnected' | 'expired' | 'closed';
  * One session. Reads, unconditional sets and unconditional deletes are retried after a reconnect until the operation's
  * timeout. If the reply to a conditional write or a create is lost, the session reads the node to find out whether it
  * was applied. If that remains unclear, the error's details contain `outcome: "unknown"`. Any number of requests may be
- * pending; reads of data and children then wait in the client, and other requests may overtake them.
+ * pending. If many reads of data or children are pending, they queue in the client, and other requests may overtake
+ * them.
  */
 export interface ZooKeeperSession {
-  /** Lower-case hex with `0x`. */
+  /** The session id, as lower-case hex with `0x`. */
   readonly id: string;
   /** The session timeout, as granted at the last connect. Each connect may change it, but never increase it. */
   readonly timeoutMs: number;
-  /** When that connection was requested. The servers keep the session for at least `timeoutMs` from then on. */
+  /** When the last connection was requested. The servers keep the session for at least `timeoutMs` from then on. */
   readonly connectedAt: Timestamp;
   readonly state: SessionState;
   /** Whether the server has no quorum, so that data may be stale and writes are impossible. */
@@ -144,8 +145,8 @@ export interface ZooKeeperSession {
   create(path: string, data: Uint8Array, options?: CreateOptions): Promise<string>;
   /**
    * Creates a persistent node that is open to everybody, and returns its stat. The stat is part of the server's reply,
-   * so nothing that later happens to the node or the connection makes this fail. Servers before 3.5 need a second
-   * request for it.
+   * so the call succeeds even if the node is deleted or the connection is lost right afterwards. Servers before 3.5
+   * need a second request for the stat.
    */
   createWithStat(path: string, data: Uint8Array): Promise<Stat>;
   /** Sets the data of a node. With `version`, fails unless the node has that version. */
@@ -153,7 +154,8 @@ export interface ZooKeeperSession {
   delete(path: string, options?: { readonly version?: number }): Promise<void>;
   /**
    * Executes all steps in order, or none. Rejects with the error of the step that failed. A transaction is never
-   * retried: after a connection loss `outcome` is `unknown`, but no step can be executed any more.
+   * retried. After a connection loss, the error's `outcome` is `unknown`: the transaction may have been applied
+   * already, but it cannot be applied later.
    */
   transact(steps: readonly TransactionStep[]): Promise<void>;
   /** Checks whether the servers accept a request of this size. This may briefly open a second session. */
@@ -217,17 +219,21 @@ export interface SessionOptions {
   /** Whether `auth` has the super user's credential. The session then rejects the ACL scheme `auth`. */
   readonly isSuperUser?: boolean;
   /**
-   * Called before each attempt to connect but the first; never rejects. If it returns servers, only those of the
-   * original servers that are among them are contacted.
+   * Returns updated options before each attempt to connect, except the first; never rejects. If the result has
+   * `servers`, only the original servers that are also in that list are contacted.
    */
   readonly refresh?: () => Promise<Partial<SessionAccess>>;
   /**
    * Minimizes the load on a server that may be at its limits. The client uses one connection at a time, and does not
-   * request a second session while the first may still be granted. `close` waits until the server has ended it.
+   * request a second session while the first may still be granted. `close` waits until the server has ended the
+   * session.
    */
   readonly isProbe?: boolean;
   readonly signal?: AbortSignal;
-  /** Called with the cause once the connection has been lost for half the session timeout, and if the cause changes. */
+  /**
+   * Called with the cause when the connection has been lost for half the session timeout, and whenever the cause
+   * changes.
+   */
   readonly onOutage?: (cause: string) => void;
 }
 

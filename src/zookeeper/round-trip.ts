@@ -1,7 +1,7 @@
 /**
- * Verifies that a server can get a write committed now, without creating or changing a znode. The server's mode does
- * not show that, because servers keep their roles for five ticks after a partition. Neither does `sync`, because an
- * isolated leader still replies to it.
+ * Verifies that a server can get a write committed now, without creating or changing a znode. The server's mode (leader
+ * or follower) is not enough, because servers keep their roles for five ticks after a partition. A `sync` is not enough
+ * either, because an isolated leader still replies to it.
  *
  * Each write waits for the reply to the previous one. A write that arrives during an fsync also has to wait for the
  * next fsync, and on a slow disk that delay makes the leader drop its followers (`syncLimit`).
@@ -22,7 +22,7 @@ import { openSocket } from './server-socket.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export type RoundTrip =
-  /** `session` has been closed. `zxids` are from its first and last reply, if the server accepted the writes. */
+  /** A success. `session` is closed by now. `zxids` are from the first and last reply, if the writes were accepted. */
   | {
       readonly outcome: 'done';
       readonly session: SessionKey;
@@ -42,8 +42,8 @@ export interface RoundTripOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   /**
-   * The closed session of an earlier round trip. If set, the round trip only tries to resume it, which writes nothing:
-   * a follower has to contact its leader before it can reply that the session has ended.
+   * The closed session of an earlier round trip. If set, the round trip only tries to resume that session. This writes
+   * nothing, but still tests the leader: a follower has to contact it before replying that the session has ended.
    */
   readonly after?: SessionKey | undefined;
   /** How many empty transactions are sent; one by default. */
@@ -60,8 +60,8 @@ const NOT_AUTHENTICATED = -124;
 const WRITE_XID = 1;
 const CLOSE_XID = 2;
 /**
- * How long to wait for the server to close the connection, which counts against `maxClientCnxns` until then. A proxy
- * may not forward the close.
+ * How long to wait for the server to close the connection. Until it does, the connection counts against
+ * `maxClientCnxns`. The wait is limited, because a proxy may not forward the close.
  */
 const DISCONNECT_TIMEOUT_MS = 500;
 

@@ -27,7 +27,7 @@ export const SASL_PROBLEMS: Readonly<
   },
 };
 
-/** Replaces the advice to edit zoo.cfg, which zkd manages for its own ensembles. Returns other errors unchanged. */
+/** Replaces the advice to edit zoo.cfg with a zkd command, for an ensemble that zkd manages. Keeps other errors. */
 export function withManagedFipsAdvice(error: unknown, cluster: string): unknown {
   if (!(error instanceof ZkdError)) return error;
   const disable = advice`${FIPS_MODE}. To accept them: ${cmd`zkd cluster up ${cluster} --set fips-mode=false`}`;

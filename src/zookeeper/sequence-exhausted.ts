@@ -4,8 +4,8 @@ import { cmd } from '../runtime/text/suggestion.js';
 import { pluralize } from '../runtime/text/plural.js';
 
 /**
- * Returns the error for an exhausted counter. No client can reset a counter, but a recreated znode starts at 0.
- * `removals` are the znodes to remove for that, in order, and are empty if the path cannot be removed. The suggested
+ * Returns the error for an exhausted sequence counter. No client can reset a counter, but a recreated znode starts at
+ * 0. `removals` lists the znodes to remove for that, in order. It is empty if the path cannot be removed. The suggested
  * removal is never recursive, so that it fails while a client still holds the lock.
  */
 export function sequenceExhaustedError(path: string, removals: readonly string[]): ZkdError {

@@ -2,8 +2,9 @@
  * The sequence numbers of sequential nodes: signed 32-bit numbers with at least ten characters (`%010d`). Pure.
  *
  * Before ZooKeeper 3.6, 2147483647 is followed by -2147483648, and -1 by 0. Since 3.6 the stored counter never
- * decreases (ZOOKEEPER-3249), so it stays at 2147483647 and that number is given out again and again. Only a create
- * that the leader prepares while an earlier one is in flight continues from that one, and gets a negative number.
+ * decreases (ZOOKEEPER-3249), so it stays at 2147483647 and that number is given out again and again. A negative number
+ * then occurs only if the leader prepares a create while an earlier create is still in flight, because it adds 1 to the
+ * earlier create's number.
  */
 
 import type { Stat } from './port.js';
@@ -18,8 +19,8 @@ export const isExhaustedSequence = (number: string): boolean =>
   number.startsWith('-') || Number(number) === LAST_SEQUENCE;
 
 /**
- * Returns the number of a node's next sequential child. Servers count the children that were ever created, and report
- * twice that number minus the present children as `cversion`, which overflows from 2^30 on.
+ * Returns the number of a node's next sequential child, which is the count of children that were ever created. Servers
+ * report `cversion = 2 * count - numChildren`, which overflows once the count reaches 2^30.
  */
 export function nextSequenceOf({ cversion, numChildren }: Pick<Stat, 'cversion' | 'numChildren'>): number {
   return (cversion + numChildren) >>> 1;

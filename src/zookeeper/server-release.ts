@@ -1,6 +1,7 @@
 /**
  * Checks which requests a server supports. On an unknown request, ZooKeeper closes the connection and ClickHouse Keeper
- * ends the session. So the client queries the server's version before the first request that 3.4 does not have.
+ * ends the session. So the client queries the server's version before it first sends a request that is newer than
+ * ZooKeeper 3.4.
  */
 import { sendFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
 import type { TlsOptions } from './port.js';

@@ -36,7 +36,7 @@ const READ_BUFFER_BYTES = 64 * 1024;
 
 /**
  * Opens a socket, and calls `onReady` when data can be sent, which with TLS is after the handshake. `onData` receives
- * data in a buffer that is reused afterwards. Without it, Node allocates a new buffer for each reply.
+ * data in a buffer that is reused afterwards. That avoids the new buffer that Node allocates for each `data` event.
  */
 export function openSocket(
   { host, port, name = host }: SocketAddress,

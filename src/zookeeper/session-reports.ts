@@ -1,17 +1,17 @@
 /**
- * Parses the four-letter words that report on sessions: `cons` and `dump` as `ServerCnxn`, `SessionTrackerImpl`,
- * `LearnerSessionTracker` and `DataTree` of ZooKeeper 3.5-3.9 print them, `wchc` as `WatchesReport` does, and
- * ClickHouse Keeper's variants. Session ids stay strings, because they do not fit into a number. Pure.
+ * Parses the responses to the four-letter words that report on sessions: `cons`, `dump` and `wchc`. The formats are
+ * those of `ServerCnxn`, `SessionTrackerImpl`, `LearnerSessionTracker`, `DataTree` and `WatchesReport` in ZooKeeper
+ * 3.5-3.9, and ClickHouse Keeper's variants. Session ids stay strings, because they do not fit into a number. Pure.
  */
 
 /** One connection of a session. `cons` lists only the connections of the server that was queried. */
 export interface ClientConnection {
-  /** Lower-case hex with `0x`. */
+  /** The session id, as lower-case hex with `0x`. */
   readonly session: string;
-  /** `ip:port`, IPv6 in brackets. */
+  /** The client's address as `ip:port`, with an IPv6 address in brackets. */
   readonly address: string;
   readonly timeoutMs: number | null;
-  /** Milliseconds since 1970, by the server's clock. */
+  /** When the connection was established, in milliseconds since 1970 by the server's clock. */
   readonly establishedAtMs: number | null;
   /** The last operation, by its name in the server: `PING`, `GETD`, ... */
   readonly lastOperation: string | null;
@@ -22,7 +22,9 @@ export interface ClientConnection {
   readonly lastLatencyMs?: number | undefined;
 }
 
-/** Java prints a host name before the address if the name has been looked up. Keeper prints no `[1]`. */
+/**
+ * Matches a line of `cons`. Java may print a host name before the address. Keeper omits the `[1]` after the address.
+ */
 const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
 
 /** Parses the response to `cons`. Omits connections without a session, such as the one that sent `cons` itself. */
@@ -50,7 +52,7 @@ export function parseConnections(text: string): ClientConnection[] {
 
 /** What one server knows about all sessions of the ensemble. */
 export interface SessionDump {
-  /** Every session with its timeout, or null if this server does not report it. Only followers report timeouts. */
+  /** The timeout of every session. It is null unless this server is a follower, because only followers report it. */
   readonly timeouts: ReadonlyMap<string, number | null>;
   /** When the leader expires the session unless it receives a heartbeat; milliseconds since 1970. */
   readonly expiries: ReadonlyMap<string, number>;
@@ -116,12 +118,13 @@ const parseInteger = (text: string | undefined): number | null =>
   text !== undefined && /^\d+$/.test(text) ? Number(text) : null;
 
 const QUARTER_HOUR_MS = 15 * 60_000;
-/** How far the server's clock may be behind. */
+/** How far the server's clock may lag behind the local clock. */
 const MAX_CLOCK_SKEW_MS = 60_000;
 
 /**
  * Parses the expiry time in a line of `dump`. Java prints a time zone abbreviation, which is ambiguous: CST is used in
- * both China and Chicago. So the offset, a multiple of 15 minutes, is derived from the fact that sessions expire soon.
+ * both China and Chicago. So the zone's offset is guessed instead: it is the multiple of 15 minutes that puts the
+ * expiry in the near future.
  */
 function parseExpiry(line: string, now: number): number | undefined {
   const [, date = '', zone = '', year = ''] = /^\d+ expire at (.*?) (\S+) (\d{4}):$/.exec(line) ?? [];

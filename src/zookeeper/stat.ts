@@ -13,7 +13,7 @@ export interface RawStat {
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
-  /** Hexadecimal without prefix. */
+  /** The id of the owning session, in hexadecimal without a prefix. */
   readonly ephemeralOwner: string;
   readonly dataLength: number;
   readonly numChildren: number;
@@ -35,7 +35,7 @@ export function kindOf(owner: bigint): Pick<Stat, 'kind' | 'ephemeralOwner' | 't
 
 const PERSISTENT = kindOf(0n);
 
-/** Converts a stat. This runs for every node that is read, so it reuses the creation values of an unchanged node. */
+/** Converts a stat. For speed, the formatted creation zxid and time are reused if the node has never changed. */
 export function toStat(raw: RawStat): Stat {
   const czxid = formatHex(BigInt(raw.czxid));
   const createdAt = Number(raw.ctime);
@@ -63,8 +63,8 @@ export function toStat(raw: RawStat): Stat {
 const cachedSecond = { at: NaN, text: '' };
 
 /**
- * Formats a time as ISO 8601. That costs more than everything else in a stat, and nodes that are read together were
- * often written together, so the text for the most recent second is cached.
+ * Formats a time as ISO 8601. This is the slowest part of converting a stat. Nodes that are read together were often
+ * written in the same second, so the text for the last second used is cached.
  */
 function formatTime(ms: number): string {
   const at = Math.floor(ms / 1000);

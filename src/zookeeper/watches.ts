@@ -50,7 +50,7 @@ interface Tree {
 
 const ABSENT = 'absent';
 
-/** Describes the state that a watch of this kind observes, as text to compare. It covers existing and missing nodes. */
+/** Returns a string that changes whenever a watch of this kind would fire. `stat` is null for a missing node. */
 export function watchedState(kind: WatchKind, stat: RawStat | null | undefined): string {
   if (!stat) return ABSENT;
   return `${stat.czxid} ${kind === 'node' ? stat.mzxid : stat.pzxid}`;

@@ -1,4 +1,4 @@
-/** Suggests how to allow four-letter words. Words that are allowed now stay, because probes depend on them. Pure. */
+/** Suggests how to allow more four-letter words. Words that are already allowed are kept, as probes need them. Pure. */
 
 export const WHITELIST_KEY = '4lw.commands.whitelist';
 const KEEPER_WHITELIST_KEY = 'four_letter_word_allow_list';

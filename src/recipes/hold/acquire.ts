@@ -2,9 +2,9 @@
  * Queues for a lock or for leadership in the formats of Curator's recipes (see `contender-kind.ts`).
  *
  * Locks are granted in the order of the sequence numbers, and are not re-entrant. A release wakes only one waiter. A
- * contender's node is ephemeral, so it disappears at the latest when its session expires. A lock holder has to stop
- * before that: see `keep-lock.ts`. Contenders of different recipes in one path do not exclude each other, so `acquire`
- * checks for other recipes before and after it joins the queue.
+ * contender's node is ephemeral, so it disappears at the latest when its session expires. A lock holder has to stop its
+ * work before the session expires: see `keep-lock.ts`. Contenders of different recipes in one path do not exclude each
+ * other, so `acquire` checks for other recipes before and after it joins the queue.
  */
 import { performance } from 'node:perf_hooks';
 import { hasReason } from '../../errors.js';
@@ -30,7 +30,7 @@ import { nodeRemovedError } from './keep-lock.js';
 import { QueueClient, type QueueWait } from './queue-client.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
-/** Above this sequence number, the counter may overflow while a contender waits. */
+/** Above this sequence number, the parent znode's sequence counter may overflow while a contender waits. */
 const HIGH_SEQUENCE_NUMBER = LAST_SEQUENCE / 2;
 
 export interface AcquireRequest {
@@ -97,7 +97,7 @@ async function joinMutexQueue(
   kind: QueueKind,
 ): Promise<string> {
   const nodeCreation = queue.enter(path, createNamePrefix(kind), data);
-  // The listing is sent together with the create. If both succeed at the first try, it already contains the new node.
+  // The listing is sent together with the create request. If neither needs a retry, the listing contains the new node.
   const listing = markHandled(rejectOtherRecipes(queue, path, contender));
   const node = await nodeCreation;
   const listed = await listing;
@@ -116,10 +116,11 @@ interface GrantWaitOptions {
 
 async function awaitGrant(queue: QueueClient, node: string, { kind, names, onWait }: GrantWaitOptions): Promise<void> {
   const path = parentPath(node) ?? '/';
-  // When the last blocker has left, the lock is normally granted without another listing, because newer contenders
-  // queue behind this one. There are three exceptions. A writer that also reads keeps its position as a reader. A latch
-  // has to check that its own node still exists, because it can rejoin the queue. After an overflow, other clients put
-  // a contender with a negative number first.
+  // When the last blocker has left, the lock is normally granted without listing the children again, because newer
+  // contenders queue behind this one. There are three exceptions:
+  // - A writer ahead may also have taken the read lock, and its read node keeps the writer's position in the queue.
+  // - A latch has to check that its own node still exists, because it rejoins the queue if the node was deleted.
+  // - After the sequence counter overflows, other clients sort a new contender with a negative number first.
   const mustListAgain =
     kind === 'write' || kind === 'latch' || Number(sequenceOf(kind, nodeName(node))) > HIGH_SEQUENCE_NUMBER;
   let children = names;
@@ -138,17 +139,17 @@ async function awaitGrant(queue: QueueClient, node: string, { kind, names, onWai
 }
 
 /**
- * Waits for a lease of a semaphore, and returns its node. Contenders take leases one at a time: the first in the queue
- * `locks` waits until a lease is free. That queue only makes the order fair. The limit is enforced without it, because
- * a lease is granted only if fewer than `permits` older ones exist. So a contender that times out in the queue still
- * takes a lease if one is free.
+ * Waits for a lease of a semaphore, and returns the lease's node. Contenders first queue below the child znode `locks`,
+ * and only the first one in that queue waits for a free lease. The queue only makes the order fair. It is not needed to
+ * enforce the limit, because a lease is granted only if fewer than `permits` older leases exist. So a contender that
+ * times out in the queue still takes a lease if one is free.
  */
 async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permits: number): Promise<string> {
   const { path, contender, data, onWait } = request;
   const leases = joinPath(path, 'leases');
   const queueNode = await awaitTurn(queue, request, leases);
   const node = await queue.enter(leases, createNamePrefix('lease'), data);
-  // The second check has to follow the lease, because other contenders recognize this one only by its lease.
+  // Check for other recipes again now that the lease exists, because others recognize this contender only by its lease.
   await rejectOtherRecipes(queue, path, contender);
   for (;;) {
     const { children, watch } = await queue.retry(() => queue.session.watchChildren(leases));
@@ -164,7 +165,7 @@ async function joinLeaseQueue(queue: QueueClient, request: AcquireRequest, permi
   return node;
 }
 
-/** Waits in the queue `locks` of a semaphore until the contender is first or times out. Returns its node there. */
+/** Queues below a semaphore's `locks` znode until the contender is first or times out. Returns the contender's node. */
 async function awaitTurn(
   queue: QueueClient,
   { path, data, waitMs, onWait }: AcquireRequest,

@@ -18,11 +18,11 @@ export interface SequenceCheck {
   readonly kind: QueueKind;
   /** Children of the node's parent, listed after the node was created. */
   readonly names: readonly string[];
-  /** Another parent in which the contender is going to queue. */
+  /** The znode below which the contender will create its next node, such as the `leases` znode of a semaphore. */
   readonly nextParent?: string;
 }
 
-/** Rejects with `conflict` if the node has the last number, a negative one, or the same as another contender. */
+/** Rejects with `conflict` if the node's sequence number is the highest possible, negative, or a duplicate. */
 export async function checkSequenceNumber(queue: QueueClient, node: string, check: SequenceCheck): Promise<void> {
   const path = parentPath(node) ?? '/';
   if (isExhaustedSequence(sequenceOf(check.kind, nodeName(node))))
@@ -41,7 +41,10 @@ async function planReset(queue: QueueClient, path: string, { names, nextParent }
   return stat !== null && hasExhaustedCounter(stat) ? [...removals, nextParent] : removals;
 }
 
-/** Returns the error for a duplicate sequence number, which a client has chosen itself, as in a copy of a lock. */
+/**
+ * Returns the error for a duplicate sequence number. Duplicates occur when a client has chosen a number itself, for
+ * example by copying the znodes of a lock.
+ */
 function duplicateNumberError(path: string, otherName: string): ZkdError {
   return new ZkdError(
     'conflict',

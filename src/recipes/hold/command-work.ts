@@ -10,7 +10,7 @@ import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild } from '../../runtime/process/run-child.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 
-/** After a command that ran shorter than this, only newer processes are listed, because a full listing is slow. */
+/** If a command ran for less than this, only processes started after it are listed, because listing all is slow. */
 const SHORT_RUN_MS = 2000;
 
 export interface CommandRequest {
@@ -18,7 +18,7 @@ export interface CommandRequest {
   readonly env: NodeJS.ProcessEnv;
   /** Whether the command gets its own process group. It does not if it reads from this process's terminal. */
   readonly hasOwnGroup: boolean;
-  /** The processes that are stopped together. By default, the command gets a new tree. */
+  /** The tree of processes that are stopped together with the command. By default, the command gets a new tree. */
   readonly tree?: ProcessTree;
 }
 
@@ -48,7 +48,7 @@ function startCommand({ command, env, hasOwnGroup, tree }: Required<CommandReque
     const isShortRun = performance.now() - startedAt < SHORT_RUN_MS;
     return tree.list({ since: isShortRun ? pid : undefined });
   };
-  /** The processes of other users that were seen so far, so that they are still reported if a later listing fails. */
+  /** The processes of other users that were seen so far. They are kept in case a later process listing fails. */
   const seen = new Map<number, OtherUserProcess>();
   return {
     pid,

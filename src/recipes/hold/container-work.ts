@@ -15,14 +15,14 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
-/** How long to wait for the engine to kill a container or to remove the record of a term. */
+/** How long to wait for the engine to kill a container, or to remove the volume that records a leader's term. */
 const ENGINE_WAIT_MS = 500;
 const POLL_INTERVAL_MS = 500;
-/** The time that is enough to send a request to the engine. */
+/** How long to wait so that a request to the engine has been sent, although it may not have been answered. */
 const SEND_REQUEST_MS = 50;
 /** An engine that takes longer than this to respond is considered down. */
 const ENGINE_DOWN_TIMEOUT_MS = 10_000;
-/** The exit code to report if the real one is unknown. Docker uses it for containers that exited while it was down. */
+/** The exit code to report if the real one is unknown. Docker uses it for containers that exit while Docker is down. */
 const UNKNOWN_EXIT_CODE = 255;
 
 interface StopWaitOptions extends Pick<ContainerRequest, 'warn'> {
@@ -65,8 +65,9 @@ export async function checkLeaderContainer(engine: Engine, name: string): Promis
 }
 
 /**
- * Waits until the container is not running: the watchdog of another process may be about to stop it, or the session of
- * a killed zkd may expire. Rejects with `conflict` after `timeoutMs`.
+ * Waits until the container is not running. Waiting helps in two cases: the watchdog of another zkd process may be
+ * about to stop the container, or the session of a killed zkd may expire, after which its container can be killed.
+ * Rejects with `conflict` after `timeoutMs`.
  */
 export async function awaitNotRunning(
   election: ElectionContext,
@@ -88,7 +89,7 @@ export async function awaitNotRunning(
 /** Kills the containers that earlier leaders have left running. Rejects if one of them cannot be killed. */
 async function killAbandoned(election: ElectionContext, warn: ContainerRequest['warn']): Promise<void> {
   const { engine, path } = election;
-  // An engine may deny access to volumes. zkd warns about that later, when it cannot record this term.
+  // Terms are recorded in volumes, to which an engine may deny access. zkd warns about that when it records this term.
   const abandoned = await findAbandoned(election).catch(
     ignoreError('The election works without the records of earlier terms', { fallback: [] }),
   );
@@ -127,7 +128,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
     },
     async start() {
       const finished = new AbortController();
-      // Subscribe before the start, because a container with --rm is removed before its exit code can be queried.
+      // Subscribe to events first, because a container with --rm is removed before its exit code can be queried.
       const events = engine.events({ labels: {}, signal: finished.signal });
       try {
         await engine.startContainer(container.id);
@@ -143,7 +144,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
   };
 }
 
-/** Returns work that has already failed, which ends this term. The next term waits until the engine is available. */
+/** Returns work that has already failed, which ends this leadership term. The next term waits for the engine. */
 const failedToStart = (startError: string): StartedWork => ({
   pid: undefined,
   end: Promise.resolve({ exitCode: 126, startError }),

@@ -1,9 +1,9 @@
 /**
- * The node formats with which zkd joins a queue. They are those of Curator's recipes, so that zkd and programs that use
- * Curator exclude each other. The nodes are ephemeral and sequential. Their names start with `_c_<uuid>-`, which lets a
- * client find its node if the response to the create is lost, and end with the server's sequence number. Sources:
- * `StandardLockInternalsDriver`, `InterProcessReadWriteLock`, `InterProcessSemaphoreV2` and `LeaderLatch` of Curator 5.
- * Pure.
+ * The znode formats with which zkd joins a lock's queue. zkd uses the formats of Curator's recipes, so that zkd and
+ * programs that use Curator exclude each other. The znodes are ephemeral and sequential. Their names start with
+ * `_c_<uuid>-`, which lets a client find its znode if the response to its create request is lost. The names end with
+ * the server's sequence number. Sources: `StandardLockInternalsDriver`, `InterProcessReadWriteLock`,
+ * `InterProcessSemaphoreV2` and `LeaderLatch` of Curator 5. Pure.
  */
 import { randomUUID } from 'node:crypto';
 import { SEQUENCE_NUMBER } from '../../zookeeper/index.js';
@@ -47,7 +47,7 @@ const NUMBER_PATTERN = new RegExp(`^${SEQUENCE_NUMBER}$`);
 /** Returns a unique prefix for the name of a new contender. */
 export const createNamePrefix = (kind: QueueKind): string => `_c_${randomUUID()}-${QUEUE_RULES[kind].marker}`;
 
-/** Returns the contenders that block `ownName`, or none if it holds the lock. The last one is the one to watch. */
+/** Returns the contenders that block `ownName`, or none if it holds the lock. A waiter watches the last of them. */
 export function blockersOf(kind: QueueKind, ownName: string, names: readonly string[]): string[] {
   const ownNumber = sequenceOf(kind, ownName);
   const blockers: { name: string; number: string }[] = [];
@@ -64,7 +64,7 @@ export function blockersOf(kind: QueueKind, ownName: string, names: readonly str
 /** Returns the sequence number in the name of a contender of this kind. */
 export const sequenceOf = (kind: QueueKind, name: string): string => numberOf(name, QUEUE_RULES[kind].marker) ?? '';
 
-/** Finds a contender that excludes this one and has the same number, so that neither is ahead of the other. */
+/** Finds a contender that conflicts with `ownName` and has the same sequence number, so that neither is first. */
 export function findTie(kind: QueueKind, ownName: string, names: readonly string[]): string | undefined {
   const number = sequenceOf(kind, ownName);
   return names.find(

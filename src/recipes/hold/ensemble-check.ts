@@ -1,7 +1,7 @@
 /**
  * Detects a connection string whose servers belong to several ensembles, each of which would grant the lock. The status
- * of the servers is only a hint, because one server may have two names. It is certain only if a server does not have
- * the holder's znode.
+ * of the servers is only a hint, because one server may be listed under two names. The check fails only if one of the
+ * servers does not have the lock holder's znode.
  */
 import type { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
@@ -18,7 +18,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 const PROBE_TIMEOUT_MS = 10_000;
 const SESSION_OPEN_TIMEOUT_MS = 2000;
-/** How long to wait for the first status, and then for the others if the first ones suggest several ensembles. */
+/** How long to wait for the first server's status. If it suggests several ensembles, the others get as long again. */
 const STATUS_WAIT_MS = 250;
 /** The zxids of the members of one ensemble seldom differ by more than this. */
 const MAX_ZXID_GAP = 10_000n;

@@ -16,8 +16,8 @@ export interface GuardedWork {
   /** Undoes `prepare`, even if the work was not started. It never rejects. */
   cleanUp?(): Promise<void>;
   /**
-   * Starts the work with environment variables that describe the lock. If the work cannot be started, `end` reports it,
-   * or the promise rejects.
+   * Starts the work with environment variables that describe the lock. If the work cannot be started, either the
+   * promise rejects or `StartedWork.end` reports the error.
    */
   start(variables: Readonly<Record<string, string>>): Promise<StartedWork>;
 }
@@ -36,6 +36,6 @@ export interface StartedWork {
   kill(): Promise<void>;
   /** Returns the processes of the work that run as another user, which this process cannot stop. */
   otherUserProcesses(): readonly OtherUserProcess[];
-  /** Whether processes started by the work are still running after its end. */
+  /** Whether processes started by the work are still running after the work has ended. */
   leavesProcesses(): boolean;
 }

@@ -5,11 +5,11 @@
  * connection, reads and pings prove nothing: on a follower that is partitioned from its leader, they keep working for
  * seconds after the leader has expired the session.
  *
- * The leader measures the session timeout from the last message that it has received, which was no earlier than the
- * time when the last successful proof was sent. It expires sessions in ticks, and a proof may be as old as the interval
- * between two proofs. So the usable time is the timeout minus half a tick, that interval, and a safety margin of half a
- * second. An observer may report to a follower (`observerMasterPort`), which reports to the leader: that costs another
- * half a tick.
+ * The leader measures the session timeout from the last message that it has received from the client. That message is
+ * at least as recent as the last successful proof. However, the leader expires sessions only once per tick, and a proof
+ * may be as old as the interval between two proofs. So a proof is valid for the session timeout minus half a tick, the
+ * proof interval, and a safety margin of half a second. With observers, another half a tick is subtracted, because an
+ * observer may report to the leader through a follower (`observerMasterPort`).
  */
 import { ZkdError } from '../../errors.js';
 import type { DeadlineRules } from '../../runtime/watchdog/deadline.js';
@@ -29,11 +29,11 @@ export interface HoldRules extends DeadlineRules, SessionTiming {
   /** Interval between two proofs of the session. */
   readonly proofIntervalMs: number;
   /**
-   * The longest delay until the leader learns of a heartbeat that another server received: the interval of that
-   * server's reports plus the interval between two heartbeats.
+   * The longest delay until the leader learns of a heartbeat that another server received. It is the interval at which
+   * that server reports to the leader, plus the interval between two heartbeats.
    */
   readonly renewMs: number;
-  /** The age of the last proof at which zkd warns. It is always reached before the grace period starts. */
+  /** zkd warns when the last proof reaches this age. That always happens before the grace period starts. */
   readonly suspendAfterMs: number;
 }
 
@@ -44,8 +44,8 @@ const DEFAULT_GRACE_MS = 5000;
 const RESPONSE_ALLOWANCE_MS = 200;
 
 /**
- * Suggests a session timeout of three times the grace period, if the servers grant that: by default they grant at most
- * twenty ticks.
+ * Suggests a session timeout of three times the grace period, unless the servers would not grant it. By default they
+ * grant at most twenty ticks.
  */
 function suggestLongerSession(graceMs: number, tickMs: number | null): string[] {
   const seconds = Math.ceil((3 * graceMs) / 1000);
@@ -74,7 +74,8 @@ function buildRules(timing: SessionTiming, requestedGraceMs: number): HoldRules 
   const { maxGraceMs, ...limits } = computeLimits(timing);
   const { proofIntervalMs, validMs } = limits;
   const graceMs = Math.max(0, Math.min(requestedGraceMs, maxGraceMs));
-  // Warn when two proofs are missing, or, in a short session, after half of the time that is left after one proof.
+  // Warn when two proofs are missing. A short session warns sooner: halfway between the time when the next proof is due
+  // and the start of the grace period.
   const suspendAfterMs = Math.min(
     2 * proofIntervalMs + RESPONSE_ALLOWANCE_MS,
     (proofIntervalMs + validMs - graceMs) / 2,
@@ -119,8 +120,8 @@ export interface SessionValidity {
 }
 
 /**
- * Applies the session timeout and tick of a new connection. The servers restart the timeout when the connection is
- * requested, but that request is not a proof. So the deadline is not extended unless a proof has succeeded since then.
+ * Applies the session timeout and tick time of a new connection. The servers restart the timeout when a client
+ * reconnects, but reconnecting is not a proof. So the deadline is extended only if a proof has succeeded since then.
  */
 export function applyNewTiming({ rules, proof }: SessionValidity, timing: Partial<SessionTiming>): SessionValidity {
   const newRules = buildRules({ ...rules, ...timing }, rules.graceMs);

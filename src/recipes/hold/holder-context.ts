@@ -15,10 +15,10 @@ export interface HolderContext {
   interruption(): AbortSignal;
   /** Stops handling process signals, so that they can be forwarded to the work. */
   handOverSignals(): void;
-  /** Starts the watchdog for one lock. Its pipe buffers messages, so callers need not wait until it is ready. */
+  /** Starts the watchdog for one lock. Callers can send messages at once, because the pipe to it buffers them. */
   startWatchdog(): Promise<Watchdog>;
   closeWatchdogs(): void;
-  /** The data for the report of a failure: what is known about the lock so far, and whether the work has started. */
+  /** What to report if the command fails: what is known about the lock so far, and whether the work has started. */
   readonly report: { failureFields: object; isStarted: boolean };
   info(text: string): void;
   warn(text: string): void;

@@ -1,9 +1,9 @@
 /**
  * Keeps a lock: periodically sends a proof that the session is alive (see `hold-rules.ts`), and detects a lost lock.
  *
- * As long as this process runs, `lost` resolves before another contender can get the lock. If this process is stopped,
- * a watchdog stops the work that it has started. The lock holder must start nothing new after `onSuspend`, and must
- * stop at once after `lost`.
+ * As long as this process runs, `HeldLock.lost` resolves before another contender can get the lock. If this process is
+ * paused, a watchdog process stops the work instead. The lock holder must start nothing new after `onSuspend` is
+ * called, and must stop at once when `lost` resolves.
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
@@ -18,8 +18,8 @@ export interface HeldLockEvents {
   /** Called once each time the proofs of the session fall behind schedule. */
   readonly onSuspend?: () => void;
   /**
-   * Called for each successful proof, with the time when it was sent, and whenever a new connection changes how long a
-   * proof is valid.
+   * Called after each successful proof, with the time when the proof was sent. It is also called whenever a new
+   * connection changes how long a proof is valid.
    */
   readonly onProof?: (proof: Timestamp, rules: HoldRules) => void;
   /** Reads the servers' tick time. It is called after each new connection, because the tick may have changed. */
@@ -51,7 +51,7 @@ export async function keepLock(
   events: HeldLockEvents = {},
 ): Promise<HeldLock> {
   for (let attempt = 1; ; attempt += 1) {
-    // Both requests use one connection in this order, so the node was read after the proof.
+    // Both requests are sent in this order on one connection, so the node is read after the proof.
     const [proof, watched] = await Promise.all([sendProof(session, node), session.watchNode(node)]).catch(
       (error: unknown) => {
         throw hasReason(error, 'no-node') ? nodeRemovedError(node) : error;
@@ -60,8 +60,8 @@ export async function keepLock(
     if (watched.node === null) throw nodeRemovedError(node);
     const keeper = new LockKeeper(session, node, events, { proof, rules, czxid: watched.node.stat.czxid });
     keeper.start(watched);
-    // If the connection was lost meanwhile, the proof may be too old. No work has started yet, so it is safe to send
-    // another one. If the responses always take that long, the lock is reported as lost.
+    // If the connection was lost meanwhile, the proof may already be too old. No work has started yet, so it is safe to
+    // send another proof. If every attempt is too slow, the lock is reported as lost.
     if (attempt === MAX_FIRST_PROOF_ATTEMPTS) return keeper;
     if (keeper.isHeld() || elapsedMs(proof, currentTimestamp()) < rules.proofIntervalMs) return keeper;
   }
@@ -80,10 +80,11 @@ interface WatchedNode {
 }
 
 /**
- * Verifies that the session is alive, and returns the time when the request was sent. It tries to create a child of the
- * contender's ephemeral node, which ZooKeeper does not allow. Only the leader returns that error, after a quorum write,
- * and only while the node exists. Other errors prove nothing: with `enableEagerACLCheck` each server checks access on
- * its own, even if it is partitioned. Rejects with `no-node` if the node no longer exists.
+ * Verifies that the session is alive, and returns the time when the request was sent. The request tries to create a
+ * child of the contender's ephemeral node, which fails with `no-children-for-ephemerals`. That error is the proof: only
+ * the leader returns it, after a quorum write, and only while the node exists. Other errors prove nothing, because with
+ * `enableEagerACLCheck` even a partitioned server checks access on its own. Rejects with `no-node` if the node no
+ * longer exists.
  */
 async function sendProof(session: ZooKeeperSession, node: string): Promise<Timestamp> {
   const sentAt = currentTimestamp();
@@ -107,7 +108,7 @@ class LockKeeper implements HeldLock {
   #isSuspended = false;
   /** When the last proof was requested. */
   #proofSentAt: Timestamp;
-  /** When this process last resumed after it had been stopped. */
+  /** When this process last resumed after it had been paused, for example by SIGSTOP. */
   #resumedAt: Timestamp | undefined;
   #timers: NodeJS.Timeout[] = [];
   #retryTimer: NodeJS.Timeout | undefined;
@@ -179,7 +180,7 @@ class LockKeeper implements HeldLock {
     this.rules = rules;
     this.proof = proof;
     this.events.onProof?.(this.proof, this.rules);
-    // The leader learned of the session when the connection was made.
+    // Reconnecting has told the leader that the session is active, so it counts as the last heartbeat.
     const { connectedAt } = this.rules;
     if (connectedAt.monotonicMs > this.#proofSentAt.monotonicMs) this.#proofSentAt = connectedAt;
     this.#setTimers();
@@ -194,8 +195,8 @@ class LockKeeper implements HeldLock {
       const proof = await sendProof(this.session, this.node);
       this.#checkReconnect();
       if (this.#isStopped || proof.monotonicMs <= this.proof.monotonicMs) return;
-      // While this process was stopped, the leader received no heartbeats. If the connected follower is partitioned
-      // now, the leader may never receive this heartbeat, so the proof does not count yet.
+      // While this process was paused, the leader received no heartbeats. If the connected follower is partitioned now,
+      // the leader may never learn of the first heartbeats after the pause, so this proof does not count yet.
       if (this.#resumedAt && elapsedMs(this.#resumedAt, proof) < this.rules.renewMs) return;
       this.proof = proof;
       this.#isSuspended = false;

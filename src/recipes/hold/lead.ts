@@ -56,7 +56,7 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
   for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
     const { grant, end } = await runTerm(holder, request, isFirst);
-    // Work that may still be running must not be started again. A supervisor of zkd may have permission to stop it.
+    // Work that may still be running must not be started again. Exit, because zkd's supervisor may be able to stop it.
     const mayStillRun = end.survivors.length > 0 || end.uncertainty !== null;
     const isCommand = !('engine' in request.target);
     if (request.once || mayStillRun || wasSignalledToExit(end, isCommand)) return { grant, end };
@@ -106,7 +106,7 @@ async function endTerm(holder: HolderContext, path: string, reason: string, scri
   warnIfHookFailed(holder, script, exit);
 }
 
-/** Runs --on-elected. Returns the outcome of the term if it ended meanwhile, and otherwise undefined. */
+/** Runs --on-elected. Returns the outcome of the term if the term ended during the script, and otherwise undefined. */
 async function runOnElected(
   holder: HolderContext,
   grant: LockGrant,
@@ -132,7 +132,9 @@ function warnIfHookFailed(holder: HolderContext, script: string, { exitCode }: {
   if (exitCode !== 0) holder.warn(`${JSON.stringify(script)} exited with code ${exitCode}`);
 }
 
-/** Prepares the container as the work of a term, after ensuring that it does not run without the leadership. */
+/**
+ * Returns the work that runs the container during a term. If the container is already running, waits until it stops.
+ */
 async function prepareContainerWork(
   holder: HolderContext,
   { path, sessionMs }: LeadRequest,
@@ -164,7 +166,7 @@ async function prepareContainerWork(
       path,
       container: container.id,
     };
-    // A session expires up to a tick late, which is at most half its timeout.
+    // The previous leader's session may expire up to one tick late, and a tick is at most half the session timeout.
     const waitOptions = { timeoutMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
     await retryDuringOutage(policy, () => awaitNotRunning(election, name, waitOptions));
     await holder.sessions.close();
@@ -172,7 +174,7 @@ async function prepareContainerWork(
   return createContainerWork({ engine, container, engineOptions, tree, warn });
 }
 
-/** Whether this zkd process runs in a container. Only a local engine can know that container. */
+/** Whether this zkd process runs in a container. The engine is asked only if it is on this machine. */
 async function runsInContainer(engine: Engine): Promise<boolean> {
   const isLocal = engine.endpoint.kind === 'unix';
   return Boolean(isLocal ? await engine.findOwnContainer() : findOwnContainerId());

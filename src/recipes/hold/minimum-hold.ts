@@ -4,8 +4,8 @@
  *
  * The minimum hold is a persistent znode next to the contenders of a mutex, and contains the duration. The duration
  * counts from the znode's last modification by the servers' clock, so the hosts' clocks do not matter. Only the lock
- * holder writes the znode, and the first contender after its expiry removes it. Other clients ignore it: Curator, kazoo
- * and others sort contenders by the number at the end, and this node sorts after all of them.
+ * holder writes the znode. Once the duration has passed, the next contender removes the znode. Curator, kazoo and other
+ * clients ignore it, because they sort contenders by the number at the end of the name, and this znode sorts last.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
@@ -61,14 +61,14 @@ async function waitForExpiry(
     const serverNowMs = Date.parse(ownStat.ctime) + now - queuedAt;
     const remainingMs = Date.parse(hold.until) - serverNowMs;
     if (remainingMs <= 0) {
-      // No other contender holds the lock. So if the node is missing, an earlier delete succeeded and its response was
-      // lost.
+      // No other contender can have deleted the node, because this one holds the lock. So a missing node means that an
+      // earlier attempt succeeded and its response was lost.
       await queue.retry(() => unlessMissing(session.delete(node, { version: found.stat.version })));
       return;
     }
     if (waitUntil !== null && now >= waitUntil) throw stillHeldError(acquired.path, hold);
     if (isFirst) onWait(hold);
-    // Poll as often as a lock holder sends heartbeats, because this contender is about to become one, and because the
+    // Poll as often as a lock holder sends heartbeats, because this contender is about to use the lock, and because the
     // minimum hold may be removed early.
     const untilTimeoutMs = waitUntil === null ? Infinity : waitUntil - now;
     await sleep(Math.min(remainingMs, heartbeatIntervalMs(session.timeoutMs), untilTimeoutMs), undefined, { signal });

@@ -12,7 +12,7 @@ const FAMILY_BY_RECIPE: Readonly<Record<OwnRecipe, RecipeFamily>> = {
   'curator-latch': 'curator-latch',
 };
 
-/** The recipe to report for each family if only the names of the nodes are known. */
+/** The recipe to report for each family (a group of recipes with the same znode names), if only names are known. */
 const RECIPE_BY_FAMILY: Readonly<Record<RecipeFamily, Recipe>> = {
   'curator-lock': 'curator-mutex',
   'curator-read-write': 'curator-read-write',
@@ -30,7 +30,7 @@ const RECIPE_BY_FAMILY: Readonly<Record<RecipeFamily, Recipe>> = {
   'ruby-lock': 'ruby-zk-lock',
 };
 
-/** Returns the children of a path that belong to another family than zkd's own recipe, grouped by recipe. */
+/** Returns the contenders among `names` that `ownRecipe` would ignore, grouped by their recipe. */
 export function findOtherContenders(
   ownRecipe: OwnRecipe,
   names: readonly string[],

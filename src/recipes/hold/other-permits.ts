@@ -1,6 +1,6 @@
 /**
  * Checks whether all users of a semaphore use the same number of permits. ZooKeeper does not store that number: each
- * client applies its own, and only the leases of holders may state it.
+ * client applies its own limit. The limit is visible only if a holder writes it into the data of its lease.
  */
 import { readPermits } from '../../sessions/index.js';
 import { joinPath, nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';

@@ -1,4 +1,7 @@
-/** Detects contenders of other recipes. Recipes ignore each other's contenders, so zkd does not join such a path. */
+/**
+ * Detects contenders of other recipes in a lock's path. Recipes ignore each other's contenders, so zkd does not queue
+ * in a path that another recipe uses.
+ */
 import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
@@ -24,8 +27,8 @@ const ELECTION_BY_LOCK_RECIPE: Partial<Readonly<Record<Recipe, Recipe>>> = {
 };
 
 /**
- * Returns the names of the children. Rejects with `conflict`, naming the recipe and the holder, if contenders of
- * another recipe queue in the path.
+ * Returns the names of the path's children. Rejects with `conflict` if contenders of another recipe queue in the path.
+ * The error names that recipe and its lock holder.
  */
 export async function rejectOtherRecipes(
   queue: QueueClient,

@@ -65,7 +65,7 @@ export class QueueClient {
     return this.retry(() => this.#track(findOrCreate()));
   }
 
-  /** Finds a node whose create succeeded although the response was lost. */
+  /** Finds the node that an earlier create request has created, although the response to that request was lost. */
   async #find(path: string, prefix: string): Promise<string | undefined> {
     try {
       await this.session.sync(path);
@@ -104,7 +104,7 @@ export class QueueClient {
 
   /**
    * Creates `path` and its missing parents as container nodes. ZooKeeper 3.4 and ClickHouse Keeper do not support
-   * those, so the nodes are persistent there, as with Curator.
+   * container nodes, so persistent nodes are created on those servers, as Curator does.
    */
   async #createParent(path: string): Promise<void> {
     try {
@@ -156,8 +156,8 @@ export class QueueClient {
   /**
    * Starts to send heartbeats, and returns a function that stops them. A write through a follower does not renew the
    * session at the leader; only the follower's next ping reports the session as active. Clients are normally idle for
-   * up to a third of the session timeout. Without heartbeats, the session of a new lock holder could therefore expire
-   * that much earlier than its first deadline.
+   * up to a third of the session timeout. Without heartbeats, a new lock holder's session could therefore expire up to
+   * a third of the timeout earlier than the holder expects.
    */
   #startHeartbeats(): () => void {
     let timer: NodeJS.Timeout;
@@ -183,7 +183,7 @@ export class QueueClient {
     this.#nodes.delete(node);
   }
 
-  /** Deletes all nodes of this contender, including those still being created, as soon as they exist. */
+  /** Deletes all nodes of this contender. Nodes that are still being created are deleted as soon as they exist. */
   async leaveAll(): Promise<void> {
     this.#isLeaving = true;
     await Promise.allSettled(Array.from(this.#nodes, (node) => this.leave(node)));

@@ -28,7 +28,7 @@ export interface GuardedRunRequest extends Pick<HeldLockEvents, 'readTicks'> {
   /** Whether to stop the work when another client asks the holder to release the lock. */
   readonly isRevocable: boolean;
   readonly onStart: () => void;
-  /** Called when the proofs of the session fall behind schedule. */
+  /** Called when ZooKeeper is late in confirming that the session is alive. */
   readonly onSuspend: (started: StartedWork) => void;
   /** Called once, when processes of the work are found to run as another user, so that zkd cannot stop them. */
   readonly onOtherUserProcesses: (processes: readonly OtherUserProcess[]) => void;
@@ -42,8 +42,8 @@ interface WorkResult extends ChildExit {
   /** Whether the holder was asked to release the lock. */
   readonly wasRevoked: boolean;
   /**
-   * The last terminating signal that was forwarded to the work. SIGHUP counts only if there was no other, because many
-   * programs use it to reload their settings.
+   * The last terminating signal that was forwarded to the work. SIGHUP is recorded only if no other terminating signal
+   * was forwarded, because many programs use SIGHUP to reload their settings.
    */
   readonly forwardedSignal: ShutdownSignal | null;
   /**
@@ -69,10 +69,11 @@ export type RunOutcome = WorkResult &
 export const fencingToken = (czxid: string): string => BigInt(czxid).toString();
 
 /**
- * Runs the work until it ends. Signals that this process receives are forwarded to the work; the third one kills it. If
- * the lock is lost, the work is asked to stop one grace period before the deadline. At the deadline it is killed with
- * all processes that it started. The watchdog does this if this process cannot. Rejects with `interrupted` or
- * `terminated` if signals ask this process to exit but it has no permission to stop the work, which then keeps running.
+ * Runs the work until it ends. Signals that this process receives are forwarded to the work, and the third signal kills
+ * the work. If the lock is lost, the work is asked to stop one grace period before the deadline. At the deadline it is
+ * killed with all processes that it started. The watchdog kills it if this process cannot. Rejects with `interrupted`
+ * or `terminated` if signals ask this process to exit but it has no permission to stop the work. The work then keeps
+ * running.
  */
 export async function runWhileHolding(request: GuardedRunRequest): Promise<RunOutcome> {
   const forwarder = new SignalForwarder(request.onSignalDenied);
@@ -99,7 +100,9 @@ class SignalForwarder {
 
   constructor(readonly onSignalDenied: GuardedRunRequest['onSignalDenied']) {}
 
-  /** Starts to forward signals. The promise rejects if repeated signals have killed the work, but it still runs. */
+  /**
+   * Starts to forward signals. The promise rejects if repeated signals should kill the work, but zkd cannot kill it.
+   */
   start(started: StartedWork): Promise<never> {
     this.#started = started;
     // The signal arrived before the work had started.
@@ -152,7 +155,7 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
   }
 }
 
-/** Converts an error of the first proof into the reason for the loss. Throws errors that are not about the lock. */
+/** Converts an error of the first session check into the reason why the lock was lost. Rethrows unrelated errors. */
 function toLoss(error: unknown): LossReason {
   if (hasReason(error, 'removed')) return 'removed';
   if (!hasCode(error, 'zookeeper-unavailable')) throw error;
@@ -202,8 +205,8 @@ async function supervise(
     });
   }
   let loss = await Promise.race([started.end.then(() => null), waitForLoss(request, lock)]);
-  // The watchdog may have killed the work while this process was stopped. Both events then arrive at once, and the loss
-  // takes precedence.
+  // The watchdog may have killed the work while this process was paused. The end of the work and the loss of the lock
+  // are then noticed at the same time, and the loss takes precedence.
   if (loss === null && !lock.isHeld()) loss = await Promise.race([lock.lost, Promise.resolve('unproven' as const)]);
   if (loss === null) {
     const leavesProcesses = (): boolean => started.leavesProcesses();
@@ -212,7 +215,7 @@ async function supervise(
   await stopByDeadline(loss, request, lock, started);
   const end = isUnstoppable(started) ? { exitCode: 0, startError: null } : await started.end;
   const { tree } = request.work;
-  // Another listing may find processes that the failed one has missed.
+  // Listing the processes failed during the kill. Kill again, because a second listing may find the missed processes.
   if (tree.listError !== null) await started.kill();
   const { uncertainty } = tree;
   const survivors = started.otherUserProcesses();
@@ -227,7 +230,7 @@ function waitForLoss({ watchdog }: GuardedRunRequest, lock: HeldLock): Promise<L
   ]);
 }
 
-/** Waits until the work exits or the deadline passes, and then kills it. The watchdog may be unable to do that. */
+/** Waits until the work exits or the deadline passes, and then kills the work, in case the watchdog cannot. */
 async function stopByDeadline(
   loss: Loss,
   { watchdog }: GuardedRunRequest,

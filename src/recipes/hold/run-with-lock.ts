@@ -19,7 +19,7 @@ interface RunWithLockOptions {
   readonly atLeastMs?: number | undefined;
   readonly isRevocable?: boolean;
   readonly suspendSignal?: NodeJS.Signals | undefined;
-  /** The warning to print if processes that the work started are still running after its end. */
+  /** The warning to print if the work has ended, but processes that it started are still running. */
   readonly leftoverWarning?: string;
   /** Whether more work follows under this lock. Otherwise the lock is released after the work. */
   readonly keepsLock?: boolean;
@@ -55,7 +55,7 @@ export async function runWithLock(
       holder.report.isStarted = true;
     },
   });
-  // From now on the holder handles signals again. A signal does not prevent it from closing the session.
+  // Handle signals in zkd again instead of forwarding them, so that a signal does not prevent closing the session.
   holder.interruption();
   holder.report.failureFields = { ...lockReportFields(grant.acquired), heldMs: outcome.heldMs, token: outcome.token };
   if (outcome.startError !== null) holder.reportError(`Cannot run ${workName}: ${outcome.startError}`);

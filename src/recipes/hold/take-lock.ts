@@ -30,7 +30,8 @@ export interface LockRequest {
 
 /**
  * Waits for the lock and returns it. If the session expires meanwhile, a new session rejoins the queue at the end. A
- * signal cancels the wait at once. If the servers are unavailable then, the contender's node expires with the session.
+ * signal cancels the wait at once. If the servers are unavailable at that time, the contender's node stays until its
+ * session expires.
  */
 export function takeLock(holder: HolderContext, request: LockRequest): Promise<LockGrant> {
   const { path, contender, waitMs } = request;

@@ -1,7 +1,7 @@
 /**
- * Records on the engine that a container runs for an election, so that the next leader can stop it if zkd and its
- * watchdog are both killed. The record consists of the labels of an empty volume, because labels cannot be added to an
- * existing container, and anybody could write a znode.
+ * Records on the engine that a leader runs a container during its term. The next leader can then stop the container if
+ * zkd and its watchdog are both killed. The record is stored in the labels of an empty volume. It cannot be stored on
+ * the container, because labels cannot be added to an existing container, or in a znode, which anybody could write.
  */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -27,7 +27,9 @@ interface Term {
   readonly container: string;
   /** When the container last exited before this term. The engine reports this time until the container exits again. */
   readonly after: string;
-  /** The id of the container in which zkd runs, if it is on this engine. `guard-start` is its start time. */
+  /**
+   * The id of the container in which zkd runs, if it is on this engine. `guard-start` is that container's start time.
+   */
   readonly guard: string;
   readonly 'guard-start': string;
   /** The host on which zkd runs, if it does not run in a container. `pid` is its process id. */
@@ -110,7 +112,8 @@ async function isTermOver(context: ElectionContext, read: (key: keyof Term) => s
   if (read('guard')) {
     const guard = await context.engine.findContainer(read('guard'));
     if (!guard || !isUp(guard) || guard.startedAt !== read('guard-start')) return true;
-    // A running zkd stops its container itself. It may be the leader in another ensemble, of which this one is a copy.
+    // A running zkd stops its container itself. It may still lead in another ensemble, from which this ensemble was
+    // copied.
     if (guard.state === 'running') return false;
   } else if (read('host') === hostname() && isLeaderRunning(read)) return false;
   const session = await context.session();

@@ -20,14 +20,15 @@ import { endMinimumHold } from './minimum-hold-node.js';
 export interface HolderAssessment {
   readonly isGone: boolean;
   readonly why: string;
-  /** Whether zkd can read the holder's data. It cannot if a newer version wrote it. */
+  /** Whether zkd can read the holder's data. It is false if a newer version of zkd wrote the data. */
   readonly isReadable?: boolean;
 }
 
 /**
- * Decides whether a holder is certainly gone. That requires all of the following: its node names its container, the
- * engine knows that container, the container stopped after the holder had joined the queue, no other container shares
- * its network, every ensemble member was queried, and none has a connection of the session. Pure.
+ * Decides whether a lock holder is certainly gone. Pure. All of the following must be true:
+ * - The holder's znode names a container, and the engine knows that container.
+ * - The container stopped after the holder had joined the queue, and no other running container shares its network.
+ * - Every ensemble member was queried, and no member has a connection for the holder's session.
  */
 export function assessHolder(
   holder: QueuedNode,

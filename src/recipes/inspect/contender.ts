@@ -69,8 +69,8 @@ export function contenderName({ data, owner }: Contender): string | null {
 }
 
 /**
- * The lock that the children of a path describe. `Member` is {@link QueuedNode}, or {@link Contender} once owners are
- * known.
+ * The state of a lock, derived from the children of its path. `Member` is {@link QueuedNode}, or {@link Contender} once
+ * the owners are known.
  */
 export interface LockState<Member extends QueuedNode = Contender> {
   readonly path: string;
@@ -82,7 +82,7 @@ export interface LockState<Member extends QueuedNode = Contender> {
   readonly holders: readonly Member[];
   readonly waiters: readonly Member[];
   readonly warnings: readonly string[];
-  /** The minimum hold. It is absent if there is none or if it has expired. */
+  /** The time for which `--at-least` keeps the lock held. It is absent if there is none or if it has expired. */
   readonly minimumHold?: MinimumHold;
 }
 
@@ -103,9 +103,11 @@ export interface ElectionState<Member extends QueuedNode = Contender> {
   readonly path: string;
   readonly recipe: Recipe;
   readonly leader: Member | null;
-  /** The other candidates, in queue order. One with position 0 may act as a leader, too: see the warnings. */
+  /**
+   * The other candidates, in queue order. A candidate with position 0 may also act as leader, as `warnings` explains.
+   */
   readonly candidates: readonly Member[];
   readonly warnings: readonly string[];
 }
-/** A client writes this to a holder's node to ask it to release the lock. Curator's `Revoker` writes the same. */
+/** The data that a client writes to a holder's node to ask for the lock's release, as Curator's `Revoker` does. */
 export const REVOKE_REQUEST = '__REVOKE__';

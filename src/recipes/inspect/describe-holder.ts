@@ -1,4 +1,4 @@
-/** Describes a lock holder in a few words, from the data of its node, for contenders that wait. */
+/** Builds a short description of a lock holder from the data of its node. Waiting contenders print it. */
 import { hasReason } from '../../errors.js';
 import { readDeclaration } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

@@ -37,7 +37,7 @@ export function findLocks(
   });
 }
 
-/** Finds elections at and below `root`. If a recipe serves both purposes, its paths appear among the locks, too. */
+/** Finds elections at and below `root`. `findLocks` also finds those whose recipe can be used as a lock. */
 export async function findElections(
   session: ZooKeeperSession,
   request: FindRequest,
@@ -51,7 +51,7 @@ export async function findElections(
 }
 
 function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
-  // zkd uses these node names only for locks, so the path is no election if all contenders are zkd processes.
+  // zkd uses these node names only for locks, so the path is not an election if all contenders are zkd processes.
   if (recipe === 'curator-selector')
     return [leader, ...candidates].some((contender) => contender && !declarationOf(contender));
   return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPE_PATTERN.test(recipe);
@@ -76,7 +76,7 @@ async function findStates<State extends { readonly recipe: string; readonly path
   return { states: states.sort((a, b) => compare(a.path, b.path)), denied };
 }
 
-/** Finds the paths that have a child with the name of a contender. */
+/** Finds the paths that may be locks or elections, mainly those with a child that is named like a contender. */
 async function findPaths(
   session: ZooKeeperSession,
   root: string,
@@ -96,8 +96,8 @@ async function findPaths(
     if (parent !== null && nodeName(path) === 'leases') semaphores.add(parent);
     if (!contenderName || parent === null) continue;
     const grandparent = parentPath(parent) ?? '/';
-    // A path that ends with `locks` may also be a lock of its own. The walk visits `leases` first, so semaphores are
-    // known by now.
+    // A znode named `locks` is either the queue of a semaphore or a separate lock. The walk visits the sibling `leases`
+    // first, so `semaphores` already shows which it is.
     const isPartOfSemaphore =
       contenderName.family === 'curator-lease' ||
       (contenderName.family === 'curator-lock' && nodeName(parent) === 'locks' && semaphores.has(grandparent));

@@ -5,7 +5,7 @@ import type { LockState, QueuedNode } from './contender.js';
 export interface WaitEdge {
   /** The session that waits. */
   readonly waiter: string;
-  /** The session that holds the lock. It is the waiter's own if one of its threads waits for another. */
+  /** The session that holds the lock. It equals `waiter` if one thread of a session waits for another. */
   readonly holder: string;
   /** Path of the lock. */
   readonly lock: string;
@@ -31,7 +31,7 @@ export interface WaitGraph {
   readonly orphanWaits?: readonly OrphanWait[];
 }
 
-/** One wait of a session. It ends when all of these sessions release the lock, or, for a semaphore, when one does. */
+/** One wait of a session. It ends when all of `sessionIds` release the lock or, if `isAny`, when one of them does. */
 interface Dependency {
   readonly sessionIds: readonly string[];
   readonly isAny: boolean;
@@ -41,7 +41,7 @@ type NameOf<Member> = (contender: Member) => string | null;
 
 /**
  * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
- * waits can never end. A session that waits for itself is not, because it may have several threads.
+ * waits can never end. Waiting for itself is not a deadlock, because a session may have several threads.
  */
 export function buildWaitGraph<Member extends QueuedNode>(
   locks: readonly LockState<Member>[],
@@ -101,7 +101,8 @@ function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, De
     const holding = new Set(holders.map(({ session }) => session));
     for (const { session, waitsFor } of waiters) {
       if (session === null) continue;
-      // If the session also holds this lock, the waiters ahead of it are waiting for it. That is not a deadlock.
+      // If the session already holds this lock, the waiters ahead of it wait for it. That cycle is not a deadlock, so
+      // only the holders count.
       const awaited = holding.has(session) ? holders.map(({ node }) => node) : waitsFor;
       const sessionIds = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
       const isAny = kind === 'semaphore' && awaited.length > 1;

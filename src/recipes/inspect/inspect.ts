@@ -57,7 +57,7 @@ function addCounterWarning<State extends Pick<LockState, 'warnings'>>(
   return { state: { ...state, warnings: withCounterWarning(state.warnings, snapshot) }, others };
 }
 
-/** Returns the minimum hold and its warning, or undefined if there is none or it has expired by the local clock. */
+/** Returns the hold that `--at-least` has left, with a warning, or undefined if none is active by the local clock. */
 function findMinimumHold({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'minimumHold'> | undefined {
   const node = children.find(({ name }) => name === MINIMUM_HOLD_NODE);
   if (!node?.data) return undefined;
@@ -120,7 +120,7 @@ async function readSiblings(session: ZooKeeperSession, path: string): Promise<re
   return listing?.children ?? [];
 }
 
-/** Returns the node itself as the only holder if it is ephemeral, because such a node cannot have children. */
+/** Returns the lock's own znode as the only holder if it is ephemeral, because an ephemeral znode has no children. */
 function ephemeralNodeAsHolder({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
   if (node.stat.ephemeralOwner === null) return [];
   const holder = toUnnumberedContender(
@@ -144,7 +144,7 @@ async function readKnownElection(
   const numberOf = ({ name }: SnapshotNode): string => parseContenderName(name)?.number ?? '';
   const queue = others
     .filter(({ stat }) => stat.ephemeralOwner !== null)
-    // Solr's names start with the session, so only the number gives the order. Other systems have no numbers or order.
+    // Sort by sequence number, because Solr's names start with the session id. Other systems' candidates have no order.
     .sort((a, b) => compareSequence(numberOf(a), numberOf(b)));
   // One Solr node can have several replicas of a shard, so only the first entry of the leader's session is skipped.
   const leaderEntry = queue.find(({ stat }) => stat.ephemeralOwner === node.stat.ephemeralOwner);

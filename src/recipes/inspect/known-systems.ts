@@ -1,6 +1,6 @@
 /**
- * Recognizes elections of well-known systems. In most of them, one ephemeral node represents the leader. They are
- * identified by path and, if the data is text or JSON, by its form. Sources: `ZkData` of Kafka, `ZNodePaths` and
+ * Recognizes elections of well-known systems. In most of them, one ephemeral node represents the leader. A system is
+ * identified by that node's path and, for text or JSON, by its data. Sources: `ZkData` of Kafka, `ZNodePaths` and
  * `MasterAddressTracker` of HBase, `ActiveStandbyElector` of Hadoop, `ActiveRMInfoProto` and
  * `CuratorBasedElectorService` of YARN, `CuratorElectionStream` of Marathon, `zookeeper.py` of Patroni,
  * `LeaderElectionService` of Pulsar, Solr's overseer. Pure.
@@ -22,7 +22,7 @@ export interface KnownLeader {
 
 interface KnownSystem {
   readonly recipe: Recipe;
-  /** The usual path of the leader node. It matches only the end, because the start may be a chroot or configurable. */
+  /** Matches the end of the leader node's usual path. The start varies, because it may be a chroot or configurable. */
   readonly path: RegExp;
   /** The name of the leader node and the siblings that identify the system at an unusual path. */
   readonly layout?: { readonly name: string; readonly siblings: readonly string[] };

@@ -1,5 +1,5 @@
 /**
- * The node names that common recipes give their contenders, as data. Sources: `StandardLockInternalsDriver`,
+ * The patterns of the node names that common recipes give their contenders. Sources: `StandardLockInternalsDriver`,
  * `InterProcessReadWriteLock`, `InterProcessSemaphoreV2` and `LeaderLatch` of Curator; `recipe/lock.py` and
  * `recipe/election.py` of kazoo; `WriteLock` and `LeaderElectionSupport` of ZooKeeper's own recipes, and its
  * `zoo_lock.c`; `zk/lock.go` of go-zookeeper; `LeaderElector` of Solr; `contender` of Mesos; ClickHouse's replicated
@@ -34,7 +34,7 @@ interface Layout {
 }
 
 const NUMBER_SUFFIX = `(${SEQUENCE_NUMBER})$`;
-/** Curator's protection prefix with a UUID, which go-zookeeper writes without dashes. */
+/** The optional prefix `_c_<uuid>-` of Curator's protected mode. go-zookeeper writes the UUID without dashes. */
 const PROTECTION_PREFIX = '^(?:_c_[0-9a-f-]{32,36}-)?';
 const layout = (family: RecipeFamily, mode: ContenderMode, prefix: string): Layout => ({
   family,
@@ -94,8 +94,8 @@ const NUMERIC_SORT_KEYS: Partial<Record<RecipeFamily, (number: string) => number
 };
 
 /**
- * Compares contenders as the family's own clients do. Two contenders have the same number if a Curator writer also
- * reads: the reader then comes after the writer. Any other pair with the same number is sorted by name.
+ * Compares contenders in the same way as the clients of their recipe. A Curator writer that also takes the read lock
+ * has two nodes with the same number, and the read node comes second. Other nodes with the same number sort by name.
  */
 export function compareContenders(first: ContenderName, second: ContenderName): number {
   const a = first.number ?? '';
@@ -107,7 +107,7 @@ export function compareContenders(first: ContenderName, second: ContenderName): 
   return compare(a, b);
 }
 
-/** Groups contenders by family, each group sorted, and returns separately the names that are not contenders. */
+/** Groups contenders by family, and sorts each group. Names that are not contenders are returned in `others`. */
 export function groupByFamily(names: readonly string[]): {
   readonly groups: ReadonlyMap<RecipeFamily, ContenderName[]>;
   readonly others: string[];
@@ -129,7 +129,8 @@ export function groupByFamily(names: readonly string[]): {
 }
 
 /**
- * Whether the sequence numbers below a path have overflowed. From then on clients no longer sort contenders by arrival.
+ * Whether the sequence numbers below a path have overflowed. After an overflow, clients no longer sort contenders in
+ * the order of their arrival.
  */
 export const hasOverflowed = (names: readonly ContenderName[]): boolean =>
   names.some(({ number }) => number?.startsWith('-'));

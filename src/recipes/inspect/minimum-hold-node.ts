@@ -1,4 +1,4 @@
-/** The znode that keeps a lock held after its holder has gone. */
+/** The znode that keeps a lock held for a minimum time (`--at-least`), even after the lock holder has exited. */
 import { hasReason } from '../../errors.js';
 import { newerDeclarationError, readMinimumHoldMs, readDeclaration } from '../../sessions/index.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';

@@ -16,13 +16,13 @@ export function numberWarnings(contenders: readonly ContenderName[]): string[] {
 
 /**
  * Returns a sequence number that two contenders share. Readers are skipped, because they share the lock, and because
- * Curator gives a writer that also reads the same number twice.
+ * a Curator writer that also takes the read lock uses the same number for both of its nodes.
  */
 function findTiedNumber(contenders: readonly ContenderName[]): string | undefined {
   const seen = new Set<string>();
   for (const { family, mode, number } of contenders) {
     if (number === null || mode === 'read') continue;
-    // The two families of a semaphore have their own counters.
+    // The waiters and the leases of a semaphore are different families, which are numbered by separate counters.
     const key = `${family} ${number}`;
     if (seen.has(key)) return number;
     seen.add(key);

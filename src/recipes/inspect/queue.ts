@@ -10,10 +10,10 @@ export interface QueueEntry {
 }
 
 /**
- * Builds the queue from the sorted contenders of one family. The first one holds the lock; if it is a reader, all
- * readers before the first writer hold it. A writer waits for the readers right before it, or for the previous writer.
- * A reader with the same number as the writer before it belongs to that writer, which may also read (CURATOR-621), so
- * it holds the lock, too.
+ * Builds the queue from the sorted contenders of one recipe. The first contender holds the lock. If it is a reader, all
+ * readers before the first writer hold the lock. A writer waits for the readers right before it, or for the previous
+ * writer. A writer may also take the read lock (CURATOR-621). Its read node then has the same number as its write node,
+ * and holds the lock when the write node does.
  */
 export function buildQueue(contenders: readonly ContenderName[]): QueueEntry[] {
   let position = 0;
@@ -59,7 +59,7 @@ export function buildQueueWithPossibleHolders(contenders: readonly ContenderName
 export interface SemaphoreContenders {
   /** Children of the semaphore's leases. */
   readonly leases: readonly ContenderName[];
-  /** Contenders for a lease, in queue order. Only the first one takes a lease at a time. */
+  /** The contenders for a lease, in queue order. Only the first of them tries to take a lease. */
   readonly waiting: readonly ContenderName[];
   /** The number of permits, or null if it is unknown. */
   readonly capacity: number | null;
@@ -67,8 +67,9 @@ export interface SemaphoreContenders {
 }
 
 /**
- * Builds the queue of a semaphore. While the first contender in the queue still exists, its lease, the newest one, is
- * not granted yet: the contender waits for another lease to be released, or is about to leave the queue.
+ * Builds the queue of a semaphore. The first waiting contender creates its lease node before the lease is granted. So
+ * the newest lease does not count as granted while its owner is still in `waiting`: the owner either waits for another
+ * lease to be released, or is about to leave the queue.
  */
 export function buildSemaphoreQueue({ leases, waiting, capacity, sessionOf }: SemaphoreContenders): QueueEntry[] {
   const [first] = waiting;

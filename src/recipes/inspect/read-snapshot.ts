@@ -14,7 +14,9 @@ export interface ReadRequest {
   readonly now: () => number;
 }
 
-/** Reads the node and its contenders, except those deleted meanwhile. Rejects with `not-found` if it is missing. */
+/**
+ * Reads a lock's znode and the contenders that still exist. Rejects with `not-found` if the lock's znode is missing.
+ */
 export async function readSnapshot(session: ZooKeeperSession, { path, now }: ReadRequest): Promise<Snapshot> {
   const [node, { children: names }] = await Promise.all([readRoot(session, path), session.children(path)]);
   const mayBeKazooSemaphore =

@@ -73,7 +73,7 @@ export async function reportElection(lookup: LookupContext, path: string) {
   return { election, ...(others.length > 0 && { others: others.map((other) => addElectionOwners(other, ownerOf)) }) };
 }
 
-/** Yields each change of the holders, see {@link watchHolder}. A released holder keeps the owner that it had. */
+/** Yields each change of the holders, see {@link watchHolder}. A `released` event reuses the owner found earlier. */
 export async function* reportHolders(
   path: string,
   topic: 'lock' | 'election',

@@ -11,7 +11,7 @@ import { compare } from '../../runtime/compare.js';
 
 export type Topic = 'lock' | 'election';
 
-/** The contenders of one family in a path. */
+/** The contenders in a path that belong to one family, which is a group of recipes that exclude each other. */
 export interface FamilyQueue {
   readonly family: RecipeFamily;
   readonly recipe: Recipe;
@@ -40,7 +40,7 @@ const TOPIC_BY_FAMILY: Readonly<Record<RecipeFamily, FamilyQueue['topic']>> = {
   'ruby-lock': 'lock',
 };
 
-/** Returns the recipe of a family. Where names alone are ambiguous, the topic decides. */
+/** Returns the recipe of a family. If a lock recipe and an election recipe use the same names, `topic` decides. */
 function recipeOf(
   family: RecipeFamily,
   topic: Topic,
@@ -77,7 +77,7 @@ const RECIPES_BY_FAMILY = {
   'ruby-lock': 'ruby-zk-lock',
 } as const satisfies Partial<Record<RecipeFamily, Recipe>>;
 
-/** Returns all families in the path, the oldest first, and the names that belong to none. */
+/** Returns one queue for each recipe family in the path, the oldest first, and the names that are not contenders. */
 export function readQueues(
   snapshot: Snapshot,
   topic: Topic,
@@ -178,8 +178,8 @@ function buildCuratorSemaphore(
 }
 
 /**
- * Returns the queue of a kazoo semaphore, which stores the number of leases in its node. Returns undefined without
- * that number, because names of 32 hex digits could belong to anything.
+ * Returns the queue of a kazoo semaphore, which stores the number of leases in its node. Returns undefined if the node
+ * has no such number, because the names of kazoo's leases (32 hex digits) could also belong to anything else.
  */
 function buildKazooSemaphore(
   { node, kazooQueue, nowMs }: Snapshot,
@@ -235,12 +235,12 @@ function warningsOf(names: readonly ContenderName[], queue: readonly QueuedNode[
   return [...numberWarnings(names), ...orphanWarnings];
 }
 
-/** Chooses the family that matches the topic, or else the oldest one; undefined if there is none. */
+/** Returns the queue whose recipe matches `topic` (lock or election), or else the oldest queue, if there is one. */
 export function chooseQueue(queues: readonly FamilyQueue[], topic: Topic): FamilyQueue | undefined {
   return queues.find((group) => group.topic === topic) ?? queues.find((group) => group.topic === 'both') ?? queues[0];
 }
 
-/** Returns the warnings of the chosen family, and warnings about all other znodes in the path. */
+/** Returns the warnings of the `chosen` queue, and warnings about all other znodes in the path. */
 export function pathWarnings(chosen: FamilyQueue, queues: readonly FamilyQueue[], others: readonly string[]): string[] {
   const otherRecipeWarnings = queues
     .filter((group) => group !== chosen)

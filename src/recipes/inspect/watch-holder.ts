@@ -19,9 +19,9 @@ export interface HolderEvent<Held> {
 }
 
 /**
- * Yields the current holders first, and then each change, until `signal` aborts. Several changes between two reads are
- * reported as their combined result, also after a lost session. Rejects with `zookeeper-unavailable` if the session has
- * ended and cannot be recreated.
+ * Yields the current holders first, and then each change, until `signal` aborts. If several changes happen between two
+ * reads, or while the session is being replaced, only their net result is reported. Rejects with
+ * `zookeeper-unavailable` if the session has ended and cannot be recreated.
  */
 export async function* watchHolder<Held>(watch: HolderWatch<Held>): AsyncGenerator<HolderEvent<Held>, void, undefined> {
   const { path, keyOf } = watch;
@@ -99,7 +99,7 @@ class ContenderWatches {
     try {
       this.#follow(`children ${path}`, (await this.#session.watchChildren(path)).watch);
     } catch (error) {
-      // The watch on the node fires when it is created.
+      // If the node is missing, the watch on the node itself fires when the node is created.
       if (!hasReason(error, 'no-node')) throw error;
     }
   }
@@ -125,8 +125,8 @@ class ContenderWatches {
   }
 
   /**
-   * If the connection is lost for longer than the session timeout, the session has expired. The servers report that
-   * only after a reconnect, so a timer decides.
+   * Treats the session as expired if the connection stays lost for longer than the session timeout. A timer is needed,
+   * because the servers report an expired session only after a reconnect.
    */
   #trackConnection(signal: 'connected' | 'disconnected'): void {
     clearTimeout(this.#expiry);

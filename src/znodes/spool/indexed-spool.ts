@@ -1,4 +1,4 @@
-/** A spool of znodes in tree order, in which single znodes can be looked up. */
+/** A list of znodes in tree order that may be too long for memory, and in which a znode can be looked up by path. */
 import { comparePaths } from '../tree/tree-path.js';
 import type { Scratch } from './scratch.js';
 import { Spool, type Codec } from './spool.js';
@@ -9,7 +9,7 @@ interface Page<Item> {
 }
 
 const ITEMS_PER_PAGE = 256;
-/** The number of pages to cache. It allows each concurrent request of a removal to use a different page. */
+/** The number of pages to cache. It is large enough for each concurrent request of a tree removal to use its own. */
 const MAX_CACHED_PAGES = 128;
 
 export class IndexedSpool<Item extends { readonly path: string }> implements AsyncIterable<Item> {
@@ -32,7 +32,9 @@ export class IndexedSpool<Item extends { readonly path: string }> implements Asy
     page.items.add(item);
   }
 
-  /** Returns the item with this path. It is fast for successive paths that are close. Call it after the last `add`. */
+  /**
+   * Returns the item with this path. Successive lookups of nearby paths are fast. Call it only after the last `add`.
+   */
   async find(path: string): Promise<Item | undefined> {
     const page = this.#findPage(path);
     if (!page) return undefined;

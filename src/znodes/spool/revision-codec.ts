@@ -1,4 +1,4 @@
-/** Encodes and decodes revisions for spools. Pure. */
+/** Encodes and decodes the revision of a znode, so that it can be stored in a `Spool` (a disk-backed list). Pure. */
 import type { PacketReader, PacketWriter } from '../../zookeeper/jute/index.js';
 import type { Revision } from '../tree/revision.js';
 

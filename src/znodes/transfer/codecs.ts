@@ -1,4 +1,4 @@
-/** Encodes and decodes records and differences for spools. Pure. */
+/** Encodes and decodes znode records and their differences for storage in a `Spool` (a disk-backed list). Pure. */
 import type { AclEntry, NodeKind } from '../../zookeeper/index.js';
 import { permissionBits, toAcl, type PacketWriter } from '../../zookeeper/jute/index.js';
 import { readRevision, writeRevision } from '../spool/revision-codec.js';
@@ -10,7 +10,7 @@ import type { PlannedRecord } from './write-tree-options.js';
 
 const KINDS: readonly NodeKind[] = ['persistent', 'ephemeral', 'container', 'ttl'];
 
-/** The codec for records, without their stats. The data of a decoded record keeps its entire block in memory. */
+/** The codec for records. It omits the stats. A decoded record's data keeps the block it was read from in memory. */
 export const RECORD_CODEC: Codec<TreeRecord> = {
   write(writer, { path, data, acl, kind, ttlMs, nextSequence = 0 }) {
     writer.string(path).bool(data !== null);

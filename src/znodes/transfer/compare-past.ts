@@ -1,4 +1,4 @@
-/** Compares an earlier state of a tree with the current one, and holds neither in memory. */
+/** Compares an earlier state of a tree with its current state, without loading either tree into memory. */
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { TreeComparison, type Difference } from './diff.js';
@@ -9,7 +9,7 @@ import type { TreeRecord } from './record-format.js';
 export interface PastTree {
   /** Yields the records in tree order. Each call starts at the root again. */
   readonly readRecords: () => AsyncGenerator<TreeRecord, void, undefined>;
-  /** The parents of the root, by their paths including any chroot. */
+  /** The ancestors of the tree's root. The keys are their full paths, including any chroot. */
   readonly parents: ReadonlyMap<string, TreeRecord>;
 }
 
@@ -53,7 +53,7 @@ function unlessEphemeral(record: TreeRecord | undefined): TreeRecord | undefined
   return record?.kind === 'ephemeral' ? undefined : record;
 }
 
-/** Returns a container or TTL record as a persistent one, because servers report existing znodes that way. */
+/** Converts a container or TTL record to a persistent one, because servers report such znodes as persistent. */
 export function asPersistent(record: TreeRecord): TreeRecord {
   const isReportedKind = record.kind === 'ephemeral' || record.kind === 'persistent';
   return isReportedKind ? record : { ...record, kind: 'persistent', ttlMs: null };

@@ -13,7 +13,7 @@ export interface TreeLocation {
 }
 
 interface ParentCallbacks {
-  /** Called for a parent that is protected in the source, and open in the copy. */
+  /** Called for a created parent that gets an open ACL, because its ACL in the source cannot be read completely. */
   readonly onOpenParent: (path: string) => void;
 }
 
@@ -39,8 +39,8 @@ export async function copyTree(
 }
 
 /**
- * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. If that ACL cannot be
- * read completely, this reports it and returns an open one.
+ * Reads the ACL of one of the source tree's parents, so that the parent with the same path in the target can get it. If
+ * the ACL cannot be read completely, calls `onOpenParent` and returns an open ACL.
  */
 async function readParentAcl(
   { session }: TreeLocation,
@@ -55,8 +55,8 @@ async function readParentAcl(
 }
 
 /**
- * Rejects a copy into the source itself, which would never end, and a mirror of a subtree onto a node above it, which
- * would remove the source.
+ * Rejects two kinds of overlap. A copy of a tree into its own subtree would never end. A mirror of a tree onto one of
+ * its ancestors would remove the source.
  */
 async function rejectOverlap(from: TreeLocation, to: TreeLocation, isMirror: boolean): Promise<void> {
   const source = pathWithChroot(from);
@@ -72,9 +72,9 @@ async function rejectOverlap(from: TreeLocation, to: TreeLocation, isMirror: boo
 const pathWithChroot = ({ session, path }: TreeLocation): string => absolutePath(session.chroot ?? '/', path);
 
 /**
- * Whether two locations, one of which is within the other, are in the same ensemble. Compares a node that both sessions
- * can see: in the same ensemble it has the same creation zxid and time, whatever the connection strings are. Rejects
- * with `denied` if that node may not be read, and with `refused` if it does not exist.
+ * Whether two locations with nested paths are in the same ensemble. It compares a node that both sessions can see. In
+ * the same ensemble, both see the same creation zxid and time, even if their connection strings differ. Rejects with
+ * `denied` if that node may not be read, and with `refused` if it does not exist.
  */
 async function isSameEnsemble(from: TreeLocation, to: TreeLocation): Promise<boolean> {
   if (from.session === to.session) return true;
@@ -95,14 +95,14 @@ async function isSameEnsemble(from: TreeLocation, to: TreeLocation): Promise<boo
 }
 
 /**
- * Returns the deepest node on the path to both locations that both sessions can see. If that is "/", whose creation
- * data is the same in every ensemble, returns any node below it.
+ * Returns the deepest node on the path to both locations that both sessions can see. If that node is "/", returns one
+ * of its children instead, because "/" has the same creation zxid and time in every ensemble.
  */
 async function findCommonNode(from: TreeLocation, to: TreeLocation): Promise<string | undefined> {
   const source = pathWithChroot(from);
   const target = pathWithChroot(to);
   const outer = isWithin(source, target) ? source : target;
-  // All three are on one path from the root, so the longest is the deepest.
+  // The three paths are nested, so the longest is the deepest.
   const paths = [outer, from.session.chroot ?? '/', to.session.chroot ?? '/'];
   const deepest = paths.reduce((longest, path) => (path.length > longest.length ? path : longest));
   if (deepest !== '/') return deepest;

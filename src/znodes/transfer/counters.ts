@@ -1,6 +1,7 @@
 /**
- * Compares and raises sequence counters. A parent counts the children that were ever created below it, and gives that
- * number to its next sequential child. No client can set the counter, but it can create and delete a child many times.
+ * Compares and raises sequence counters. ZooKeeper counts the children that were ever created below a parent, and uses
+ * that count as the number of the next sequential child. A client cannot set the counter, so zkd raises it by creating
+ * and deleting a child many times.
  */
 import { hasReason, mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
@@ -26,12 +27,12 @@ export const COUNTER_CHILD_NAME = 'zkd-counter';
 export type CounterScope = 'none' | 'created' | 'all';
 
 /**
- * What happened to a counter that was too low. `overtaken` means that it was raised, but another client created
- * children before that. `skipped` means that the parent is outside the scope.
+ * What happened to a counter that was too low. `overtaken` means that it was raised, but another client had already
+ * created children, which may have reused numbers. `skipped` means that the {@link CounterScope} excludes the parent.
  */
 export type CounterOutcome = 'raised' | 'overtaken' | 'skipped' | 'overLimit' | 'failed';
 
-/** A counter that was lower than in the source after the children had been written. */
+/** A sequence counter that was still lower than in the source tree after all children had been written. */
 export interface LowCounter {
   readonly path: string;
   readonly found: number;
@@ -41,7 +42,7 @@ export interface LowCounter {
   readonly error?: string;
 }
 
-/** The number of parents with each outcome, and a list of the first parents for each. */
+/** The number of parents with each outcome. `parents` lists up to `MAX_LISTED_PARENTS` of them for each outcome. */
 export type CounterReport = Readonly<Record<CounterOutcome, number>> & { readonly parents: readonly LowCounter[] };
 
 /** A parent whose children have been written. */
@@ -51,7 +52,10 @@ export interface WrittenParent {
   /** Who created the parent: this run, an interrupted run (`resumed`), or another client. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
-  /** Whether it has a temporary ACL. Unless its counter is to be raised, this means its final ACL is restrictive. */
+  /**
+   * Whether the parent has a temporary ACL. If its counter is not to be raised, it has one only because its final ACL
+   * does not let this user create children.
+   */
   readonly isRestricted: boolean;
 }
 
@@ -69,14 +73,14 @@ const MAX_LISTED_PARENTS = 1000;
 const MAX_PAIRS_PER_TRANSACTION = 1000;
 /** A request size that every server accepts. */
 const SMALL_REQUEST_BYTES = 1024;
-/** The ACL of the temporary child. Servers from 3.9.2 on do not notify recursive watchers of unreadable znodes. */
+/** The ACL of the temporary child. It is unreadable, so that servers from 3.9.2 on hide it from recursive watches. */
 const UNREADABLE_ACL: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
-/** Matches a sequence number with a leading zero. Higher numbers are more likely to be Unix times. */
+/** Matches a sequence number with a leading zero. Ten digits without one are more likely to be a Unix time. */
 const SEQUENCE_SUFFIX = /(?<!\d)0\d{9}$/;
 const MAX_LOST_REPLIES = 5;
 const RESTRICTED_PARENT_MESSAGE = 'Its ACL does not let you create children';
 
-/** Returns the lowest counter that the parent of a znode with this name can have had; 0 if the name has no number. */
+/** Returns the parent's minimum sequence counter, as implied by the number in this znode's name, or 0 without one. */
 export function impliedCounterOf(path: string): number {
   const number = SEQUENCE_SUFFIX.exec(path.slice(-11))?.[0];
   return number === undefined ? 0 : Number(number) + 1;

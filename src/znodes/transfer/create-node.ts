@@ -1,4 +1,4 @@
-/** Creates a single node of a tree, if necessary with a temporary ACL or below one. */
+/** Creates a single node of a tree. If necessary, the node or its parent gets a temporary ACL. */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import {
   isOpenAcl,
@@ -20,7 +20,7 @@ export type DesiredNode = Pick<TreeRecord, 'ttlMs'> & {
   readonly isAclKept?: boolean;
 };
 
-/** Lets the writer create children, whatever the ACL of their parent is. */
+/** The callbacks that manage temporary ACLs, so that children can be created even if their parent's ACL forbids it. */
 export interface NodeAccess {
   /** Returns the ACL to write, which is the desired one or a temporary form of it. */
   readonly initialAcl: () => Promise<readonly AclEntry[]>;
@@ -31,8 +31,8 @@ export interface NodeAccess {
 }
 
 /**
- * Thrown if it is unknown whether a create was executed or completed. Only then does an existing node count as created
- * by this run.
+ * Thrown if it is unknown whether a create request was executed completely. If a retry finds the node after this error,
+ * the node counts as created by this run. After any other error, it counts as existing before.
  */
 export class CreateOutcomeUnknownError extends ZkdError {}
 

@@ -1,4 +1,7 @@
-/** Creates a missing parent of a tree's root. It is finished like any other branch, after everything below it. */
+/**
+ * Creates a missing parent of a tree's root. Like any other znode with children, the parent gets its sequence counter
+ * and its final ACL after everything below it has been written.
+ */
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { OpenBranches } from './open-branches.js';
 import type { MissingParent } from './parents.js';

@@ -16,9 +16,9 @@ export interface Difference {
 }
 
 /**
- * Compares data, ACLs, kinds and times to live, but not versions. Streams the differences in tree order while
- * it reads both trees. Nodes that cannot be read completely are compared as far as possible, but not the nodes below
- * them; they are listed at the end in a `partial` error.
+ * Compares data, ACLs, kinds and times to live, but not versions. Streams the differences in tree order while it reads
+ * both trees. A node that cannot be read completely is compared as far as possible, and is listed at the end in a
+ * `partial` error. The nodes below an unreadable node are not compared.
  */
 export async function* diffTrees(
   first: AsyncGenerator<TreeRecord, void, undefined>,
@@ -32,7 +32,7 @@ export async function* diffTrees(
   comparison.finish();
 }
 
-/** The steps of {@link diffTrees}, for callers that also need the records. */
+/** Compares two trees one path at a time, like {@link diffTrees}. It is for callers that also need the records. */
 export class TreeComparison {
   readonly #failures = new Failures();
   #compared = 0;

@@ -37,7 +37,7 @@ const CHUNK_LENGTH = 64 * 1024;
 /**
  * Writes a tree in the format of `record-format.ts`, a few lines at a time, and waits for each write. Nodes that cannot
  * be read completely are exported as far as possible, and listed at the end in a `partial` error. If the export
- * rejects for any other reason, the last line is missing, so that readers notice.
+ * rejects for any other reason, it omits the final line, so that an import detects that the file is incomplete.
  */
 export async function exportTree(
   session: ZooKeeperSession,

@@ -45,14 +45,14 @@ export class Extras {
   #persistentCount = 0;
   /** The root of the extra subtree that was added last. */
   #lastRoot: string | undefined;
-  /** The ephemeral znodes whose parents are not extra. */
+  /** The extra ephemeral znodes whose parents also exist in the source. */
   readonly #topEphemerals: string[] = [];
   /** The ephemeral znodes inside extra subtrees. */
   readonly #innerEphemerals = new Set<string>();
   readonly #ephemeralParents = new Set<string>();
   /** The unreadable znodes inside extra subtrees. */
   readonly #unreadable: string[] = [];
-  /** The parents of the ephemeral and unreadable znodes that were added. */
+  /** The extra znodes that cannot be pruned, because an ephemeral or unreadable znode is below them. */
   readonly #blocked = new Set<string>();
 
   constructor(scratch: Scratch = new Scratch(Infinity)) {
@@ -97,7 +97,7 @@ export class Extras {
     get: async (path) => (this.isBlocked(path) ? undefined : (await this.#persistent.find(path))?.revision),
   };
 
-  /** Reports the znodes that pruning would remove, and adds those for which it would fail to `failures`. */
+  /** Reports the znodes that pruning would remove. Adds the znodes that pruning would fail to remove to `failures`. */
   async preview(failures: Failures, { signal, onRemoved }: PruneOptions): Promise<void> {
     for (const path of this.#unreadable) failures.add(path, accessDeniedError('the check before the removal', path));
     for await (const { path } of this.#persistent) {
@@ -114,7 +114,8 @@ export class Extras {
       this.#innerEphemerals.clear();
       this.#ephemeralParents.clear();
     }
-    // A plan excludes the parents of ephemeral znodes, so they stay even if those znodes have disappeared since.
+    // A plan never removes the parents of ephemeral znodes, even if the ephemeral znodes have disappeared since it was
+    // made.
     for await (const roots of inBatches(this.#readRoots({ skipsBlocked: checksRevisions }), ROOTS_PER_BATCH)) {
       const onEphemeral = (path: string): void =>
         this.#keepEphemeral(roots.find((root) => isWithin(root, path)) ?? path, path);
@@ -140,7 +141,7 @@ export class Extras {
   }
 }
 
-/** Returns the parents of `path`, as far as they are within `root`. */
+/** Returns the ancestors of `path`, up to and including `root`. */
 function parentsUpTo(root: string, path: string): string[] {
   const parents: string[] = [];
   for (let parent = parentPath(path); parent !== null && isWithin(root, parent); parent = parentPath(parent))

@@ -1,6 +1,7 @@
 /**
- * The identity of a user who writes trees without credentials. It is a random digest credential in a private file:
- * a later run needs it after a kill, and anything derived from the tree could be derived by others, too.
+ * The identity that zkd uses in temporary ACLs when it writes a tree without credentials. It is a random digest
+ * credential. It is stored in a private file, because a later run needs it to continue after zkd was killed. It is
+ * random, because other users could also compute a credential that is derived from the tree.
  */
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -18,8 +19,8 @@ export function importerKeyFile(): string {
 }
 
 /**
- * Gives a session without credentials the identity of earlier runs, if there is one. Returns whether the session has
- * that identity.
+ * Authenticates a session without credentials with the key that an earlier run has stored, if there is one. Returns
+ * whether the session is authenticated with that key.
  */
 export async function resumeImporterIdentity(session: ZooKeeperSession): Promise<boolean> {
   if (!authenticated.has(session) && !session.hasCredentials) {

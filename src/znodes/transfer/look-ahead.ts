@@ -1,6 +1,6 @@
 /**
- * Finds out what has to be done below a znode before it is created, by reading a limited number of records ahead. Pure,
- * apart from reading its input.
+ * Reads a limited number of records ahead, to find out before a znode is created whether it will get children and
+ * whether its sequence counter must be raised. Pure, apart from reading its input.
  */
 import { parentPath } from '../../zookeeper/index.js';
 import { isWithin } from '../tree/tree-path.js';
@@ -10,7 +10,10 @@ import type { PlannedRecord } from './write-tree-options.js';
 import { MIB } from '../../runtime/bytes.js';
 
 export interface AnnotatedRecord extends PlannedRecord {
-  /** The work below the znode that may need a temporary ACL. It is absent for a leaf and an ordinary open parent. */
+  /**
+   * The work below the znode that may need a temporary ACL. It is absent if the counter need not be raised, and the
+   * znode either has no children or lets everybody create them.
+   */
   readonly work?: ParentWork;
 }
 
@@ -31,7 +34,7 @@ interface Entry {
 const MAX_RECORDS = 2000;
 const MAX_BYTES = 4 * MIB;
 
-/** Yields the records in their order. If one cannot be read, those before it are still yielded. */
+/** Yields the records in order, with their `work`. If reading fails, the records read so far are still yielded. */
 export async function* lookAhead(
   records: AsyncGenerator<PlannedRecord, void, undefined>,
   options: LookAheadOptions,
@@ -53,7 +56,7 @@ export async function* lookAhead(
 class RecordWindow {
   readonly #options: LookAheadOptions;
   readonly #entries: Entry[] = [];
-  /** The last record and those above it. */
+  /** The last added record and its ancestors. */
   readonly #branch: Entry[] = [];
   #bytes = 0;
 
@@ -65,7 +68,9 @@ class RecordWindow {
     return this.#entries.length === 0;
   }
 
-  /** Whether the first record is ready, because more records cannot change its work or there is no room for them. */
+  /**
+   * Whether the first record can be yielded: either further records cannot change its `work`, or the window is full.
+   */
   get hasReadyRecord(): boolean {
     const [first] = this.#entries;
     if (!first) return false;

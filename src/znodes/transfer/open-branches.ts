@@ -1,6 +1,7 @@
 /**
- * Tracks the znodes whose subtrees are being written, and finishes each after everything below it: first its sequence
- * counter, then its final ACL. A znode is forgotten as soon as it is finished.
+ * Tracks the znodes whose subtrees are being written; such a znode is called a branch. When everything below a branch
+ * has been written, the branch is finished: its sequence counter is raised, and then it gets its final ACL. A finished
+ * branch is no longer kept in memory.
  */
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
@@ -26,7 +27,7 @@ export class Branch {
   children = 0;
   createdChildren = 0;
   hasFailedChild = false;
-  /** The number of pending events: its own write, the end of its records, and one for each branch below it. */
+  /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
   unlocked: Promise<boolean> | undefined;
 
@@ -54,7 +55,7 @@ export class Branch {
     return this.outcome === 'created' ? 'created' : 'existing';
   }
 
-  /** Whether its counter may be too low. A counter is never below the number of children. */
+  /** Whether the znode's sequence counter may be too low. A counter is always at least the number of children. */
   get mayHaveLowCounter(): boolean {
     if (this.outcome === 'failed' || this.outcome === 'omitted') return false;
     // Servers remove an empty container as soon as its counter is above 0, so raising the counter would delete it.
@@ -78,7 +79,7 @@ export class OpenBranches {
   readonly #open = new Set<Branch>();
   /** The branch of the last record. */
   #last: Branch | undefined;
-  /** Branches that wait only for {@link finish}. */
+  /** Branches whose subtrees have been written, and for which {@link finish} has not been called yet. */
   readonly #ready: Branch[] = [];
   /** Finished branches that keep their temporary ACLs. */
   readonly #leftTemporary: string[] = [];
@@ -98,7 +99,7 @@ export class OpenBranches {
     while (this.#last && !isWithin(this.#last.path, path)) this.#leave(this.#last);
     const nextSequence = impliedCounterOf(path);
     const parent = nextSequence > 0 ? parentPath(path) : null;
-    // The parent has no record, but the number shows what its counter must be.
+    // The parent has no record of its own, but the sequence number in this child's name shows what its counter must be.
     if (parent !== null && this.#last?.path !== parent) this.settle(this.#push(parent, {}), 'kept');
     if (parent !== null && this.#last) this.#last.nextSequence = Math.max(this.#last.nextSequence, nextSequence);
     return this.#push(path, source);
@@ -141,7 +142,7 @@ export class OpenBranches {
     return parent.unlocked;
   }
 
-  /** Returns a branch for {@link finish}, if there is one. */
+  /** Removes and returns a branch that is ready for {@link finish}, if there is one. */
   takeReady(): Branch | undefined {
     return this.#ready.pop();
   }
@@ -166,7 +167,9 @@ export class OpenBranches {
     this.#forget(branch);
   }
 
-  /** Sets the final ACL, unless a later run needs the temporary one for the children that have failed. */
+  /**
+   * Sets the final ACL. Keeps the temporary ACL instead if a later run needs it to create children that have failed.
+   */
   async #setFinalAcl({ path, hasFailedChild, above }: Branch): Promise<void> {
     const { session, access } = this.#context;
     const acl = hasFailedChild ? (await readAcl(session, path))?.acl : undefined;

@@ -1,4 +1,4 @@
-/** Decides which parents get a temporary ACL while a tree is written, and gives them their final one. */
+/** Decides which parents need a temporary ACL so that their children can be created, and later sets their final ACL. */
 import { randomBytes } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
 import {
@@ -33,7 +33,7 @@ const MAX_ATTEMPTS = 3;
 
 export class ParentAccess {
   readonly #session: ZooKeeperSession;
-  /** Whether the session may create children, by the text of the parent's ACL. */
+  /** Whether the session may create children below a parent with a given ACL. The key is the ACL as text. */
   readonly #probes = new Map<string, boolean>();
 
   constructor(session: ZooKeeperSession) {
@@ -49,7 +49,7 @@ export class ParentAccess {
     return this.#session.hasCredentials || !needsWriterEntry(acl) ? this.#toTemporaryAcl(acl) : undefined;
   }
 
-  /** Returns the ACL that a znode must have until the work below it is done. Its own parent must exist. */
+  /** Returns the ACL that a znode must have while its subtree is written. The znode's parent must already exist. */
   async initialAcl(path: string, acl: Acl, work: ParentWork | undefined, position: Position): Promise<Acl> {
     if (work === undefined) return acl;
     if (work === 'children' && (await this.allowsChildren(path, acl))) return acl;
@@ -67,7 +67,7 @@ export class ParentAccess {
     return result;
   }
 
-  /** Adds the temporary entries to an existing parent. Returns false if the session may not do that. */
+  /** Adds the temporary ACL entries to an existing parent. Returns false if the session may not do that. */
   async unlock(path: string): Promise<boolean> {
     const found = await readAcl(this.#session, path);
     if (!found || !isUnmaskedAcl(found.acl) || isTemporaryAcl(found.acl)) return false;
@@ -82,7 +82,7 @@ export class ParentAccess {
     }
   }
 
-  /** Removes the temporary entries, if the znode has any. Changes that others made to the final entries are kept. */
+  /** Removes the znode's temporary ACL entries, if any. Other clients' changes to the remaining entries are kept. */
   async lock(path: string): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       // This session can always read a znode that has its temporary entries.
@@ -106,9 +106,10 @@ export class ParentAccess {
   }
 
   /**
-   * Tests whether the session may create children under this ACL, because only the servers know whom an entry matches
-   * and who is a super user. The transaction always fails, so it changes nothing: it creates a sibling with the ACL,
-   * and then the same child twice. Returns undefined if it fails for another reason.
+   * Tests whether the session may create children under this ACL. A request is needed, because only the servers know
+   * which clients an ACL entry matches and who is a super user. The test is a transaction that creates a sibling with
+   * the ACL, and then creates the same child twice. So it always fails and changes nothing: `node-exists` means
+   * allowed, and `no-auth` means denied. Returns undefined if it fails for another reason.
    */
   async #probe(path: string, acl: Acl): Promise<boolean | undefined> {
     const sibling = joinPath(parentPath(path) ?? '/', `zkd-probe-${randomBytes(8).toString('hex')}`);
@@ -126,8 +127,8 @@ export class ParentAccess {
 }
 
 /**
- * Reads an ACL, if necessary with the identity of an interrupted run. Returns undefined if the znode is missing or may
- * not be read.
+ * Reads an ACL. If access is denied, retries with the credential that an interrupted run has stored. Returns undefined
+ * if the znode is missing or may not be read.
  */
 export async function readAcl(session: ZooKeeperSession, path: string): Promise<NodeAcl | undefined> {
   const read = (): Promise<NodeAcl | 'denied' | undefined> =>

@@ -14,7 +14,7 @@ export interface MissingParent {
 
 export type ParentAcl = (path: string) => Promise<readonly AclEntry[]> | readonly AclEntry[];
 
-/** Returns the parents of `target` that are missing, or that an interrupted run has not finished, from the top down. */
+/** Returns the parents of `target` that are missing or still have a temporary ACL from an interrupted run, top down. */
 export async function findMissingParents(
   session: ZooKeeperSession,
   target: string,
@@ -27,7 +27,7 @@ export async function findMissingParents(
     if (path === '/' && session.chroot === null) break;
     const exists = (await readStat(session, path)) !== null;
     const acl = exists ? await readUnfinishedAcl(session, path) : await aclOf(path);
-    // Parents are finished from the bottom up, so one above a finished parent may still be unfinished.
+    // Keep looking further up: parents get their final ACLs from the bottom up, so a higher one may still lack its own.
     if (acl === undefined) continue;
     const nextSequence = nextSequenceOf(path) ?? 0;
     missing.unshift({ path, acl: finalAclOf(acl), ...(nextSequence > 0 && { nextSequence }) });

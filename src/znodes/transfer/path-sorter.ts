@@ -18,7 +18,7 @@ export interface SortRules<Item> extends Codec<Item> {
 
 type Items<Item> = AsyncGenerator<Item, void, undefined>;
 
-/** The maximum number of runs in a merge, which holds one block of each in memory. A block can be a znode's size. */
+/** The maximum number of runs to merge at once. A merge holds one block per run, which can be as large as a znode. */
 const MAX_RUNS = 64;
 
 export class PathSorter<Item extends { readonly path: string }> {
@@ -52,7 +52,7 @@ export class PathSorter<Item extends { readonly path: string }> {
     return this.#runs.length >= MAX_RUNS;
   }
 
-  /** Returns a function that reads the result, which has no void items. */
+  /** Returns a function that reads the sorted items, without those for which `isVoid` is true. */
   async finish(signal: AbortSignal): Promise<() => Items<Item>> {
     this.#storeRun();
     while (this.#runs.length > MAX_RUNS) await this.#reduceRuns(signal);

@@ -8,13 +8,14 @@ import { MIB } from '../../runtime/bytes.js';
 export interface TreeExport {
   readonly header: TreeHeader;
   /**
-   * The records, which can be read once. Reading rejects with `usage` at a line that is invalid or out of order, and if
-   * the last line is missing or has another number of nodes, which means that the file was truncated or edited.
+   * The records, which can be read once. Reading rejects with `usage` at a line that is invalid or out of order. It
+   * also rejects if the file was truncated or edited, so that the final line is missing or states the wrong number of
+   * nodes.
    */
   readonly records: AsyncGenerator<TreeRecord, void, undefined>;
 }
 
-/** The maximum length of a line: several times that of the largest possible node with every byte escaped. */
+/** The maximum length of a line. It is several times the length of the largest node, even with every byte escaped. */
 const MAX_LINE_LENGTH = 32 * MIB;
 
 /** Reads the header. Rejects with `usage` if the input is not an export, or has a version that this zkd cannot read. */
@@ -68,7 +69,7 @@ async function* parseRecords(
   throw invalidExportError(`The export is truncated: its last line is missing (${count} nodes read)`, count + 1);
 }
 
-/** Yields the non-empty lines. It splits at the line endings of any system, which are escaped inside JSON strings. */
+/** Yields the non-empty lines. Splitting at LF, CRLF and CR is safe, because JSON strings escape these characters. */
 async function* splitLines(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';

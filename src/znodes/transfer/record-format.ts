@@ -47,7 +47,7 @@ export type TreeLine =
   | { readonly type: 'node'; readonly record: TreeRecord }
   | ({ readonly type: 'end' } & TreeEnd);
 
-/** Stands for empty data from an export that does not state whether it was null. It is compared by identity. */
+/** A sentinel for empty data in an export that does not state whether the data was null. Compare it with `===`. */
 export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
 
 const FORMAT = 'zkd-znodes';

@@ -1,4 +1,6 @@
-/** Writes single records of a tree, and remembers the nodes below which nothing can be written. */
+/**
+ * Writes the records of a tree one at a time. It remembers the nodes that failed, so that their children are skipped.
+ */
 import { hasReason } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
@@ -68,7 +70,7 @@ export class RecordWriter {
         kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
         ttlMs,
       };
-      // Read first if the initial ACL would take a probe or an identity, because an existing node needs neither.
+      // Check first whether the node exists if choosing its ACL needs extra requests, which an existing node can skip.
       const isExpected = this.didLastNodeExist || access.knownInitialAcl(acl, work) === undefined;
       const writeAction = await writeTreeNode(session, path, desired, {
         access: branches.accessFor(branch, acl, work, 'within'),
@@ -79,7 +81,7 @@ export class RecordWriter {
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
-      // A resumed node counts as changed, because it loses its temporary ACL entries.
+      // A node that an interrupted run left with temporary ACL entries counts as changed, because they are removed.
       const action = writeAction === 'unchanged' && branch.isResumed ? 'changed' : writeAction;
       this.didLastNodeExist = action !== 'created';
       count(path, action);

@@ -1,4 +1,4 @@
-/** Plans how to return a tree to an earlier state, and applies exactly that plan. The plan is kept in spools. */
+/** Plans how to return a tree to an earlier state, and applies exactly that plan. A large plan is stored on disk. */
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
@@ -23,7 +23,7 @@ export interface RevertPlan {
   readonly changeCount: number;
   /** The number of znodes that differ only by a lower sequence counter. */
   readonly lowCounterCount: number;
-  /** Whether a znode that is recreated had a higher sequence counter than its restored children give it. */
+  /** Whether recreating a znode and its children would leave its sequence counter lower than it was before. */
   readonly hasCounterGaps: boolean;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
@@ -43,8 +43,8 @@ interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
   /** Whether to write and remove the planned znodes even if they have changed. Ephemeral ones are never removed. */
   readonly ignoresRevisions?: boolean;
   /**
-   * If set, the tree is read again before the write, and this is called if znodes outside the plan have changed since.
-   * It gets their first paths and their total number.
+   * If set, the tree is read again before the write. The function is called if znodes outside the plan have changed
+   * since the plan was made. It receives the first few paths of those znodes, and their total number.
    */
   readonly onDrift?: (paths: readonly string[], count: number) => void;
 }
@@ -58,7 +58,7 @@ export async function planRevert(
   past: PastTree,
   { prune, scratch, signal, onProgress }: PlanOptions,
 ): Promise<RevertPlan> {
-  // Without this identity, the znodes that an interrupted run has not finished may be unreadable.
+  // Authenticate with the stored key, because znodes that an interrupted run has left may be unreadable without it.
   await resumeImporterIdentity(session);
   const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
   const plan = new PlanBuilder(scratch, prune);
@@ -109,7 +109,7 @@ interface Drift {
 
 class PlanBuilder {
   readonly different: Spool<Difference>;
-  /** The znodes to write, and the past ephemeral ones, which the writer only counts. */
+  /** The znodes to write. It also has the past tree's ephemeral znodes, which are counted but not written. */
   readonly records: Spool<PlannedRecord>;
   readonly extras: Extras;
   writeCount = 0;
@@ -162,7 +162,7 @@ class PlanBuilder {
     }
   }
 
-  /** Finds the differences of a later comparison that the plan does not have. */
+  /** Returns the differences that a new comparison finds and that were not there when the plan was made. */
   async findDrift(comparison: AsyncGenerator<ComparedNode, void, undefined>): Promise<Drift> {
     const drift: Drift = { paths: [], count: 0, pastCount: 0 };
     for await (const { path, left: known, right: node } of pairByPath(
@@ -180,7 +180,7 @@ class PlanBuilder {
 
   async #isDrift({ path, kind }: Difference): Promise<boolean> {
     if (kind !== 'extra') return true;
-    // The removal itself reports the new children of its znodes.
+    // A new child of a znode that is to be removed does not count, because the removal reports it.
     return this.prune && (await this.extras.planned.get(parentPath(path) ?? '/')) === undefined;
   }
 }

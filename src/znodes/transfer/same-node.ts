@@ -1,12 +1,12 @@
-/** Compares the properties of two nodes that users can set. Pure. */
+/** Compares the user-settable properties of two nodes: data, ACL and kind. Pure. */
 import { NULL_DATA, type AclEntry } from '../../zookeeper/index.js';
 import { EMPTY_OR_NULL, type TreeRecord } from './record-format.js';
 
 export type Field = 'data' | 'acl' | 'kind';
 
 /**
- * Returns the fields that differ. A field that could not be read in one of the nodes does not count. The time to live
- * belongs to the kind.
+ * Returns the fields that differ. A field that could not be read in one of the nodes is skipped. A different time to
+ * live is reported as `kind`.
  */
 export function differingFields(
   a: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,

@@ -1,13 +1,14 @@
 /**
- * The temporary ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. A later
- * run can therefore see from the znode itself that it is unfinished, and which ACL it must get. Pure.
+ * The temporary ACL that a parent has while its children are being written. It consists of the final entries, a marker
+ * entry, and entries that give the writing session access. After an interruption, a later run can therefore see from
+ * the znode itself that it is unfinished, and which ACL it must get. Pure.
  */
 import { OPEN_ACL, type AclEntry, type Permission } from '../../zookeeper/index.js';
 
 /** The work below a parent: only creating its `children`, or possibly raising its sequence `counter` as well. */
 export type ParentWork = 'children' | 'counter';
 
-/** Whether a znode is `within` the written tree, or a missing parent `above` it. A run finishes no other znodes. */
+/** Whether a znode is `within` the written tree, or a missing parent `above` it. No other znodes get a final ACL. */
 export type Position = 'within' | 'above';
 
 const MARKER_USERS: Readonly<Record<Position, string>> = { within: 'zkd-unfinished', above: 'zkd-unfinished-parent' };
@@ -47,7 +48,7 @@ export function temporaryAclOf(
   return needsWriterEntry(acl) && !isSuperUser ? [...acl, marker, WRITER_ENTRY] : [...acl, marker];
 }
 
-/** Whether the writer needs an entry of its own to finish a parent with this ACL. */
+/** Whether the writing session needs its own ACL entry, because this ACL does not grant everybody all permissions. */
 export function needsWriterEntry(acl: readonly AclEntry[]): boolean {
   return !WRITER_ENTRY.permissions.every((permission) => allowsEverybody(acl, permission));
 }

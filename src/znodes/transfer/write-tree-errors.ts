@@ -27,8 +27,8 @@ export function noIdentityError(path: string): ZkdError {
 }
 
 /**
- * Returns the error for a source node that could not be read completely. A user who may only read does not see all of
- * an ACL.
+ * Returns the error for a source node that could not be read completely. That includes a readable node whose ACL is
+ * partly hidden, because the user lacks the `admin` permission.
  */
 export function unreadableSourceError(path: string, { data, kind }: Pick<TreeRecord, 'data' | 'kind'>): ZkdError {
   const isAclOnly = data !== null && kind !== null;

@@ -18,7 +18,7 @@ import { resumeImporterIdentity } from './importer-key.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
-/** What was done to a node. A `kept` node differs or is unreadable, but must not be overwritten. */
+/** What was done to a node. A `kept` node differs or is unreadable, and was left alone because `overwrite` is off. */
 export type NodeAction = 'created' | 'changed' | 'unchanged' | 'kept';
 
 export interface WriteTreeNodeOptions {
@@ -31,7 +31,9 @@ export interface WriteTreeNodeOptions {
   readonly isExpected?: boolean;
   /** Whether an earlier attempt with an unknown outcome may have created the node. */
   readonly mayHaveCreated?: boolean;
-  /** The revision in the plan, or null if the node did not exist then. A node in any other state is skipped. */
+  /**
+   * The node's revision when the plan was made, or null if it was missing. A node that has changed since is skipped.
+   */
   readonly planned?: Revision | null | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock;
@@ -41,9 +43,9 @@ export interface WriteTreeNodeOptions {
 const RETRY_DELAYS_MS: readonly number[] = [50, 200, 500, 1000, 2000];
 
 /**
- * Creates the node, or changes it to the desired state. Rejects with `conflict` if it has another kind, because that
- * cannot be changed. Retries up to five times after a lost connection or a concurrent change. No retry starts later
- * than one session timeout after the first attempt: by then a new leader has been elected.
+ * Creates the node, or changes it to the desired state. Rejects with `conflict` if the existing node is of another
+ * kind, because the kind cannot be changed. Retries up to five times after a lost connection or a concurrent change.
+ * Retries stop one session timeout after the first attempt, which is enough time to elect a new leader.
  */
 export async function writeTreeNode(
   session: ZooKeeperSession,
@@ -154,7 +156,9 @@ interface ExistingNode extends DesiredNode {
   readonly isTemporary: boolean;
 }
 
-/** Reads a node, and retries with the importer's identity if an interrupted run may have left it unfinished. */
+/**
+ * Reads a node. If an interrupted run may have left it unfinished, reads it again with that run's stored credential.
+ */
 async function readAsImporter(session: ZooKeeperSession, path: string): Promise<ExistingNode | 'denied' | undefined> {
   const existing = await read(session, path);
   const mayBeUnfinished = existing === 'denied' || existing?.isTemporary === true;
@@ -176,9 +180,9 @@ async function read(session: ZooKeeperSession, path: string): Promise<ExistingNo
 }
 
 /**
- * Whether an interrupted run left the node unfinished. A node with its own ACL is created empty, closed to everyone but
- * its creator, filled, and given its ACL last. So an unfinished node is either untouched and open, or closed to others
- * and empty or filled.
+ * Whether an interrupted run left the node unfinished. A node with its own ACL is written in four steps: it is created
+ * empty, it is "closed" (restricted to its creator), its data is written, and it gets its final ACL. So an unfinished
+ * node is either still empty with an open ACL, or closed, with or without its data.
  */
 function wasLeftUnfinished({ stat, acl, data }: ExistingNode, desired: DesiredNode): boolean {
   const isUntouched = stat.version === 0 && stat.dataLength === 0 && stat.aversion === 0;
@@ -188,8 +192,8 @@ function wasLeftUnfinished({ stat, acl, data }: ExistingNode, desired: DesiredNo
 }
 
 /**
- * Whether a closed node was left unfinished, by its stat alone, which works without read permission: the ACL was
- * changed once, and the node is empty or has the full length.
+ * Whether an interrupted run left the node restricted to its creator. That is assumed if the ACL was changed once, and
+ * the data is empty or has the desired length. Only the stat is used, because the node may not be readable.
  */
 function wasLeftClosed(stat: Stat, desired: DesiredNode): boolean {
   const isFilled = stat.version === 1 && stat.dataLength === desired.data.length;

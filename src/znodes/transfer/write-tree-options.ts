@@ -20,7 +20,7 @@ export interface PlannedRecord extends TreeRecord {
   readonly isCounterOnly?: boolean;
 }
 
-/** The changes that the user has seen. Paths are absolute. */
+/** The planned changes that were shown to the user before the write. Paths are absolute. */
 export interface WritePlan {
   readonly parents: readonly MissingParent[];
   /** The number of nodes that need no change, and are therefore not among the records. */
@@ -43,7 +43,9 @@ export interface WriteTreeOptions {
   readonly ignoreAcl?: boolean;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
-  /** Which parents get their sequence counters raised. Default: the created ones with a plan, and otherwise none. */
+  /**
+   * Which parents get their sequence counters raised. The default is `created` if there is a plan, and `none` if not.
+   */
   readonly counters?: CounterScope | undefined;
   /** The maximum amount by which the counter of one parent is raised. */
   readonly counterLimit?: number | undefined;
@@ -60,7 +62,7 @@ export interface WriteTreeOptions {
 
 export interface WriteTreeResult extends WriteCounts, KeptExtras {
   readonly target: string;
-  /** The parents of the target that were created. They do not count as `created`. */
+  /** The missing parents that were created above the target. They are not included in the `created` count. */
   readonly parents: readonly MissingParent[];
   /** The sequence counters that were lower than in the source. */
   readonly counters: CounterReport;

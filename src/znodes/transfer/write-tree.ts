@@ -26,11 +26,11 @@ import { markHandled } from '../../runtime/ignore-error.js';
 
 /**
  * Writes records below `target`, parents first, and creates missing parents of the target. Nodes that cannot be written
- * are listed at the end in a `partial` error, together with those below them. It is safe to repeat after any failure,
- * and continues where it stopped.
+ * are listed at the end in a `partial` error, together with the nodes below them. The call is safe to repeat after any
+ * failure, and then continues where it stopped.
  *
- * In the mode `mirror`, nothing is removed until all records have been read, and nothing below a record that could not
- * be read. Ephemeral nodes and their parents are never removed.
+ * In `mirror` mode, nothing is removed until all records have been read. Nodes below a source node that could not be
+ * read are never removed, and neither are ephemeral nodes and their parents.
  */
 export async function writeTree(
   session: ZooKeeperSession,
@@ -120,8 +120,8 @@ class TreeWriter {
         await this.#pool.drain();
       } while (this.#branches.hasReady);
     } catch (error) {
-      // Wait for the requests in flight, so that nothing is written after the failure is reported. An abort does not
-      // wait.
+      // Wait for the requests in flight, so that nothing is written after the failure is reported. If the signal has
+      // aborted, return at once instead.
       if (this.#options.signal?.aborted !== true) await this.#pool.settle();
       throw error;
     }
@@ -158,7 +158,7 @@ class TreeWriter {
     const mirror = { session: this.#session, target: this.#target, extras: this.#extras, signal };
     const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {
-      // A plan may consist only of a parent that an interrupted run has not finished.
+      // Do not wait for the first record: a plan's only change may be a parent that an interrupted run left unfinished.
       if (plan) {
         this.#parentsReady ??= this.#createParents();
         await this.#parentsReady;
@@ -174,7 +174,9 @@ class TreeWriter {
       await this.#pool.add(this.#branches.finish.bind(this.#branches, branch));
   }
 
-  /** Returns the record with the ACL to write. The temporary entries of an unfinished source are not copied. */
+  /**
+   * Returns the record with the ACL to write. Temporary entries that an interrupted run left in the source are dropped.
+   */
   #withTargetAcl(record: AnnotatedRecord): AnnotatedRecord {
     if (this.#options.ignoreAcl === true) return { ...record, acl: OPEN_ACL };
     return record.acl && isTemporaryAcl(record.acl) ? { ...record, acl: finalAclOf(record.acl) } : record;

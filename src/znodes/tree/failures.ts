@@ -1,4 +1,4 @@
-/** Collects the failures of single nodes while the others are processed, and reports them together at the end. */
+/** Collects the errors of individual nodes so that an operation can continue, and reports them together at the end. */
 import { ZkdError } from '../../errors.js';
 import { StalePlanError } from './revision.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -14,8 +14,8 @@ const MAX_LISTED_FAILURES = 1000;
 const MAX_PATHS_IN_MESSAGE = 20;
 
 /**
- * Whether the error concerns only this node, so that the others can be processed. False if the session or the run is
- * over.
+ * Whether the error concerns only one node, so that the other nodes can still be processed. It is false if the session
+ * has failed or the operation was aborted.
  */
 export function concernsNodeOnly(error: unknown): error is ZkdError {
   return (
@@ -57,7 +57,7 @@ export class Failures {
    */
   throwIfAny(operation: string, doneCount: number, details: Readonly<Record<string, unknown>>): void {
     if (this.#count === 0) return;
-    // An outdated plan always has the same exit code and details, however many znodes it had.
+    // An outdated plan is always reported as `partial`, so that the exit code does not depend on the number of znodes.
     if (this.#count === 1 && doneCount === 0 && this.#first && !this.#isPlanStale) throw this.#first;
     const pathList = this.#describePaths();
     throw new ZkdError('partial', `${formatCount(this.#count, 'znode')} could not be ${operation}${pathList}`, {
@@ -71,7 +71,10 @@ export class Failures {
     });
   }
 
-  /** Names the failed paths. A command that has prompted prints no JSON, so the message must list skipped znodes. */
+  /**
+   * Returns the failed paths for the error message. Znodes that were skipped because of an outdated plan are all
+   * listed, up to a limit, because a command that has prompted the user prints no JSON in which to look them up.
+   */
   #describePaths(): string {
     const paths = this.#listed.slice(0, MAX_PATHS_IN_MESSAGE).map(({ path }) => path);
     if (this.#count > 1 && !this.#isPlanStale) return `; the first is ${paths[0] ?? ''}`;

@@ -45,8 +45,8 @@ export interface TreeNode extends ListedNode {
 }
 
 /**
- * Yields everything below a node in tree order. Yields the node itself, with an empty name, only if its
- * children may not be listed.
+ * Yields everything below `root` in tree order. The root itself is yielded, with an empty name, only if its children
+ * may not be listed.
  */
 export async function* listTree(
   session: ZooKeeperSession,

@@ -9,7 +9,7 @@ export interface RemovalPlan {
   /** The number of znodes, including the root. */
   readonly nodes: number;
   readonly ephemerals: number;
-  /** The revision of each znode. They are collected only on request, because they take memory. */
+  /** The revision of each znode. Revisions are collected only with `withRevisions`, because they take memory. */
   readonly revisions?: PlannedRemovals | undefined;
 }
 

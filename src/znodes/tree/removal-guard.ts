@@ -1,6 +1,6 @@
 /**
- * Checks each znode just before it is deleted. A delete request can only require a data version, so the owner, the ACL
- * version and the `czxid` are read one round trip earlier.
+ * Checks each znode just before it is deleted. A delete request can be conditional only on the data version. So the
+ * ephemeral owner, the ACL version and the `czxid` are checked with a separate read before the delete.
  */
 import { hasReason } from '../../errors.js';
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
@@ -15,7 +15,10 @@ export interface PlannedRemovals {
 /** A znode's revision in a plan. It is null if the znode could not be read, and undefined if it is not in the plan. */
 type PlannedRevision = Revision | null | undefined;
 
-/** The guard's decision: `keep` the znode with its children and parents, it is `gone`, or delete it at this version. */
+/**
+ * The guard's decision about a znode. `keep` means that the znode, its children and its parents stay. `gone` means that
+ * it no longer exists. An object means that it may be deleted, if it still has `version`.
+ */
 export type GuardDecision = 'keep' | 'gone' | { readonly version?: number };
 
 export type RemovalGuard = (path: string) => Promise<GuardDecision>;

@@ -14,13 +14,13 @@ import { CONCURRENCY } from './walk.js';
 interface RemovalOptions {
   readonly signal: AbortSignal | undefined;
   readonly onRemoved: (path: string) => void;
-  /** Decides about each node before it is listed or deleted. Without it, no node is read. */
+  /** Decides for each node whether it may be removed. Without a guard, nodes are deleted without being read first. */
   readonly guard: RemovalGuard | undefined;
 }
 
 /**
- * Removes several trees, none of which is within another, and adds nodes that cannot be removed to `failures`. Does not
- * check for ZooKeeper's own nodes: callers must do that.
+ * Removes several trees that do not overlap, and adds nodes that cannot be removed to `failures`. Callers must check
+ * that the trees do not contain ZooKeeper's own nodes.
  */
 export async function removeTrees(
   session: ZooKeeperSession,
@@ -34,23 +34,23 @@ export async function removeTrees(
   await new Removal(session, failures, options).run(roots);
 }
 
-/** A node whose children are removed first. The top level is not a node; its children are the roots. */
+/** A node whose children are being removed. The top level is a placeholder, whose children are the trees' roots. */
 interface Level {
   readonly path: string;
   readonly parent: Level | undefined;
   names: readonly string[];
   nextIndex: number;
-  /** Number of children that are being removed, or whose own children are. */
+  /** The number of children whose removal has started but not finished. */
   pendingChildren: number;
   /** Whether a child could not be removed. Then this node cannot be removed either, and only the child is reported. */
   isBlocked: boolean;
   /** How often new children were found after all known ones had been removed. */
   rounds: number;
-  /** Whether the previous child had children of its own; the next one probably has, too. */
+  /** Whether the previous child had children of its own. If so, the next child probably has children as well. */
   expectsGrandchildren: boolean;
 }
 
-/** Limits the rounds for a node that cannot be removed: another client keeps creating children in it. */
+/** How often to list a node's children again before giving up, if another client keeps creating new ones. */
 const MAX_ROUNDS = 20;
 
 interface Candidate {
@@ -69,7 +69,7 @@ class Removal {
   readonly #signal: AbortSignal | undefined;
   readonly #onRemoved: (path: string) => void;
   readonly #guard: RemovalGuard | undefined;
-  /** Levels with children that have not been started yet; the deepest is the last. */
+  /** The levels that have children whose removal has not started yet. The deepest level is the last. */
   readonly #levels: Level[] = [];
   /** Nodes whose batch failed, and which must be removed individually. */
   readonly #retries: Candidate[] = [];

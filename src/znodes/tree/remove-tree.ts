@@ -21,10 +21,10 @@ export function checkRemovable(path: string, chroot: string | null): void {
 }
 
 /**
- * Removes a node and everything below it; returns the number of removed nodes. Without a plan, that includes nodes that
- * appear meanwhile. Rejects with `not-found` if the root does not exist at the start; other missing nodes are no
- * failure. Nodes that cannot be deleted, or that differ from the plan, are listed at the end in a `partial` error. It
- * is safe to repeat after an abort or a lost session.
+ * Removes a node and everything below it, and returns the number of removed nodes. Without a plan, nodes that are
+ * created meanwhile are removed, too. Rejects with `not-found` if the root does not exist at the start; other missing
+ * nodes are ignored. Nodes that cannot be deleted, or that differ from the plan, are listed at the end in a `partial`
+ * error. The call is safe to repeat after an abort or a lost session.
  */
 export async function removeTree(
   session: ZooKeeperSession,

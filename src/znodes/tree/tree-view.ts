@@ -1,4 +1,4 @@
-/** Reads what `tree` shows: a tree limited in depth and width, with the number of omitted nodes. */
+/** Reads the data for `zkd znode tree`: a tree limited in depth and width, with the number of omitted nodes. */
 import { nodeName, type NodeKind, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { walk } from './walk.js';
 
@@ -20,7 +20,7 @@ export interface TreeViewNode {
   readonly dataLength: number;
   readonly numChildren: number;
   readonly children: readonly TreeViewNode[];
-  /** Number of children missing in `children`, because they are too deep, too many or denied. */
+  /** The number of children that are not in `children`, because of the depth or width limit, or denied access. */
   readonly leftOut: number;
   /**
    * Whether its children may not be listed or the node may not be read. An unreadable node is shown as empty and

@@ -1,10 +1,10 @@
-/** Measures what `du` shows: the number of nodes and bytes below each node. */
+/** Measures the number of nodes and bytes below each node, for `zkd znode du`. */
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { isWithin } from './tree-path.js';
 import { walk } from './walk.js';
 
 export interface UsageOptions {
-  /** Number of levels below the root to list, each entry with everything below it; 1 by default. */
+  /** The number of levels below the root to list; 1 by default. Each entry still counts its entire subtree. */
   readonly depth?: number;
   readonly signal?: AbortSignal;
 }
@@ -13,7 +13,7 @@ export interface UsageEntry {
   readonly path: string;
   /** The number of nodes, including the node itself and everything below it. */
   readonly nodes: number;
-  /** The number of ephemeral nodes. It is -1, like `bytes`, if the server has counted the nodes. */
+  /** The number of ephemeral nodes. This and `bytes` are -1 if the server did the counting, which reports neither. */
   readonly ephemerals: number;
   /** Bytes of data, without ZooKeeper's overhead. */
   readonly bytes: number;
@@ -61,7 +61,7 @@ export async function measureUsage(
 
 type MutableUsageEntry = { -readonly [Field in keyof UsageEntry]: UsageEntry[Field] };
 
-/** The maximum number of subtrees that the server counts. It scans all its znodes for each: a second per million. */
+/** The maximum number of subtrees to count on the server. Each count scans all znodes, about a million per second. */
 const MAX_SERVER_COUNTS = 8;
 
 /** Returns the usage sorted by the number of nodes. If there are few subtrees, the server counts them one at a time. */

@@ -45,8 +45,8 @@ const MAX_NAMES_AHEAD = 65_536;
 
 /**
  * Yields every node of a tree, the root first. Omits nodes that disappear meanwhile. A node that may not be read has
- * `isDenied`, and nothing below it follows. Rejects if the root does not exist or may not be read, with the signal's
- * reason, and with any other failure. Requests that are still running when the reader stops are not cancelled.
+ * `isDenied` set, and its subtree is skipped. Rejects if the root does not exist or may not be read, if the signal
+ * aborts, or if a request fails for another reason. Requests in flight are not cancelled when the reader stops.
  */
 export async function* walk(
   session: ZooKeeperSession,
@@ -152,8 +152,9 @@ class ReadAhead {
   }
 
   /**
-   * Starts requests in tree order, within the limits. The first item may always start; otherwise the walk could get
-   * stuck. It waits until half of the previous requests have completed, because requests cost less in batches.
+   * Starts requests in tree order, within the read-ahead limits. The first item is exempt from them, or the walk could
+   * get stuck. New requests start only when at most half of the allowed number are in flight, because batches cost
+   * less.
    */
   #startRequests(): void {
     const limit = this.#options.concurrency ?? CONCURRENCY;
@@ -232,7 +233,7 @@ class ReadAhead {
     entry.state = stat?.numChildren === 0 || isDeepest || content === 'denied' ? 'ready' : 'to-list';
   }
 
-  /** Returns the stat. While nodes are small it reads their data, which is faster because reads are sent in batches. */
+  /** Returns a node's stat. While nodes are small, it uses `get` instead of `exists`, because only `get` is batched. */
   async #statByRead(path: string): Promise<{ readonly data: null; readonly stat: Stat }> {
     const statIfDenied = (error: unknown) => {
       if (!hasReason(error, 'no-auth')) throw error;
@@ -245,7 +246,7 @@ class ReadAhead {
     return { data: null, stat };
   }
 
-  /** Returns the stat without reading the data. Before 3.9, this needs no read permission. */
+  /** Returns the stat without reading the data. Before ZooKeeper 3.9, this needs no read permission. */
   async #statOnly(path: string): Promise<{ readonly data: null; readonly stat: Stat }> {
     const stat = await this.#session.exists(path);
     if (stat) return { data: null, stat };
@@ -285,7 +286,9 @@ class ReadAhead {
     entry.state = 'ready';
   }
 
-  /** Sends the request, and returns `gone` or `denied` instead of rejecting, except for the root. */
+  /**
+   * Sends the request. Returns `gone` for a missing node and `denied` for an unreadable one, but rejects for the root.
+   */
   async #unlessGone<T>(path: string, request: () => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
       return await request();

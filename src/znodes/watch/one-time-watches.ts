@@ -1,6 +1,6 @@
 /**
- * Follows nodes with watches that fire once: one for the data and one for the children of each node, set again with
- * each read. They are used for single nodes, and for trees if the server has no recursive watches.
+ * Follows nodes with watches that fire only once. Each node has one watch for its data and one for its children, and
+ * each read sets the watch again. This is used for single nodes, and for trees if the server has no recursive watches.
  */
 import { joinPath, type Watch } from '../../zookeeper/index.js';
 import type { ReportedNodes } from './reported-nodes.js';
@@ -26,7 +26,7 @@ export class OneTimeWatches {
   }
 
   /**
-   * Follows the root and everything below it. Nodes that exist at the start cause no events, unless requested.
+   * Follows the root and everything below it. Nodes that exist at the start cause events only with `fromStart`.
    * `onArmed` is called when all watches are set.
    */
   async run(isStart: boolean, onArmed: () => void): Promise<void> {
@@ -47,7 +47,7 @@ export class OneTimeWatches {
     this.#onArmed = () => undefined;
   }
 
-  /** Reads a node, and again each time its watch fires. */
+  /** Reads a node, and reads it again each time its watch fires. */
   async #followNode(path: string, shouldReport: boolean): Promise<void> {
     for (let isFirst = true; !this.#watchSession.isStopped; isFirst = false) {
       const watch = await this.#readNode(path, shouldReport || !isFirst);
@@ -58,9 +58,9 @@ export class OneTimeWatches {
   }
 
   /**
-   * Reads a node and sets a watch. Returns undefined if the node does not exist; below the root, the watch for the
-   * parent's children notices when it is back. This is a separate method so that the data can be freed while the caller
-   * waits.
+   * Reads a node and sets a watch. Returns undefined if a node below the root does not exist; the watch on its parent's
+   * children detects when it is created again. This is a separate method so that the node's data can be freed while the
+   * caller waits for the watch.
    */
   async #readNode(path: string, shouldReport: boolean): Promise<Watch | undefined> {
     const isExpected = path !== this.#request.path;

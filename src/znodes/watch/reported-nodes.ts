@@ -1,9 +1,9 @@
-/** Keeps the last reported state of all watched nodes, also across sessions. Events are the differences from it. */
+/** Keeps the last reported state of all watched nodes across sessions, and emits an event for each change to it. */
 import { joinPath, parentPath, type NodeData } from '../../zookeeper/index.js';
 import type { WatchContext, WatchRequest, ZnodeEvent } from './watch-request.js';
 
 interface KnownNode {
-  /** The creation zxid, or null if the node has not been read. Any node at this path then counts as the same one. */
+  /** The creation zxid, or null if the node has not been read. If it is null, a recreated node cannot be detected. */
   readonly czxid: string | null;
   readonly mzxid: string | null;
   /** The names of the children, or null until they have been read. */
@@ -40,7 +40,9 @@ export class ReportedNodes {
     return this.#known.has(path);
   }
 
-  /** Sets the zxid at which the watch started. Newer nodes and data cause events even when they are first read. */
+  /**
+   * Sets the zxid at which the watch started. A node that was created or changed later causes an event when first read.
+   */
   startAt(zxid: bigint): void {
     this.#startZxid = zxid;
   }
@@ -50,13 +52,13 @@ export class ReportedNodes {
     this.#pass += 1;
   }
 
-  /** Completes the pass: nodes that it did not find are gone. Reports children before their parents. */
+  /** Completes the pass, and reports the nodes that it did not find as deleted, children before their parents. */
   endPass(): void {
     const missing = [...this.#known].filter(([path, { pass }]) => pass < this.#pass && !this.isHidden(path));
     for (const [path] of missing.sort(([a], [b]) => b.length - a.length)) this.markDeleted(path);
   }
 
-  /** Records that the node existed at the start but has not been read. Its next state or deletion causes an event. */
+  /** Records that an unread node existed when the watch started, so that its next read reports a change or deletion. */
   assumeExisting(path: string): void {
     if (this.#startZxid !== undefined && !this.has(path)) this.#known.set(path, { ...UNREAD_NODE, pass: this.#pass });
   }
@@ -74,7 +76,7 @@ export class ReportedNodes {
     if (hasChanged) this.#report({ type: isSame ? 'changed' : 'created', path, zxid: mzxid, node });
   }
 
-  /** Records the node's children, and reports what has changed. Returns whether they had been read before. */
+  /** Records the node's children, and reports what has changed. Returns whether the children had been listed before. */
   updateChildren(path: string, names: readonly string[], zxid: string, shouldReport: boolean): boolean {
     const known = this.#known.get(path);
     if (!known) return shouldReport;
@@ -90,7 +92,7 @@ export class ReportedNodes {
     return before !== null;
   }
 
-  /** Reports the deletion of a known node, after that of its children. */
+  /** Reports a known node as deleted. In a recursive watch, its children are reported first. */
   markDeleted(path: string): void {
     this.#clearDenial(path);
     const known = this.#known.get(path);

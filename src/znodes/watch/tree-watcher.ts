@@ -1,7 +1,7 @@
 /**
- * Follows a tree with a single watch on the server (ZooKeeper 3.6 and later). The watch is permanent and names each
- * node that has changed, which is read then. Changes during a lost connection are not signalled, so the tree is read
- * again when the connection is back. Nodes without read permission are not signalled, either.
+ * Follows a tree with a single persistent watch (ZooKeeper 3.6 and later). The server reports the path of each changed
+ * node, and this class then reads that node. The server does not report changes while the connection is lost, so the
+ * whole tree is read again after a reconnect. It also does not report changes of nodes without read permission.
  */
 import { joinPath, nodeName, parentPath, type NodeChange, type Stat, type TreeWatch } from '../../zookeeper/index.js';
 import type { ReportedNodes } from './reported-nodes.js';
@@ -30,7 +30,7 @@ export class TreeWatcher {
     this.#reported = reported;
   }
 
-  /** Reads the tree, and again after each lost connection. `onArmed` is called when no later change can be missed. */
+  /** Reads the tree now and after each reconnect. `onArmed` is called once no further change can be missed. */
   async run({ connection, zxid }: TreeWatch, isStart: boolean, onArmed: () => void): Promise<void> {
     if (isStart) this.#reported.startAt(zxid);
     void this.#watchSession.runInBackground(async () => {

@@ -25,7 +25,7 @@ export interface WatchRequest {
 }
 
 export interface WatchContext extends SessionSource {
-  /** Called once, when no later change can be missed, with whether the node exists. */
+  /** Called once, when the watches are set and no further change can be missed. `exists` is whether the node exists. */
   readonly onStart?: (exists: boolean) => void;
   /** Called for a node without read permission. Nodes below it are not watched. */
   readonly onDenied?: (path: string) => void;

@@ -1,4 +1,6 @@
-/** One session of a watch: its requests, its connection state, and its failure. */
+/**
+ * Wraps the ZooKeeper session that a watch currently uses: sends its requests, and tracks its connection and errors.
+ */
 import { hasReason, ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
@@ -44,7 +46,7 @@ export class WatchSession {
     clearTimeout(this.#expiry);
   }
 
-  /** Runs work in the background. Its failure ends the watch of this session. */
+  /** Runs work in the background. If the work fails, `waitForEvents` rejects with its error. */
   async runInBackground(work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -53,7 +55,7 @@ export class WatchSession {
     }
   }
 
-  /** Sends a request, within the limit for concurrent ones. Rejects if there is no permission to read the root. */
+  /** Sends a request, respecting the concurrency limit. Rejects if there is no permission to read the watched root. */
   async send<T>(path: string, request: (session: ZooKeeperSession) => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
       return await this.#queue.run(() => request(this.session));
@@ -72,8 +74,8 @@ export class WatchSession {
   }
 
   /**
-   * Reports a lost or restored connection once, although every watch signals it. After the session timeout, the session
-   * counts as lost.
+   * Reports a lost or restored connection only once, although every watch signals it. If the connection stays lost for
+   * the session timeout, the session is treated as expired.
    */
   setConnected(isConnected: boolean): void {
     if (this.isStopped || isConnected === this.isConnected) return;

@@ -1,6 +1,6 @@
 /**
  * Watches a node or a tree until the signal aborts. A server only reports that something has changed. The node is then
- * read, and the difference from the last reported state is an event. So no lasting change is missed, even if the
+ * read, and its difference from the last reported state becomes an event. So no lasting change is missed, even if the
  * connection or the session is lost. A node that is created and removed between two reads is not noticed.
  */
 import { unlessAborted } from '../../runtime/process/interruption.js';
@@ -25,7 +25,7 @@ export function watchTree(request: WatchRequest, context: WatchContext): AsyncGe
   };
   return keepSession(context, async function* (session, onConnection) {
     const watchSession = new WatchSession(session, request.path, onConnection, reported);
-    // If a session is lost before everything is watched, the next one starts again.
+    // If a session is lost before all watches are set, the next session is treated as the first one.
     void watchSession.runInBackground(() => follow(request, watchSession, reported, !isStarted, onArmed));
     try {
       for (;;) {

@@ -1,4 +1,7 @@
-/** ZooKeeper's binary encoding, for a server's files. It is separate from `../index.ts`, which every command loads. */
+/**
+ * Exports ZooKeeper's binary encoding (jute), which servers also use for their data files. It is not exported from
+ * `../index.ts`, because every command loads that file.
+ */
 export { permissionBits, toAcl } from '../acl.js';
 export type { RawAclEntry } from '../client.js';
 export { PacketWriter } from '../protocol/jute.js';

@@ -1,9 +1,9 @@
 /**
- * One connection of the npm package `zookeeper`. This client does not let the library reconnect after a loss: the
- * library may close its socket while the event loop still watches it. That ends the process (`nonblocking_send` of
- * 7.3.0 below libuv's `EBADF`), or passes the descriptor's number to another socket, which then never gets any events.
- * So the instance is closed at once, and a new one resumes the session. None of zkd's code runs inside the library's
- * callbacks.
+ * One connection of the npm package `zookeeper`. This client does not let the library reconnect after a connection
+ * loss, because the library may close its socket while the event loop still watches it. The process then either crashes
+ * (libuv reports `EBADF` after `nonblocking_send` of 7.3.0), or reuses the descriptor for another socket, which never
+ * gets any events. So the library instance is closed at once, and a new instance resumes the session. None of zkd's
+ * code runs inside the library's callbacks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Timestamp } from '../../runtime/timestamp.js';
@@ -131,7 +131,7 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  /** Uses the second session, because the library does not support this request. */
+  /** Sends the request through the `ProtocolSession`, because the library does not support it. */
   createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
     this.#protocol.createWithStat(path, data, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
@@ -151,7 +151,7 @@ export class NpmClient implements Client, ClientRequests {
     this.#send(done, (native) => native.a_delete_(path, version, (code) => done(normalizeCode(code))));
   }
 
-  /** Uses the second session. The library does not return the new stat, and the new ACL may forbid reading it. */
+  /** Uses the `ProtocolSession`, because the library returns no stat, and the new ACL may forbid reading it later. */
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
     this.#protocol.setAcl(path, acl, version, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
@@ -165,9 +165,9 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * Waits until this session's server has applied the writes of the second session. A `sync` is not enough on the
-   * leader, which replies immediately although it may apply a transaction later than its followers. Writes are applied
-   * in order everywhere, so this sends one that changes nothing, because its parent does not exist.
+   * Waits until this session's server has applied the writes of the `ProtocolSession`. A `sync` is not enough, because
+   * the leader replies to it immediately, although it may apply a transaction later than its followers. All servers
+   * apply writes in order, so this waits for another write instead: a delete of a znode that does not exist.
    */
   #awaitWrites(done: () => void): void {
     this.#send(done, (native) => native.a_delete_('/zkd-no-such-znode/x', -1, done));
@@ -203,7 +203,7 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /**
-   * Closes the disconnected library instance, which keeps the session. This must happen before another socket is
+   * Closes the disconnected library instance without ending the session. This must happen before another socket is
    * opened, because that socket may get the same descriptor, which is still registered with the event loop.
    */
   drop(): void {
@@ -221,7 +221,7 @@ export class NpmClient implements Client, ClientRequests {
 
   /**
    * Sends a `sync`, because the server may lag behind what the session has seen. This retries only if the server did
-   * not execute the request. After a connection loss, the next client sends its own.
+   * not execute the request. After a connection loss, the next client sends its own `sync`.
    */
   #catchUp(): void {
     this.sync('/', (code) => {

@@ -1,8 +1,8 @@
 /**
  * Creates a node with restricted access through a client library that cannot set an ACL at creation. The node is
- * created empty, restricted to this session, filled, and finally given its own ACL. So no other client can ever read
- * the data without permission from the final ACL. Side effects: others may see an empty node first, its versions do not
- * start at 0, and a process killed in between leaves an empty or inaccessible node.
+ * created empty, is restricted to this session, gets its data, and finally gets its own ACL. So no other client can
+ * read the data without permission from the final ACL. Side effects: others may see an empty node first, its versions
+ * do not start at 0, and a process killed in between leaves an empty or inaccessible node.
  */
 import { randomBytes } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
@@ -14,8 +14,8 @@ import type { CreationSteps, WriteOptions } from '../session/writes.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 /**
- * Returns a function for one session that creates a node in steps and returns its path. If a step fails, the node is
- * deleted again. If that fails too, `details.left` contains the path.
+ * Returns a function that creates a node in steps and returns its path. Each session needs its own function. If a step
+ * fails, the node is deleted again. If the deletion fails too, the error's `details.left` contains the path.
  */
 export function makeStepwiseCreate(): NonNullable<WriteOptions['createInSteps']> {
   const sessionAcl = new Lazy<readonly AclEntry[]>();

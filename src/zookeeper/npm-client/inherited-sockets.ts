@@ -13,10 +13,10 @@ let devNull: number | undefined;
 const FIRST_DESCRIPTOR = 3;
 
 /**
- * Returns `/dev/null` for each socket that a child would inherit. A child with a copy of the socket would keep the
- * connection open after its loss. The event loop of this process would then still get its events, under a number that
- * already belongs to another socket, and no session of this process could reconnect. Returns an empty list without
- * `/proc`: on macOS, Node closes all other descriptors when it starts a child.
+ * Returns the extra `stdio` entries for a child process, which replace each inherited socket with `/dev/null`. A child
+ * with a copy of a socket would keep it open after this process has closed it. The event loop would then still get the
+ * old socket's events, under a descriptor that already belongs to another socket, and no session could reconnect.
+ * Returns an empty list on systems without `/proc`: on macOS, Node closes all other descriptors when it starts a child.
  */
 export function maskInheritedSockets(): ExtraStdio {
   const inherited = openDescriptors().filter(isInheritedSocket);
@@ -47,7 +47,7 @@ function isInheritedSocket(fd: number): boolean {
     const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'latin1'))?.[1] ?? '';
     return (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
   } catch (error) {
-    // The list includes the descriptor that was used to read it.
+    // The list of descriptors includes the one that was used to read the list, which is closed by now.
     logIgnoredError('A descriptor that is already closed cannot be inherited', error);
     return false;
   }

@@ -9,17 +9,17 @@ type NativeCallback<Response extends unknown[]> = (code: number, text: string, .
 type WatchCallback = (type: number, state: number, path: string) => void;
 
 /**
- * Requests return 0 if they were accepted; otherwise the callback is never called. All arguments are required:
- * undefined becomes text, and a callback that is not a function aborts the process. `a_get_acl` is left out on purpose:
- * if it fails, it frees a list that does not exist, and the process ends with a segmentation fault (`acl_completion` of
- * 7.3.0).
+ * The library's requests. Each returns 0 if it was accepted; otherwise its callback is never called. All arguments are
+ * required: the library converts undefined to a string, and aborts the process if a callback is not a function.
+ * `a_get_acl` is left out on purpose: if it fails, it frees a list that does not exist, and the process ends with a
+ * segmentation fault (`acl_completion` of 7.3.0).
  */
 export interface NativeRequests {
-  /** Hexadecimal without prefix. Anybody who has it and the password can take over the session. */
+  /** The session id, in hexadecimal without a prefix. Anybody who has it and the password can take over the session. */
   readonly client_id: string;
   readonly client_password: string;
   readonly timeout: number;
-  /** 0 without a handle, 3 while connected. */
+  /** The connection state: 0 if no session handle is open, and 3 while connected. */
   readonly state: number;
   a_get(path: string, watch: false, done: NativeCallback<[stat: RawStat | null, data: Buffer | null]>): number;
   aw_get(

@@ -1,7 +1,7 @@
 /**
- * Single attempts to connect with the npm package `zookeeper`. This is the only file that imports it. Each attempt and
- * each connection needs a new instance: a second start of the same one aborts the process, and the library's own
- * reconnect is not usable (see `client.ts`).
+ * Makes single attempts to connect with the npm package `zookeeper`. This is the only file that imports the package.
+ * Each attempt needs a new library instance, because starting an instance twice aborts the process, and the library's
+ * own reconnect is not usable (see `client.ts`).
  */
 import { ZkdError, messageOf } from '../../errors.js';
 import { currentTimestamp } from '../../runtime/timestamp.js';

@@ -1,4 +1,4 @@
-/** The package is optional, and the types are checked without it, too. `library.ts` describes what zkd uses. */
+/** Lets the type check pass when the optional package is not installed. `library.ts` has the types that zkd uses. */
 declare module 'zookeeper' {
   const client: unknown;
   export default client;

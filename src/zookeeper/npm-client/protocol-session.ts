@@ -1,6 +1,6 @@
 /**
- * A second session, with zkd's own client, for what the library cannot do: access control lists, transactions, null
- * data, and returning the stat of a new node.
+ * A second session that uses zkd's own client. It handles what the npm package `zookeeper` cannot: access control
+ * lists, transactions, null data, and returning the stat of a new node.
  */
 import type { CreateParameters, Callback, RawAcl, WithStat } from '../client.js';
 import { openConnection } from '../session/connect.js';

@@ -9,7 +9,7 @@ import { PacketSplitter } from './packet-reader.js';
 import { ProtocolClient, type EstablishedConnection } from './protocol-client.js';
 
 export const SESSION_TIMEOUT_MS = 10_000;
-/** How long an abandoned handshake still waits for its session, in order to close it. */
+/** How long an abandoned handshake still waits for the server to grant the session, so that it can close it. */
 const LATE_GRANT_TIMEOUT_MS = 2000;
 
 /** A connected client, the reason why the session to resume has ended, or undefined if the attempt has failed. */
@@ -65,7 +65,8 @@ class Handshake {
   /** Gives up, unless the session has already been granted. */
   abandon(): void {
     if (this.#client) return;
-    // The server may be granting a new session right now, which would exist until its timeout.
+    // The server may be granting a new session right now. Wait to close that session, or it would exist until its
+    // timeout.
     this.#awaitsLateGrant = this.#isRequestSent && !this.#options.resumeToken;
     if (this.#awaitsLateGrant) this.#socket.setTimeout(LATE_GRANT_TIMEOUT_MS, () => this.#socket.destroy()).unref();
     else this.#socket.destroy();

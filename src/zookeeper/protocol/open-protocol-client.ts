@@ -8,7 +8,8 @@ const HEAD_START_MS = 300;
 
 /**
  * Connects a client. For a new session, it also tries the next server if one is slow, and takes the first session that
- * is granted. To resume a session, it tries one server at a time, because the session moves to each one that gets it.
+ * is granted. To resume a session, it tries one server at a time, because each server that receives the request takes
+ * over the session.
  */
 export const openProtocolClient: OpenClient = async (addresses, options, abortSignal) => {
   if (abortSignal.aborted || addresses.length === 0) return undefined;
@@ -69,7 +70,7 @@ async function resume(
   return undefined;
 }
 
-/** Connects to one server. A probe first checks the server's version, so that it never has two connections open. */
+/** Connects to one server. With `isProbe`, checks the server's version first, so that only one connection is open. */
 function connectTo(
   address: ResolvedAddress,
   options: OpenClientOptions,
@@ -91,7 +92,7 @@ function rotateRandomly(addresses: readonly ResolvedAddress[]): ResolvedAddress[
   return [...addresses.slice(from), ...addresses.slice(0, from)];
 }
 
-/** Puts the session's last server first: if sessions are local, only that server knows it. */
+/** Puts the session's last server first, because with local sessions enabled no other server knows the session. */
 const lastServerFirst = (addresses: readonly ResolvedAddress[], lastServer: string | undefined): ResolvedAddress[] => {
   const isLastServer = ({ host, port }: ResolvedAddress): boolean => `${host}:${port}` === lastServer;
   return [...addresses.filter(isLastServer), ...addresses.filter((address) => !isLastServer(address))];

@@ -150,8 +150,8 @@ export class PacketReader {
 }
 
 /**
- * No real reply is this large: even the names of a million children need only a quarter of it. A server that announces
- * a larger packet does not speak the protocol.
+ * The maximum size of a packet. No real reply is this large: even the names of a million children need only a quarter
+ * of it. A server that announces a larger packet does not speak the protocol.
  */
 const MAX_PACKET_BYTES = 256 * MIB;
 
@@ -162,7 +162,7 @@ export class PacketSplitter {
   /** Number of bytes needed for the next complete packet. */
   #requiredBytes = 4;
 
-  /** Returns the packets that are complete so far. They share the memory of `chunk`, which can be reused afterwards. */
+  /** Yields the packets that are complete so far. They may point into `chunk`, so use them before reusing `chunk`. */
   *split(chunk: Buffer): Iterable<Buffer> {
     this.#length += chunk.length;
     if (this.#length < this.#requiredBytes) {

@@ -21,9 +21,9 @@ import type { Watches, WatchKind } from '../watches.js';
 /** The error codes for a session that has moved to another server, and for one that must authenticate first. */
 const SESSION_MOVED = -118;
 const NOT_AUTHENTICATED = -124;
-/** How long to wait for the end of a session that has ephemeral nodes. */
+/** How long to wait for the server to confirm that a session with ephemeral nodes has ended. */
 const CLOSE_TIMEOUT_MS = 1500;
-/** How long to wait for the end of a session with `awaitsEnd`. This is enough for a write to a slow disk. */
+/** How long to wait for that confirmation if `awaitsEnd` is set. This is enough for a write to a slow disk. */
 const AWAITED_CLOSE_TIMEOUT_MS = 5000;
 /** The limit for the paths in one `SetWatches` request. It is low because `jute.maxbuffer` may have been lowered. */
 const MAX_WATCH_BATCH_BYTES = 3000;
@@ -161,7 +161,8 @@ export class ProtocolClient implements Client {
       // The server closes the connection when it has ended the session.
       this.#socket.on('close', onClosed);
       const packet = closePacket(this.#queue.nextXid());
-      // A server that reads the end of the stream closes the connection at once, before it has committed anything.
+      // With `awaitsEnd`, keep the socket open. A server that reads the end of the stream disconnects at once, before
+      // it has committed the end of the session.
       if (awaitsEnd) this.#socket.write(packet);
       else this.#socket.end(packet, this.requests.hasEphemerals ? undefined : onClosed);
     });
@@ -175,20 +176,22 @@ export class ProtocolClient implements Client {
     const xid = reader.int();
     const zxid = reader.long();
     const code = reader.int();
-    // Since 3.9, an event carries the zxid of its transaction. More events may follow for it, so skip this zxid.
+    // Since 3.9, an event carries the zxid of its transaction. Do not record that zxid yet, because more events of the
+    // same transaction may follow.
     if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
     if (xid === XID.event) this.#fire(reader);
     else if (xid === XID.auth) this.#authentication.handleReply(code);
     else {
       this.#queue.handleReply(xid, code, reader);
-      // This connection is no longer usable: the session has moved to another one, or needs to.
+      // In both cases this connection is no longer usable: the session has moved to another server, or is not
+      // authenticated.
       if (code === SESSION_MOVED) this.handleLoss();
       else if (code === NOT_AUTHENTICATED) this.#handleAuthFailure();
     }
   }
 
-  /** Handles the loss of the connection, or gives it up if it is unusable. */
+  /** Closes a connection that was lost or has become unusable, and fails its pending requests. */
   handleLoss(): void {
     if (this.#queue.isStopped) return;
     this.drop();

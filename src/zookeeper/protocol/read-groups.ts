@@ -6,7 +6,7 @@
 import type { SupportCheck } from '../server-release.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The number of reads in a group. It is small because building a reply takes the server three times its size. */
+/** The number of reads in a group. It is small because the server needs three times a reply's size to build it. */
 export const GROUP_SIZE = 8;
 /** Checking the server's version takes another connection, which pays off only after this many reads or bytes. */
 const MIN_READS = 256;
@@ -27,7 +27,7 @@ export class ReadGroups {
     return this.#areUsed;
   }
 
-  /** Records the reply to a single read, and checks whether the server supports groups once there were enough. */
+  /** Records the reply to a single read. After enough reads or bytes, checks whether the server supports groups. */
   count(bytes: number): void {
     this.#reads += 1;
     this.#bytes += bytes;

@@ -32,7 +32,7 @@ export class RequestQueue {
   /** Pending requests, in the order of their replies. */
   #waiting: PendingReply[] = [];
   #replyCount = 0;
-  /** The reads that were queued since the last other request. They can be sent as a group. */
+  /** The reads that were queued since the last request of any other kind. They can be sent as a group. */
   #reads: Read[] = [];
   #unsent: Buffer[] = [];
   #isFlushScheduled = false;

@@ -11,7 +11,7 @@ export interface SaslResponse {
   readonly proof: string;
 }
 
-/** Values that tests can fix. By default, the nonce is random. */
+/** Values that tests can override. By default, the nonce is random. */
 interface SaslOverrides {
   readonly nonce?: string;
   readonly uri?: string;

@@ -20,8 +20,8 @@ export const STARTUP_GRACE_MS = 2500;
 const MAX_RAISED_ATTEMPT_MS = 40_000;
 
 /**
- * Returns the timeout of the longest attempt, of which each probe gets a quarter. A `timeoutMs` above the default
- * raises it, for busy servers.
+ * Returns the maximum timeout of one attempt to connect. Each probe of a server gets a quarter of it. A `timeoutMs`
+ * above the default raises the maximum, which helps with busy servers.
  */
 export function maxAttemptTimeoutMs({
   sessionTimeoutMs = SESSION_TIMEOUT_MS,
@@ -76,8 +76,8 @@ interface AttemptOptions extends TimeLimit {
 }
 
 /**
- * Probes the servers, and then connects only to those that serve. Time spent on the others could let an existing
- * session expire.
+ * Probes the servers, and then connects only to those that serve requests. Time spent on the other servers could let an
+ * existing session expire.
  */
 export async function attemptConnection(
   open: OpenClient,
@@ -97,7 +97,7 @@ export async function attemptConnection(
         address && matches(diagnosis) ? [{ ...address, name: server.host }] : [],
       );
     const serving = addressesOf((diagnosis) => isFirst || mayServe.includes(diagnosis?.serves ?? ''));
-    // Accept a read-only server only if no other one serves.
+    // Accept a read-only server only if no other server serves requests.
     const mayBeReadOnly = options.mayBeReadOnly === true && serving.length === 0;
     const candidates = mayBeReadOnly ? addressesOf((diagnosis) => diagnosis?.isReadOnly === true) : serving;
     const client = await withTimeLimit(

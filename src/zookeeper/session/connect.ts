@@ -33,7 +33,7 @@ const NO_REPLY_CODES: readonly number[] = [-2, -4, -7];
 const EXISTS_REQUEST_BYTES = 13;
 const FINAL_PROBE_TIMEOUT_MS = 500;
 
-/** How to connect one kind of client, and how to make up for what it cannot do. */
+/** A client implementation: the function that connects it, and workarounds for requests that it does not support. */
 export interface ClientKind extends Pick<WriteOptions, 'createInSteps'> {
   readonly open: OpenClient;
 }
@@ -53,8 +53,8 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
 }
 
 /**
- * Checks whether the servers accept a request of this size. It sends a harmless one on a separate connection, because a
- * server closes the connection if a request is too large.
+ * Checks whether the servers accept a request of this size. It sends a harmless request of that size on a separate
+ * connection, because a server closes the connection if a request is too large.
  */
 async function probeRequestSize(options: SessionOptions, requestSize: number): Promise<boolean> {
   const { openProtocolClient } = await import('../protocol/open-protocol-client.js');
@@ -71,7 +71,7 @@ async function probeRequestSize(options: SessionOptions, requestSize: number): P
   }
 }
 
-/** Opens a connected and authenticated session, without the interface of `port.ts`. */
+/** Opens a connected and authenticated session. Returns its low-level connection instead of a `ZooKeeperSession`. */
 export async function openConnection(open: OpenClient, options: SessionOptions): Promise<SessionConnection> {
   const { timeoutMs = DEFAULT_TIMEOUT_MS, auth = [], signal } = options;
   signal?.throwIfAborted();
@@ -115,7 +115,7 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
     const attempt = await attemptConnection(open, current, { timeMs, hardLimitMs: remainingMs, waitedMs, isFirst });
     if (typeof attempt.client === 'object') return attempt.client;
     signal?.throwIfAborted();
-    // If the last attempt was short, "silent" does not replace an earlier and more informative result.
+    // A short attempt may time out only because it was short, so its "silent" does not replace an earlier diagnosis.
     const updates = [...attempt.diagnoses].filter(
       ([server, { problem }]) => timeMs >= fullAttemptMs || problem !== 'silent' || !diagnoses.has(server),
     );
@@ -128,8 +128,8 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
 }
 
 /**
- * Probes the servers once more if no attempt has produced a result, as on a busy machine, so that the error names a
- * cause.
+ * Probes the servers once more, so that the error can name a cause. This is needed if no attempt has produced a
+ * diagnosis, which can happen on a busy machine.
  */
 async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
   const results = await withTimeLimit(
@@ -167,7 +167,7 @@ async function authenticate(
     );
     // If the reply was lost, the next connection sends the credentials again.
     if (reply?.code === 0 || reply?.code === -4 || reply?.code === -7) continue;
-    // The client reports the reason of a session's end just after the reply.
+    // Wait one turn, because the client reports why the session has ended only just after the reply.
     await nextTurn();
     if (reply === undefined && connection.endReason === undefined) {
       throw new ZkdError('zookeeper-unavailable', 'ZooKeeper did not confirm the credentials in time', {

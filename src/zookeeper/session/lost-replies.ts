@@ -1,7 +1,7 @@
 /**
- * Determines whether a write was applied although its reply was lost, from the state of the node. The node must be read
- * after the session has reconnected and caught up with the leader (`sync`): from then on the server rejects delayed
- * requests of the old connection. Pure.
+ * Uses the state of a node to determine whether a write was applied although its reply was lost. The node must be read
+ * after the session has reconnected and caught up with the leader (`sync`). From then on, the server rejects delayed
+ * requests of the old connection, so the write can no longer be applied. Pure.
  */
 import type { Stat } from '../port.js';
 import { compareSequence, SEQUENCE_NUMBER } from '../sequence-numbers.js';
@@ -19,8 +19,8 @@ export interface NodeState {
 const isOlderThan = (stat: Stat, zxid: bigint): boolean => BigInt(stat.czxid) <= zxid;
 
 /**
- * Evaluates a set with an expected version. Two writers that set the same bytes with the same expected version cannot
- * be distinguished, but the node is then as both requested.
+ * Determines whether a set with an expected version was applied. If another client has set the same bytes with the same
+ * expected version, that counts as applied, too, because the node then has the requested data.
  */
 export function evaluateSet(
   request: { readonly version: number; readonly data: Uint8Array },
@@ -32,7 +32,7 @@ export function evaluateSet(
   return Buffer.compare(current.data, request.data) === 0 ? 'applied' : 'not-applied';
 }
 
-/** Evaluates a delete with an expected version. A missing node does not show who deleted it. */
+/** Determines whether a delete with an expected version was applied. Any client may have deleted a missing node. */
 export function evaluateDelete(
   request: { readonly version: number; readonly knownZxid: bigint },
   current: Stat | null,
@@ -44,15 +44,15 @@ export function evaluateDelete(
 export interface CreateRequest {
   readonly isEphemeral: boolean;
   readonly data: Uint8Array;
-  /** A node with its own ACL may be unreadable for this session, too. */
+  /** Whether the node was created with its own ACL, which may prevent even this session from reading it. */
   readonly hasAcl: boolean;
   readonly sessionId: string;
   readonly knownZxid: bigint;
 }
 
 /**
- * Evaluates a create with a fixed name. An ephemeral node identifies its session. Any other node counts as created by
- * the request if it is new, unmodified and as requested.
+ * Determines whether a non-sequential create was applied. For an ephemeral node, the owning session decides. Any other
+ * node counts as created by the request if it is newer than the request, is unmodified, and has the requested data.
  */
 export function evaluateCreate(request: CreateRequest, current: NodeState | null): WriteOutcome {
   if (current === null) return 'not-applied';

@@ -18,7 +18,7 @@ export type ServerProblem =
 
 export interface ServerDiagnosis {
   readonly problem: ServerProblem;
-  /** Completes "127.0.0.1:2181 ...". */
+  /** The problem as text that follows the server's address in a message, such as "refuses connections". */
   readonly description: string;
   /** Whether the server grants sessions; `maybe` if it accepts connections but does not respond to `srvr`. */
   readonly serves: 'yes' | 'maybe' | 'no';
@@ -93,7 +93,7 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
       else end(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
     };
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
-    // Servers of line-based protocols, such as HTTP, identify themselves after the end of a line.
+    // Send line breaks, because servers of line-based protocols such as HTTP respond only after the end of a line.
     const newlineTimer = setTimeout(() => isConnected && socket.write('\r\n\r\n'), timeoutMs / 2);
     signal?.addEventListener('abort', onTimeout, { once: true });
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));

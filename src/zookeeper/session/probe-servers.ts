@@ -5,12 +5,12 @@ import { resolveHost } from '../../runtime/resolve-host.js';
 import { probeServer, type ServerProblem, type ServerDiagnosis } from './probe-server.js';
 
 /**
- * How long to wait for other servers after one has reported that it is serving. Otherwise the fastest server would get
- * all clients.
+ * How long to wait for other servers after one has reported that it serves requests. Without this wait, the fastest
+ * server would get all clients.
  */
 const OTHER_SERVERS_WAIT_MS = 10;
 
-/** How long to wait for the addresses of other servers once one is known. The names of lost hosts may not resolve. */
+/** How long to wait for other host names to resolve after the first one has. Lookups of failed hosts may hang. */
 const OTHER_NAMES_WAIT_MS = 500;
 
 /** One address of a server. `address` is null if the host does not resolve; an unfinished probe has no diagnosis. */
@@ -46,8 +46,8 @@ export async function resolveServers(servers: readonly ServerAddress[], signal: 
 }
 
 /**
- * Probes every address of every server in parallel, for at most `timeMs`. Ends early once a server serves. Never
- * rejects.
+ * Probes every address of every server in parallel, for at most `timeMs`. Returns early once one server is found to
+ * serve requests. Never rejects.
  */
 export async function probeServers(
   { servers, tls }: Pick<SessionOptions, 'servers' | 'tls'>,

@@ -1,16 +1,16 @@
 /**
  * Limits the total size of the replies that a session is waiting for, because the server holds them in its heap. The
- * size of a reply is not known in advance, so the window starts small, grows while replies are small, and shrinks at
- * the first large one. Reads wait in order; other requests do not wait.
+ * size of a reply is not known in advance. So the number of concurrent reads starts small, grows while replies are
+ * small, and shrinks at the first large reply. Further reads wait in order; other requests do not wait.
  */
 import { MIB } from '../../runtime/bytes.js';
 
 const MAX_BYTES_IN_FLIGHT = 4 * MIB;
-/** Limits the worst case, in which large znodes follow a long run of small ones. */
+/** The maximum number of concurrent reads. It limits the worst case, in which large znodes follow many small ones. */
 const MAX_READS_IN_FLIGHT = 32;
 /** The first estimate of a reply's size: the largest znode that the servers allow by default. */
 const INITIAL_ESTIMATE_BYTES = MIB;
-/** How much of the estimate remains after a smaller reply. */
+/** The factor by which the estimated reply size shrinks after a smaller reply. */
 const DECAY = 0.9;
 
 export class ReadWindow {

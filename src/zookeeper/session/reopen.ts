@@ -17,13 +17,16 @@ import type { ReopenRequest } from './session-connection.js';
 const retryDelayMs = (waitedMs: number, timeoutMs: number): number =>
   Math.max(RETRY_DELAY_MS, Math.min(waitedMs / 20, timeoutMs / 10));
 
-/** Whether a server is serving. That includes one that now requires TLS, although it will never accept this session. */
+/**
+ * Whether a server serves requests. A server that now requires TLS counts, although it will not accept this session.
+ */
 const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 'yes' || problem === 'tls-only';
 
 /**
  * Reconnects until that succeeds or the session has ended. A session survives any period without a quorum. But it is
- * considered expired if the servers have served for its entire timeout without accepting it. The servers of a recreated
- * ensemble never report the expiry: they only close the connection, because the session has seen a later zxid.
+ * considered expired if the servers have served requests for a whole session timeout without accepting it. That rule is
+ * needed for a recreated ensemble, whose servers never report the expiry. They only close the connection, because the
+ * session has seen a later zxid than they have.
  */
 export async function reopen(
   open: OpenClient,
@@ -44,7 +47,8 @@ export async function reopen(
       { ...current, sessionTimeoutMs: timeoutMs, signal },
       { timeMs: attemptMs, waitedMs: performance.now() - startedAt, resumeToken },
     );
-    // ClickHouse Keeper grants a new session instead, which has neither the ephemeral nodes nor the watches.
+    // ClickHouse Keeper grants a new session instead of resuming the old one, so the ephemeral nodes and watches are
+    // lost.
     if (typeof client === 'object' && client.resumeToken.id !== resumeToken.id) {
       void client.end();
       return 'session-expired';

@@ -26,7 +26,7 @@ export const requestTooLargeError = (operation: ZnodeOperation, size: number): Z
     outcome: 'not-applied',
   });
 
-/** Space for everything in a step except its path, data and ACL, and for everything in an ACL entry except its text. */
+/** The bytes to allow for a transaction step besides its path, data and ACL, and for an ACL entry besides its text. */
 const STEP_MARGIN = 40;
 const ENTRY_MARGIN = 12;
 

@@ -10,7 +10,7 @@ export type SizeProbe = (size: number) => Promise<boolean>;
 
 export class RequestLimit {
   readonly #probe: SizeProbe;
-  /** The largest size that is known to be accepted. No server works with less than the initial value. */
+  /** The largest size that is known to be accepted. It starts at a size that every working server accepts. */
   #maxAccepted = 1024;
   #minRejected = Infinity;
   #probeQueue: Promise<unknown> = Promise.resolve();
@@ -19,7 +19,9 @@ export class RequestLimit {
     this.#probe = probe;
   }
 
-  /** Whether a request of this size is sent without calling {@link acceptsRequestSize} first. */
+  /**
+   * Whether a request of this size is probably accepted, so that {@link acceptsRequestSize} need not be called first.
+   */
   isLikelyAccepted(size: number): boolean {
     return size <= this.#maxAccepted || (size <= MAX_REQUEST_BYTES && size < this.#minRejected);
   }

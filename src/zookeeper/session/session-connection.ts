@@ -1,6 +1,6 @@
 /**
- * Keeps one session over successive connections. Every request ends, state changes are reported, and watches are
- * preserved. When a connection is lost, another client resumes the session.
+ * Keeps one session alive over successive connections. When a connection is lost, a new client resumes the session and
+ * restores its watches. Every request either gets a reply or fails, and changes of the connection state are reported.
  */
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
@@ -67,8 +67,8 @@ export class SessionConnection {
   }
 
   /**
-   * The shortest timeout granted so far. Servers whose limit was lowered grant less at a reconnect. A longer timeout
-   * granted later is not reliable: a new leader starts with the timeout of the session's creation.
+   * The shortest session timeout granted so far. A server grants less at a reconnect if its limit was lowered. A longer
+   * timeout granted later is not reliable, because a new leader uses the timeout with which the session was created.
    */
   get timeoutMs(): number {
     return this.#timeoutMs;

@@ -1,6 +1,6 @@
 /**
- * Sends single requests of a session. Each ends within its timeout. After a reconnect, harmless requests are sent
- * again; for others, the session first finds out whether they were applied.
+ * Sends the individual requests of a session, each with a timeout. After a reconnect, requests that are safe to repeat
+ * are sent again. For other requests, the session first finds out whether they were applied.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
@@ -21,7 +21,10 @@ export interface Request<Response> extends ZnodeOperation {
   readonly deadline: number;
   readonly send: Send<Response>;
   readonly isWrite?: boolean;
-  /** Called after the reply to a write was lost. Rejects if its size made the server close the connection. */
+  /**
+   * Called after the reply to a write was lost. Rejects if the server closed the connection because the write was too
+   * large.
+   */
   readonly checkSize?: () => Promise<void>;
   /**
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
@@ -30,7 +33,7 @@ export interface Request<Response> extends ZnodeOperation {
   readonly lookUp?: (() => Promise<LookupResult<Response>>) | undefined;
 }
 
-/** The server's final reply. `wasRepeated`: an earlier attempt may have been applied. */
+/** The server's final reply. `wasRepeated` means that an earlier attempt got no reply, and may have been applied. */
 export interface FinalReply<Response> {
   readonly code: number;
   readonly response: Response | undefined;
@@ -74,7 +77,7 @@ export class SessionRequests {
     return performance.now() + this.#timeoutMs;
   }
 
-  /** Extends the deadline of a read that has waited for others. Throws if the server has not replied for too long. */
+  /** Extends the deadline of a read that was queued behind other reads. Throws if the server has stopped replying. */
   extendDeadline(operation: ZnodeOperation, deadline: number, lastReplyAt: number): number {
     const extended = Math.max(deadline, lastReplyAt + this.#timeoutMs);
     if (extended <= performance.now() && this.#connection.state === 'connected')
@@ -190,7 +193,7 @@ export class SessionRequests {
       : sessionError(endReason, request, { ...outcome, ...this.#endCause() });
   }
 
-  /** Returns what is known about the end of the session besides its reason. */
+  /** Returns an explanation and a suggestion if a SASL problem has ended the session. */
   #endCause(): { readonly explanation?: string; readonly suggestion?: Suggestion } {
     const { saslProblem } = this.#connection;
     return saslProblem === undefined ? {} : SASL_PROBLEMS[saslProblem];

@@ -18,7 +18,7 @@ import type { AclEntry, CreateMode, Stat } from '../port.js';
 import type { Reads } from './reads.js';
 import type { LookupResult } from './session-requests.js';
 
-/** The operation whose node is read, and the means to read it. */
+/** The write whose reply was lost, and what is needed to read its node. */
 export interface LookupContext {
   readonly operation: ZnodeOperation;
   readonly deadline: number;
@@ -38,7 +38,7 @@ interface Creation {
   readonly hasAcl: boolean;
 }
 
-/** At most this many recent children are read. */
+/** The maximum number of recent children to read when looking for the node of a sequential create. */
 const MAX_CANDIDATES = 64;
 
 async function readNodeState({ operation, deadline, reads }: LookupContext): Promise<NodeState | null> {
@@ -121,9 +121,9 @@ export interface OwnSequentials {
 }
 
 /**
- * Finds out whether a sequential create was applied. Any child that is newer than the request may be its result. An
- * ephemeral child certainly is if it belongs to this session, has the same data, and no other request can have created
- * it. For all other kinds of nodes, this cannot be determined.
+ * Finds out whether a sequential create was applied. The request may have created any child that is newer than the
+ * request. An ephemeral child is certainly the result if it belongs to this session, has the same data, and no other
+ * request can have created it. For all other kinds of nodes, the result is `unknown` if there is any newer child.
  */
 export async function lookUpSequential(
   context: CreateLookupContext,

@@ -102,7 +102,7 @@ export class Writes {
         throw withSchemeHint(error, operation, acl);
       });
     const operationOn = (createdPath: string): ZnodeOperation => ({ verb: operation.verb, path: createdPath });
-    // Null data is empty, too, and is not written again.
+    // Keep empty data as it is, because it may be `NULL_DATA`, and no later step writes empty data.
     const empty = data.byteLength === 0 ? data : new Uint8Array();
     const steps: CreationSteps = {
       createEmpty: () => this.#create(operation, deadline, empty, { ...options, acl: undefined }, { isStrict: true }),
@@ -171,8 +171,8 @@ export class Writes {
       isWrite: true,
       checkSize: () => this.#checkSize(operation, size),
       send: (client, done) => client.transact(steps, done),
-      // By the time this is called, the session has reconnected and caught up, so the server rejects a delayed
-      // transaction.
+      // The outcome stays unknown. But a lookup makes the session reconnect and catch up before it fails, and from then
+      // on the server rejects the delayed transaction.
       lookUp: () => Promise.resolve('unknown'),
     });
     if (code === 0) return;
@@ -273,7 +273,10 @@ export class Writes {
     return requestSize(`${this.#options.chroot ?? ''}${path}`, data);
   }
 
-  /** Checks an unusually large size. Returns no promise for other sizes, so that requests are sent in call order. */
+  /**
+   * Checks whether the servers accept a request that may be too large. For other requests it returns undefined instead
+   * of a promise, so that callers need not await it and their requests are sent in call order.
+   */
   #checkUnusualSize(operation: ZnodeOperation, size: number): Promise<void> | undefined {
     return this.#options.limit.isLikelyAccepted(size) ? undefined : this.#checkSize(operation, size);
   }
