@@ -49,16 +49,17 @@ const DIGEST_ID =
 
 /** Parses one entry. The scheme ends at the first colon, and the permissions start after the last one. */
 export function parseAclEntry(text: string): AclEntry {
-  const first = text.indexOf(':');
-  const last = text.lastIndexOf(':');
-  if (first < 1 || first === last) throw invalidEntryError(text, 'it does not have the form scheme:id:permissions');
-  const letters = text.slice(last + 1);
+  const firstColon = text.indexOf(':');
+  const lastColon = text.lastIndexOf(':');
+  if (firstColon < 1 || firstColon === lastColon)
+    throw invalidEntryError(text, 'it does not have the form scheme:id:permissions');
+  const letters = text.slice(lastColon + 1);
   const unknown = Array.from(letters).find((character) => !PERMISSIONS.some(({ letter }) => letter === character));
   if (unknown !== undefined) throw invalidEntryError(text, `"${unknown}" is not a permission; use c, d, r, w or a`);
   if (letters === '') throw invalidEntryError(text, 'it has no permissions; use c, d, r, w or a');
   const entry = {
-    scheme: text.slice(0, first),
-    id: text.slice(first + 1, last),
+    scheme: text.slice(0, firstColon),
+    id: text.slice(firstColon + 1, lastColon),
     permissions: PERMISSIONS.filter(({ letter }) => letters.includes(letter)).map(({ name }) => name),
   };
   if (entry.scheme === 'world' && entry.id !== 'anyone')

@@ -64,10 +64,10 @@ function parseServer(part: string, connectString: string): ServerAddress {
     throw invalidConnectStringError(connectString, `"${part}": ${problem}`);
   }
   if (port === undefined) return { host, port: DEFAULT_PORT };
-  const number = Number(port);
-  if (!/^\d+$/.test(port) || number < 1 || number > 65_535)
+  const portNumber = Number(port);
+  if (!/^\d+$/.test(port) || portNumber < 1 || portNumber > 65_535)
     throw invalidConnectStringError(connectString, `"${part}": the port must be a number from 1 to 65535`);
-  return { host, port: number };
+  return { host, port: portNumber };
 }
 
 function invalidConnectStringError(text: string, problem: string): ZkdError {

@@ -66,9 +66,9 @@ export const sequenceOf = (kind: QueueKind, name: string): string => numberOf(na
 
 /** Finds a contender that conflicts with `ownName` and has the same sequence number, so that neither is first. */
 export function findTie(kind: QueueKind, ownName: string, names: readonly string[]): string | undefined {
-  const number = sequenceOf(kind, ownName);
+  const ownNumber = sequenceOf(kind, ownName);
   return names.find(
-    (name) => name !== ownName && QUEUE_RULES[kind].blockers.some((marker) => numberOf(name, marker) === number),
+    (name) => name !== ownName && QUEUE_RULES[kind].blockers.some((marker) => numberOf(name, marker) === ownNumber),
   );
 }
 

@@ -55,11 +55,11 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
   let pauseMs = 0;
   for (let isFirst = true; ; isFirst = false) {
     const startedAt = performance.now();
-    const { grant, end } = await runTerm(holder, request, isFirst);
+    const { grant, end: outcome } = await runTerm(holder, request, isFirst);
     // Work that may still be running must not be started again. Exit, because zkd's supervisor may be able to stop it.
-    const mayStillRun = end.survivors.length > 0 || end.uncertainty !== null;
+    const mayStillRun = outcome.survivors.length > 0 || outcome.uncertainty !== null;
     const isCommand = !('engine' in request.target);
-    if (request.once || mayStillRun || wasSignalledToExit(end, isCommand)) return { grant, end };
+    if (request.once || mayStillRun || wasSignalledToExit(outcome, isCommand)) return { grant, end: outcome };
     const isShort = performance.now() - startedAt < MIN_TERM_MS;
     pauseMs = isShort ? Math.min(MAX_PAUSE_MS, Math.max(MIN_TERM_MS, 2 * pauseMs)) : 0;
     await systemClock.sleep(pauseMs, holder.interruption());
@@ -82,18 +82,18 @@ async function runTerm(holder: HolderContext, request: LeadRequest, isFirst: boo
   const run = async (): Promise<RunOutcome> =>
     (await runOnElected(holder, grant, onElected, workOf)) ??
     runWithLock(holder, grant, { ...termWork, workName, suspendSignal, isRevocable: true });
-  const end = await run().catch(async (error: unknown) => {
+  const outcome = await run().catch(async (error: unknown) => {
     await endTerm(holder, path, messageOf(error), onLost);
     throw error;
   });
   // --on-elected may have started processes even if the leadership was lost before the work started.
-  if (end.loss !== null) tree.kill();
-  const endReason = end.wasRevoked
+  if (outcome.loss !== null) tree.kill();
+  const endReason = outcome.wasRevoked
     ? 'this candidate was asked to resign'
-    : `${workName} exited with code ${end.exitCode}`;
-  const reason = end.loss === null ? endReason : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
+    : `${workName} exited with code ${outcome.exitCode}`;
+  const reason = outcome.loss === null ? endReason : `the leadership was lost because ${LOSS_CAUSES[outcome.loss]}`;
   await endTerm(holder, path, reason, onLost);
-  return { grant, end };
+  return { grant, end: outcome };
 }
 
 async function endTerm(holder: HolderContext, path: string, reason: string, script: string | undefined): Promise<void> {
@@ -114,7 +114,7 @@ async function runOnElected(
   workOf: (command: Command) => GuardedWork,
 ): Promise<RunOutcome | undefined> {
   if (script === undefined) return undefined;
-  const end = await runWithLock(holder, grant, {
+  const outcome = await runWithLock(holder, grant, {
     work: workOf(['/bin/sh', '-c', script]),
     workName: '--on-elected',
     keepsLock: true,
@@ -122,9 +122,10 @@ async function runOnElected(
       'Processes that --on-elected started are still running: zkd stops them if the leadership is lost, but not if the term ends normally',
   });
   // The work was never started, so the exit code comes from the signal and not from --on-elected.
-  if (end.forwardedSignal !== null) return { ...end, exitCode: 128 + constants.signals[end.forwardedSignal] };
-  if (end.loss !== null) return end;
-  warnIfHookFailed(holder, script, end);
+  if (outcome.forwardedSignal !== null)
+    return { ...outcome, exitCode: 128 + constants.signals[outcome.forwardedSignal] };
+  if (outcome.loss !== null) return outcome;
+  warnIfHookFailed(holder, script, outcome);
   return undefined;
 }
 

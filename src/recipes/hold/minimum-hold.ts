@@ -51,9 +51,9 @@ async function waitForExpiry(
   const queue = new QueueClient(session, signal, waitUntil);
   const node = joinPath(acquired.path, MINIMUM_HOLD_NODE);
   for (let isFirst = true; ; isFirst = false) {
-    const found = await queue.retry(() => unlessMissing(session.get(node)));
-    const hold = found && readMinimumHold(node, found);
-    if (!found || !hold) return;
+    const holdNode = await queue.retry(() => unlessMissing(session.get(node)));
+    const hold = holdNode && readMinimumHold(node, holdNode);
+    if (!holdNode || !hold) return;
     const ownStat = await queue.retry(() => session.exists(acquired.node));
     if (!ownStat) throw nodeRemovedError(acquired.node);
     const now = performance.now();
@@ -63,7 +63,7 @@ async function waitForExpiry(
     if (remainingMs <= 0) {
       // No other contender can have deleted the node, because this one holds the lock. So a missing node means that an
       // earlier attempt succeeded and its response was lost.
-      await queue.retry(() => unlessMissing(session.delete(node, { version: found.stat.version })));
+      await queue.retry(() => unlessMissing(session.delete(node, { version: holdNode.stat.version })));
       return;
     }
     if (waitUntil !== null && now >= waitUntil) throw stillHeldError(acquired.path, hold);

@@ -147,8 +147,8 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
     request.onStart();
     notifySuspend = () => request.onSuspend(started);
     stopWatchingUsers = watchForOtherUserProcesses(() => started.otherUserProcesses(), request.onOtherUserProcesses);
-    const end = await Promise.race([supervise(request, lock, started), killFailure]);
-    return { ...end, token, forwardedSignal: forwarder.last, heldMs: Math.round(performance.now() - heldSince) };
+    const result = await Promise.race([supervise(request, lock, started), killFailure]);
+    return { ...result, token, forwardedSignal: forwarder.last, heldMs: Math.round(performance.now() - heldSince) };
   } finally {
     stopWatchingUsers();
     lock.stop();
@@ -213,13 +213,13 @@ async function supervise(
     return { ...(await started.end), loss, wasRevoked, survivors: [], uncertainty: null, leavesProcesses };
   }
   await stopByDeadline(loss, request, lock, started);
-  const end = isUnstoppable(started) ? { exitCode: 0, startError: null } : await started.end;
+  const exit = isUnstoppable(started) ? { exitCode: 0, startError: null } : await started.end;
   const { tree } = request.work;
   // Listing the processes failed during the kill. Kill again, because a second listing may find the missed processes.
   if (tree.listError !== null) await started.kill();
   const { uncertainty } = tree;
   const survivors = started.otherUserProcesses();
-  return { ...end, loss, wasRevoked, survivors, uncertainty, leavesProcesses: () => false };
+  return { ...exit, loss, wasRevoked, survivors, uncertainty, leavesProcesses: () => false };
 }
 
 function waitForLoss({ watchdog }: GuardedRunRequest, lock: HeldLock): Promise<Loss> {

@@ -41,8 +41,8 @@ export function assessHolder(
   if (!view.isComplete) return alive('not every member has listed its connections');
   const connection = view.connections.get(holder.session);
   if (connection) return alive(`its session is connected, from ${connection.address}`);
-  const newer = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
-  if (newer) return { ...alive(newer.message), isReadable: false };
+  const newerFormatError = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
+  if (newerFormatError) return { ...alive(newerFormatError.message), isReadable: false };
   if (declared?.container == null) return alive('its znode does not name a container');
   if (!clients) return alive('no container engine was queried');
   const container = clients.containers.find(({ id }) => id === declared.container);

@@ -41,13 +41,13 @@ export async function inspectLock(session: ZooKeeperSession, path: string): Prom
   const snapshot = await readSnapshot(session, { path, now });
   const children = snapshot.children.filter(({ name }) => name !== MINIMUM_HOLD_NODE);
   const found = inspectContenders({ ...snapshot, children });
-  const held = findMinimumHold(snapshot);
-  if (!held) return addCounterWarning(found, snapshot);
+  const activeHold = findMinimumHold(snapshot);
+  if (!activeHold) return addCounterWarning(found, snapshot);
   const { state, others } = found;
   // Only a mutex can have a minimum hold. The recipe is unknown if the mutex has no contenders.
   const recipe = state.recipe === 'unknown' ? 'curator-mutex' : state.recipe;
-  const warnings = [...held.warnings, ...state.warnings];
-  return addCounterWarning({ state: { ...state, ...held, recipe, held: true, warnings }, others }, snapshot);
+  const warnings = [...activeHold.warnings, ...state.warnings];
+  return addCounterWarning({ state: { ...state, ...activeHold, recipe, held: true, warnings }, others }, snapshot);
 }
 
 function addCounterWarning<State extends Pick<LockState, 'warnings'>>(

@@ -58,7 +58,7 @@ const LENGTH_DELIMITED = 2;
  * Returns undefined if the data is not a protocol buffer.
  */
 function parseProtobuf(data: Buffer): ReadonlyMap<number, Buffer | number> | undefined {
-  const found = new Map<number, Buffer | number>();
+  const fields = new Map<number, Buffer | number>();
   let position = 0;
   const readVarint = (): number => {
     let value = 0;
@@ -72,19 +72,19 @@ function parseProtobuf(data: Buffer): ReadonlyMap<number, Buffer | number> | und
   };
   while (position < data.length) {
     const tag = readVarint();
-    const number = readVarint();
+    const valueOrLength = readVarint();
     const wireType = tag % 8;
-    if (Number.isNaN(number)) return undefined;
+    if (Number.isNaN(valueOrLength)) return undefined;
     if (wireType === VARINT) {
-      found.set(tag >> 3, number);
+      fields.set(tag >> 3, valueOrLength);
     } else if (wireType === LENGTH_DELIMITED) {
-      found.set(tag >> 3, data.subarray(position, position + number));
-      position += number;
+      fields.set(tag >> 3, data.subarray(position, position + valueOrLength));
+      position += valueOrLength;
     } else {
       return undefined;
     }
   }
-  return position === data.length ? found : undefined;
+  return position === data.length ? fields : undefined;
 }
 
 /** Returns `host:port` from the protobuf fields with these numbers, or null if the data has another form. */

@@ -82,8 +82,8 @@ const RESTRICTED_PARENT_MESSAGE = 'Its ACL does not let you create children';
 
 /** Returns the parent's minimum sequence counter, as implied by the number in this znode's name, or 0 without one. */
 export function impliedCounterOf(path: string): number {
-  const number = SEQUENCE_SUFFIX.exec(path.slice(-11))?.[0];
-  return number === undefined ? 0 : Number(number) + 1;
+  const sequenceNumber = SEQUENCE_SUFFIX.exec(path.slice(-11))?.[0];
+  return sequenceNumber === undefined ? 0 : Number(sequenceNumber) + 1;
 }
 
 export class Counters {

@@ -38,12 +38,16 @@ async function* parseRecords(
 ): AsyncGenerator<TreeRecord, void, undefined> {
   let count = 0;
   let lastPath = '';
-  for await (const { text, number } of lines) {
-    const line = parseLine(text, number);
-    if (line.type === 'header') throw invalidExportError(`Line ${number} of the export is a second header`, number);
+  for await (const { text, number: lineNumber } of lines) {
+    const line = parseLine(text, lineNumber);
+    if (line.type === 'header')
+      throw invalidExportError(`Line ${lineNumber} of the export is a second header`, lineNumber);
     if (line.type === 'end') {
       if (line.nodes !== count)
-        throw invalidExportError(`The export has ${count} nodes, not ${line.nodes} as its last line states`, number);
+        throw invalidExportError(
+          `The export has ${count} nodes, not ${line.nodes} as its last line states`,
+          lineNumber,
+        );
       const nextLine = await lines.next();
       if (nextLine.done !== true)
         throw invalidExportError(
@@ -57,11 +61,11 @@ async function* parseRecords(
     // A node comes directly after its parent or the parent's other descendants.
     if (count > 0 && parent !== null && !isWithin(parent, lastPath))
       throw invalidExportError(
-        `Line ${number} of the export is ${path}, but its parent ${parent} does not come before it`,
-        number,
+        `Line ${lineNumber} of the export is ${path}, but its parent ${parent} does not come before it`,
+        lineNumber,
       );
     if (count > 0 && comparePaths(lastPath, path) >= 0)
-      throw invalidExportError(`Line ${number} of the export is out of order: ${path}`, number);
+      throw invalidExportError(`Line ${lineNumber} of the export is out of order: ${path}`, lineNumber);
     count += 1;
     lastPath = path;
     yield line.record;
@@ -73,10 +77,10 @@ async function* parseRecords(
 async function* splitLines(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
-  let number = 0;
+  let lineNumber = 0;
   for await (const chunk of chunks) {
     decoder ??= createDecoder(chunk);
-    let text = decodeChunk(chunk, decoder, number + 1);
+    let text = decodeChunk(chunk, decoder, lineNumber + 1);
     // A trailing carriage return may be the first half of a Windows line ending.
     if (rest.endsWith('\r')) {
       rest = rest.slice(0, -1);
@@ -86,13 +90,13 @@ async function* splitLines(chunks: AsyncIterable<Uint8Array | string>): AsyncGen
     pieces[0] = `${rest}${pieces[0] ?? ''}`;
     rest = pieces.pop() ?? '';
     if (rest.length > MAX_LINE_LENGTH)
-      throw invalidExportError(`Line ${number + pieces.length + 1} of the export is too long`, number + 1);
+      throw invalidExportError(`Line ${lineNumber + pieces.length + 1} of the export is too long`, lineNumber + 1);
     for (const line of pieces) {
-      number += 1;
-      if (line.trim() !== '') yield { text: line, number };
+      lineNumber += 1;
+      if (line.trim() !== '') yield { text: line, number: lineNumber };
     }
   }
-  if (rest.trim() !== '') yield { text: rest, number: number + 1 };
+  if (rest.trim() !== '') yield { text: rest, number: lineNumber + 1 };
 }
 
 function createDecoder(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {

@@ -267,8 +267,8 @@ class ReadAhead {
       if (entry.node) entry.node = { ...entry.node, isDenied: true };
     } else {
       const { skip, width } = this.#options;
-      const kept = skip ? listed.children.filter((name) => !skip(joinPath(path, name))) : listed.children;
-      const names = width === undefined ? kept : kept.slice(0, width);
+      const includedNames = skip ? listed.children.filter((name) => !skip(joinPath(path, name))) : listed.children;
+      const names = width === undefined ? includedNames : includedNames.slice(0, width);
       const range: Range = {
         kind: 'range',
         parent: path,

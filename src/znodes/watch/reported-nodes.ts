@@ -80,16 +80,16 @@ export class ReportedNodes {
   updateChildren(path: string, names: readonly string[], zxid: string, shouldReport: boolean): boolean {
     const known = this.#known.get(path);
     if (!known) return shouldReport;
-    const before = known.children;
-    const now = names.length === 0 ? NO_CHILDREN : new Set(names);
-    known.children = now;
+    const previousNames = known.children;
+    const currentNames = names.length === 0 ? NO_CHILDREN : new Set(names);
+    known.children = currentNames;
     if (this.#request.recursive) {
-      for (const name of before ?? []) if (!now.has(name)) this.markDeleted(joinPath(path, name));
+      for (const name of previousNames ?? []) if (!currentNames.has(name)) this.markDeleted(joinPath(path, name));
     } else {
-      const hasChanged = before ? !hasSameNames(before, names) : shouldReport && names.length > 0;
+      const hasChanged = previousNames ? !hasSameNames(previousNames, names) : shouldReport && names.length > 0;
       if (hasChanged) this.#report({ type: 'children', path, zxid, children: names });
     }
-    return before !== null;
+    return previousNames !== null;
   }
 
   /** Reports a known node as deleted. In a recursive watch, its children are reported first. */

@@ -38,7 +38,7 @@ export class Authentication {
   }
 
   #handshake(credential: string, done: Callback<SaslProblem>): void {
-    const end = (code: number, problem?: SaslProblem): void => {
+    const finish = (code: number, problem?: SaslProblem): void => {
       this.#queue.release();
       done(code, problem);
       if (code === AUTH_FAILED) this.#onRejected();
@@ -48,14 +48,14 @@ export class Authentication {
         (xid) => saslPacket(xid, Buffer.from(token)),
         (code, reader) => {
           if (code === 0) onResponse(reader.buffer().toString());
-          else if (code === CONNECTION_LOST) end(code);
-          else end(AUTH_FAILED, problem);
+          else if (code === CONNECTION_LOST) finish(code);
+          else finish(AUTH_FAILED, problem);
         },
       );
     const respond = (challenge: string): void => {
       const exchange = respondToChallenge(challenge, credential);
-      if (!exchange) return end(AUTH_FAILED, 'no-challenge');
-      sendStep(exchange.response, (confirmation) => end(confirmation === exchange.proof ? 0 : AUTH_FAILED));
+      if (!exchange) return finish(AUTH_FAILED, 'no-challenge');
+      sendStep(exchange.response, (confirmation) => finish(confirmation === exchange.proof ? 0 : AUTH_FAILED));
     };
     sendStep('', respond, 'rejected');
   }

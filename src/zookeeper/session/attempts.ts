@@ -45,18 +45,18 @@ export async function withTimeLimit<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
-  const end = (): void => controller.abort();
-  const cancelTimeout = setLoopAwareTimeout(timeMs, end);
-  const timer = hardLimitMs === undefined ? undefined : setTimeout(end, Math.ceil(hardLimitMs));
-  parentSignal?.addEventListener('abort', end, { once: true });
-  if (parentSignal?.aborted) end();
+  const abort = (): void => controller.abort();
+  const cancelTimeout = setLoopAwareTimeout(timeMs, abort);
+  const timer = hardLimitMs === undefined ? undefined : setTimeout(abort, Math.ceil(hardLimitMs));
+  parentSignal?.addEventListener('abort', abort, { once: true });
+  if (parentSignal?.aborted) abort();
   try {
     return await work(controller.signal);
   } finally {
     cancelTimeout();
     clearTimeout(timer);
-    parentSignal?.removeEventListener('abort', end);
-    end();
+    parentSignal?.removeEventListener('abort', abort);
+    abort();
   }
 }
 

@@ -80,7 +80,7 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     });
     const chunks: Buffer[] = [];
     let isConnected = false;
-    const end = (result: ProbeResponse): void => {
+    const finish = (result: ProbeResponse): void => {
       cancelTimeout();
       clearTimeout(newlineTimer);
       signal?.removeEventListener('abort', onTimeout);
@@ -89,8 +89,8 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     };
     const evaluate = (): ProbeResponse => evaluateResponse(Buffer.concat(chunks));
     const onTimeout = (): void => {
-      if (chunks.length > 0) end(evaluate());
-      else end(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
+      if (chunks.length > 0) finish(evaluate());
+      else finish(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
     };
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     // Send line breaks, because servers of line-based protocols such as HTTP respond only after the end of a line.
@@ -99,10 +99,10 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const tlsFailure = tls && describeTlsFailure(error, tls);
-      if (tlsFailure !== undefined) end(notServing('tls-failed', tlsFailure));
-      else if (!isConnected) end(evaluateConnectError(error, tls));
+      if (tlsFailure !== undefined) finish(notServing('tls-failed', tlsFailure));
+      else if (!isConnected) finish(evaluateConnectError(error, tls));
     });
-    socket.on('close', () => end(evaluate()));
+    socket.on('close', () => finish(evaluate()));
   });
 }
 
@@ -130,17 +130,17 @@ function detectTls(server: SocketAddress, { timeoutMs, signal }: ProbeOptions): 
   return new Promise((resolve) => {
     // This connection only makes a handshake and sends no data, so the certificate does not matter.
     const socket = loadTls().connect({ host: server.host, port: server.port, rejectUnauthorized: false });
-    const end = (speaksTls: boolean): void => {
+    const finish = (speaksTls: boolean): void => {
       cancelTimeout();
       signal?.removeEventListener('abort', onTimeout);
       socket.destroy();
       resolve(speaksTls);
     };
-    const onTimeout = (): void => end(false);
+    const onTimeout = (): void => finish(false);
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     signal?.addEventListener('abort', onTimeout, { once: true });
-    socket.on('secureConnect', () => end(true));
-    socket.on('error', (error: NodeJS.ErrnoException) => end(/ALERT/.test(error.code ?? '')));
-    socket.on('close', () => end(false));
+    socket.on('secureConnect', () => finish(true));
+    socket.on('error', (error: NodeJS.ErrnoException) => finish(/ALERT/.test(error.code ?? '')));
+    socket.on('close', () => finish(false));
   });
 }
