@@ -1,6 +1,6 @@
 /**
- * A command's access to everything outside the process. Tests replace parts of it through the configuration that they
- * pass to a command, and so run the command in process with fakes.
+ * A command's access to everything outside the process. Tests replace parts of this context through the oclif
+ * configuration, so that they can run a command in their own process with fakes.
  */
 import type { EndpointOptions, Engine } from '../engine/index.js';
 import type { FourLetterProbe, OpenSession, ServerProbe } from '../zookeeper/index.js';
@@ -34,7 +34,7 @@ const CONTEXT = Symbol.for('zkd.context');
 
 /** Stores replacements for parts of the context in an oclif configuration. Only tests use this. */
 export function replaceContext<T extends { readonly options: object }>(config: T, context: Partial<CommandContext>): T {
-  // oclif copies only `options` from the configuration that it gets when it runs a command.
+  // When oclif runs a command, it keeps only `options` from the configuration that was passed to it.
   Object.assign(config.options, { [CONTEXT]: context });
   return config;
 }

@@ -47,7 +47,7 @@ export async function withJunitReport(
   };
   const onProgress = async (finished: readonly ScenarioResult[]): Promise<void> => {
     scenarios = [...finished];
-    // A pipe or a device can take only one report.
+    // A pipe or a device cannot be overwritten, so it gets only the final report.
     if (!isStream) await saveUnfinished(NOT_FINISHED);
   };
   await onProgress([]);

@@ -1,4 +1,6 @@
-/** Checks variables against the ensembles on the engine, for commands that need no engine otherwise. */
+/**
+ * Checks environment variables against the ensembles on the engine, for commands that do not otherwise need an engine.
+ */
 import type { AddressOwner } from '../cluster/index.js';
 import type { EndpointOptions } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
@@ -7,7 +9,7 @@ import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
-/** An unresponsive engine must not delay a command that does not otherwise need it. */
+/** How long to wait for the engine. An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
 
 /** Returns the ensembles that have one of these servers, or an empty list if no engine is available. */

@@ -8,7 +8,7 @@ export interface DeniedCommand extends ConnectedSession {
   /** Whether the servers belong to an ensemble that zkd manages on the engine, so that `--super-user` can work. */
   readonly isOwn: boolean;
   readonly hasSuperUserFlag: boolean;
-  /** Whether the command uses two ensembles. If so, it is unknown which one has denied the request. */
+  /** Whether the command uses two ensembles. If so, zkd cannot tell which of them denied the request. */
   readonly hasTwoSides: boolean;
 }
 

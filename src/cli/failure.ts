@@ -1,6 +1,6 @@
 /**
- * Converts anything thrown into a failure with its text, its JSON document and its exit code. Every command uses it,
- * and so does the hook for unknown commands, so that errors look the same everywhere.
+ * Converts anything thrown into a failure, which has a text, a JSON document and an exit code. Every command and the
+ * hook for unknown commands use this module, so that errors look the same everywhere.
  */
 import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
@@ -41,7 +41,7 @@ export const isParseError = (error: unknown): error is ParseError =>
 
 /** Removes a value, which may be a secret, from `--flag=VALUE`, `-fVALUE` or `KEY=VALUE`. */
 export function withoutValue(word: string): string {
-  // A word such as `-server` is a flag of another program.
+  // A word such as `-server` is a flag of another program, not `-s` with a value, so it is kept.
   if (/^-[a-z]/i.test(word) && !/^[a-z-]+(=|$)/.test(word)) return word.slice(0, 2);
   return word.replace(/=.*/s, '');
 }
@@ -88,8 +88,8 @@ function parseMessage(error: ParseError): string {
 
 /**
  * Converts anything thrown into a failure. `command` (such as `cluster up`) and `flags` (its long flag names) are used
- * for suggestions, which start with the `hints`. An error that is not a ZkdError becomes `failure` with its message
- * only, so that no stack trace or local path is printed.
+ * to build suggestions. The `hints` are listed before the other suggestions. An unexpected error gets the code
+ * `failure` and keeps only its message, so that no stack trace or local path is printed.
  */
 export function toFailure(
   error: unknown,

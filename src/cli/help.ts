@@ -30,14 +30,19 @@ const rows = (names: readonly ExitCodeName[]): Row[] =>
 const ALL_EXIT_CODES = Object.keys(EXIT_CODES) as ExitCodeName[];
 
 class ZkdCommandHelp extends CommandHelp {
-  /** Restores the indent of the first row. oclif trims the list, which misaligns a first flag without a short form. */
+  /**
+   * Restores the indent of the first row. oclif trims the list, which misaligns the first flag if it has no short form.
+   */
   override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
     const firstName = rows[0]?.[0] ?? '';
     const indent = /^ */.exec(firstName)?.[0] ?? '';
     return indent + super.renderList(rows, options).trimStart();
   }
 
-  /** Shows the topic-specific names of variables, because a short name also affects the commands of other topics. */
+  /**
+   * Shows the topic-specific name of each variable, such as ZKD_LOCK_MODE. The short name, such as ZKD_MODE, would also
+   * affect the commands of other topics.
+   */
   protected override flags(flags: Command.Flag.Any[]): ReturnType<CommandHelp['flags']> {
     const [topic = ''] = this.command.id.split(/[: ]/);
     return super.flags(flags.map((flag) => (flag.env ? { ...flag, env: topicVariableOf(flag.env, topic) } : flag)));
@@ -87,7 +92,7 @@ export default class ZkdHelp extends Help {
       return;
     }
     const text = await this.text(argv);
-    // For `zkd cluster --json` oclif passes on only the topic.
+    // For `zkd cluster --json`, oclif passes only the topic in `argv`, so the process's arguments are checked, too.
     const json = hasJsonFlag(argv) || hasJsonFlag(process.argv.slice(2));
     const { stdout } = contextOf(this.config);
     const output = json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : `${text}\n`;

@@ -4,15 +4,18 @@ import { hasReason } from '../errors.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../zookeeper/index.js';
 
 /**
- * The highest limit for one probe. A `--timeout` of minutes applies to the whole wait, and a server that is slower than
- * this is of no use to clients.
+ * The highest time limit for one probe. A `--timeout` of several minutes is meant for the whole wait, not for one
+ * probe. A server that takes longer than this limit is of no use to clients.
  */
 export const MAX_PROBE_TIMEOUT_MS = 20_000;
-/** Limits below this are never raised, because callers choose them for optional responses. */
+/**
+ * Time limits below this value are never raised, because callers use such short limits for responses that they can do
+ * without.
+ */
 const MIN_RAISED_TIMEOUT_MS = 2000;
 /**
- * After a server has exceeded the raised limit, it gets only the normal limit until it responds, or until this multiple
- * of the raised limit has passed.
+ * The length of a server's penalty, as a multiple of the raised limit. A server is penalized when it exceeds the raised
+ * limit. Its probes then get only the normal limit, until it responds or the penalty ends.
  */
 const PENALTY_FACTOR = 3;
 
@@ -31,8 +34,8 @@ interface Probe<Response> {
 }
 
 /**
- * Returns probes that wait up to `timeoutMs`. An unresponsive server is soon limited to the normal timeout again, so
- * that it delays a long wait only briefly.
+ * Wraps `serverProbe` so that its probes wait up to `timeoutMs`. A server that does not respond within that time gets
+ * the normal timeout for a while, so that it does not slow down every poll of a long wait.
  */
 export function withRaisedLimit(serverProbe: ServerProbe, timeoutMs: number): ServerProbe {
   const limitMs = Math.min(timeoutMs, MAX_PROBE_TIMEOUT_MS);
@@ -79,9 +82,9 @@ export function withRaisedLimit(serverProbe: ServerProbe, timeoutMs: number): Se
 const keyOf = ({ host, port }: Address, kind: string): string => `${host}:${port} ${kind}`;
 
 /**
- * Sends the probe with the raised limit, if there is one, and returns the first result. Meanwhile it repeats the probe
- * with the normal limit, because a connection that was opened while the server was unreachable may never notice that
- * the server is back.
+ * Sends the probe with the raised limit, if there is one, and returns the first result. While that probe is pending, it
+ * is repeated with the normal limit. The reason is that a connection opened while the server was unreachable may never
+ * notice that the server is back.
  */
 async function firstResult<Response>(
   probe: Probe<Response>,

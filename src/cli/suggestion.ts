@@ -1,6 +1,6 @@
 /**
- * Renders suggestions, and adds the flags that let a pasted command work on the same ensemble and engine. Modules
- * suggest commands without these flags, and every suggestion passes through here. Pure.
+ * Renders suggestions, and adds the flags that make a suggested command work on the same ensemble and engine as the
+ * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
 import type { CommandLine, Suggestion } from '../runtime/text/suggestion.js';
 import {
@@ -48,9 +48,9 @@ interface ZkdCommandLine {
 }
 
 /**
- * Returns the text of a suggestion. After a command between two ensembles, it is unknown which one the suggestion
- * refers to. A read-only command is then returned once for each ensemble, and a command that would change znodes is
- * left out.
+ * Returns the text of a suggestion. If the current command uses two ensembles, zkd cannot tell which of them the
+ * suggestion refers to. In that case a read-only command is returned once for each ensemble, and a command that would
+ * change znodes is left out.
  */
 export function renderSuggestion(suggestion: Suggestion, target: CommandTarget): string[] {
   if (typeof suggestion === 'string') return [suggestion];
@@ -117,8 +117,8 @@ function repeatsDryRun(words: readonly string[], { dryRunOf }: CommandTarget): b
 }
 
 /**
- * Returns the flags to add to a command. A command that changes something also gets the values of variables as flags,
- * because a variable may have been set for one call only.
+ * Returns the flags to add to a suggested command. If that command makes changes, values from environment variables are
+ * added as flags, too, because a variable may have been set for the current call only.
  */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const targetFlags = withImplied(target);
@@ -127,14 +127,20 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
-/** Merges the explicit and the implied flags. An explicit flag also overrides the variable of its alternative. */
+/**
+ * Merges the flags from the command line with the implied values. A flag also overrides the implied value of its
+ * alternative: for example, `--cluster` overrides ZKD_CONNECT.
+ */
 function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
   const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
   const remaining = Object.entries(implied).filter(([name]) => !overridden.includes(name));
   return { ...Object.fromEntries(remaining), ...explicit };
 }
 
-/** Returns the flags of each side. Those of the second side are returned without their `to-` prefix. */
+/**
+ * Returns one set of flags for each ensemble that the command uses. The second ensemble's flags lose their `to-`
+ * prefix.
+ */
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
   if (!(flags['to-connect'] ?? flags['to-cluster'])) return [first];
@@ -144,7 +150,9 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
   return [first, { ...first, ...overrides }];
 }
 
-/** Formats the first flag of a group that has a value, unless the command already has a flag of that group. */
+/**
+ * Formats the first flag in `names` that has a value. Returns nothing if `args` already contains one of these flags.
+ */
 function formatFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
   if (names.some((name) => args.includes(`--${name}`))) return [];
   const name = names.find((candidate) => flags[candidate] !== undefined);
@@ -163,14 +171,14 @@ function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect 
   return isNamed ? [] : [name];
 }
 
-/** Returns the flags of the target that the command takes, in groups of alternatives. */
+/** Returns the names of the target flags that the command accepts. Flags in the same group are alternatives. */
 function flagGroupsOf({ topic, verb = '' }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
   if (topic === 'cluster' && !VERBS_WITH_SESSION_FLAGS.includes(verb)) return [ENGINE_FLAGS];
   if (topic === 'lb' && ['ls', 'rm'].includes(verb)) return [ENGINE_FLAGS];
   const usesRegistry = (candidate: string): boolean => candidate === 'containers' || candidate === 'lb';
   const hasSameRoot = topic === 'config' ? currentTopic === topic : usesRegistry(topic) && usesRegistry(currentTopic);
   const root = hasSameRoot && !COMMANDS_WITHOUT_ROOT.includes(`${topic} ${verb}`) ? ['root'] : [];
-  // Only the name of an ensemble identifies its network.
+  // These commands need the ensemble's network, which only its name identifies, so `--cluster` is preferred.
   const ensemble = usesRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
   const superUser = topic === 'znode' && !VERBS_WITHOUT_SUPER_USER.includes(verb) ? ['super-user'] : [];
   return [

@@ -73,7 +73,8 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
   async run(): Promise<DoctorResult> {
     const { flags } = await this.parse(Doctor);
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
-    // An environment variable usually selects a local ensemble, which is unrelated to a log from elsewhere.
+    // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
+    // the log.
     const queriesServers = savedLogs.length === 0 || this.isExplicit('connect') || this.isExplicit('cluster');
     if (!queriesServers) this.#rejectServerFlags();
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };

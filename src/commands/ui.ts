@@ -40,7 +40,8 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
-    // An invalid name or file fails here. Unavailable servers do not, because the web UI reports them.
+    // Fail early for an invalid ensemble name or an unreadable file. Unavailable servers are not an error here, because
+    // the web UI reports them.
     await this.connection(flags);
     const uiContext = {
       name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),

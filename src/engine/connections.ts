@@ -1,4 +1,7 @@
-/** Reads the open TCP connections of a container. HAProxy's own statistics omit workers from before a reload. */
+/**
+ * Reads the open TCP connections of a container from /proc. HAProxy's own statistics are not enough for this, because
+ * they omit the worker processes that are still running from before a reload.
+ */
 import { SocketAddress } from 'node:net';
 import type { Engine } from './engine.js';
 import { ignoreError } from '../runtime/ignore-error.js';

@@ -83,8 +83,8 @@ export interface ExecExitStatus {
  */
 export interface AttachedExec {
   /**
-   * The command's output, unbuffered. It ends together with the command. If it is read slowly, the command has to wait.
-   * It can be read only once.
+   * The command's output, unbuffered. It ends when the command exits. A slow reader makes the command wait. The output
+   * can be read only once.
    */
   readonly output: AsyncIterable<OutputChunk>;
   /**
@@ -97,7 +97,8 @@ export interface AttachedExec {
   resize(size: TerminalSize): Promise<void>;
   /**
    * Sends a signal (`INT`, `TERM`, ...) to the command and its child processes. Returns false if the command was not
-   * found: it has ended, has not started yet, or the container has no shell to search for it.
+   * found. This happens if it has exited or not started yet, or if the container lacks the shell that zkd needs to find
+   * it.
    */
   signal(name: string): Promise<boolean>;
   /** Returns how the command ended. Call this after the end of the output. */
@@ -108,8 +109,8 @@ export interface AttachedExec {
 
 export interface ContainerIoCalls {
   /**
-   * Writes files into a container, running or not. Missing directories are created only if they are listed. A file
-   * never replaces a directory.
+   * Writes files into a container, running or not. A missing directory is created only if it is an entry in `files`. A
+   * file never replaces a directory.
    */
   writeFiles(id: string, files: readonly FileEntry[]): Promise<void>;
   /**
@@ -127,7 +128,10 @@ export interface ContainerIoCalls {
    * Reads all regular files below a directory (or a single file), by absolute path; empty if the path does not exist.
    */
   readFiles(id: string, path: string): Promise<ReadonlyMap<string, Buffer>>;
-  /** Streams the files that `readFiles` would return. Read the content of each file completely or not at all. */
+  /**
+   * Streams the files that `readFiles` would return. The caller must either read a file's content completely or skip
+   * it.
+   */
   streamFiles(id: string, path: string): AsyncIterable<StreamedFile>;
   /** Whether a folder contains a non-empty file whose name starts with `prefix`. Stops reading at the first match. */
   hasFile(id: string, folder: string, prefix: string): Promise<boolean>;

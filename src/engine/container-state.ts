@@ -2,8 +2,8 @@
 import type { ContainerDetails, ContainerSummary } from './engine.js';
 
 /**
- * Whether the container can be stopped. Paused containers, and those that the engine is about to restart, count as
- * running.
+ * Whether the container is running, so that it can be stopped. Paused containers, and those that the engine is about to
+ * restart, count as running.
  */
 export const isUp = ({ state }: Pick<ContainerSummary, 'state'>): boolean =>
   ['running', 'paused', 'restarting'].includes(state);

@@ -23,8 +23,8 @@ export interface ExposedPort {
 }
 
 /**
- * One mount. Without a volume and a path, the engine creates an anonymous volume, which can be removed together with
- * the container.
+ * One mount of a container. If neither `volume` nor `hostPath` is set, the engine creates an anonymous volume, which
+ * can be removed together with the container.
  */
 export interface VolumeMount {
   readonly volume?: string;
@@ -32,7 +32,7 @@ export interface VolumeMount {
   readonly hostPath?: string;
   readonly readOnly?: boolean;
   readonly target: string;
-  /** Labels for a volume that this mount creates. An existing volume keeps its own. */
+  /** Labels for a volume that this mount creates. An existing volume keeps its labels. */
   readonly labels?: Labels;
   /** Do not copy the image's content at the target into a new volume. */
   readonly noCopy?: boolean;
@@ -50,7 +50,10 @@ export interface HealthCheck {
   readonly retries?: number;
 }
 
-/** The limits that `docker update` can set besides those of {@link ContainerSpec}, in the engine's units. */
+/**
+ * The less common limits that `docker update` can set, in the engine's units. The common ones are fields of
+ * {@link ContainerSpec}.
+ */
 export interface ResourceTuning {
   readonly cpuShares?: number;
   readonly cpuPeriod?: number;
@@ -89,8 +92,8 @@ export interface ContainerSpec {
   /** The maximum number of restarts. Ignored unless the policy is `on-failure`. */
   readonly restartRetries?: number;
   /**
-   * The policy that `setRestartPolicy` will set later. An engine that cannot change the policy of a container uses it
-   * from the beginning.
+   * The restart policy that the caller will set later with `setRestartPolicy`. If the engine cannot change the policy
+   * of an existing container, this policy is set at creation instead.
    */
   readonly deferredRestart?: RestartPolicy;
   /** Default: the image's health check. */
@@ -109,7 +112,7 @@ export interface ContainerSpec {
   readonly placement?: SwarmPlacement;
 }
 
-/** The information from a listing, which is one engine call for any number of containers. */
+/** The information about a container that the engine's list call returns. One call covers any number of containers. */
 export interface ContainerSummary {
   readonly id: string;
   readonly name: string;
@@ -131,7 +134,7 @@ export interface ContainerSummary {
   readonly volumes: Readonly<Record<string, string>>;
   /** The result of the health check. Null if there is no check, or if the container is not running. */
   readonly health: ContainerHealth | null;
-  /** Why a container on a swarm is not running, or may not be running, although it should be. */
+  /** Why a container on a swarm that should be running is not, or might not be. */
   readonly swarmError?: string;
 }
 
@@ -156,7 +159,7 @@ export interface ContainerDetails extends ContainerSummary {
   /** Exit code of the last run; null while the container runs or if it never ran. */
   readonly exitCode: number | null;
   readonly outOfMemory: boolean;
-  /** The engine's message about a failed last start; empty if it succeeded. */
+  /** The engine's error message if the last start failed; otherwise empty. */
   readonly startError: string;
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
@@ -173,13 +176,11 @@ export interface ContainerDetails extends ContainerSummary {
   /** The stop signal as it was configured, such as `SIGTERM`, `QUIT` or `3`. */
   readonly stopSignal: string;
   /**
-   * The last completed health check, by the engine's clock; null if there is none. The container's health changes only
-   * after several failures.
+   * The last completed health check, or null if there is none. `startedAt` uses the engine's clock. The check may have
+   * failed although `health` is still `healthy`, which changes only after several failures.
    */
   readonly lastHealthCheck: { readonly startedAt: string; readonly hasPassed: boolean } | null;
-  /**
-   * Whether process 1 inside the container is its own program, and not a process of the host or of another container.
-   */
+  /** Whether the container has its own PID namespace. If not, process 1 belongs to the host or to another container. */
   readonly hasOwnPidNamespace: boolean;
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */
@@ -190,8 +191,8 @@ export interface ContainerCalls {
   /** Creates a container and its missing named volumes, and returns the container's id. Does not start it. */
   createContainer(spec: ContainerSpec): Promise<string>;
   /**
-   * Starts a container. A host of a swarm may have to pull the image first: with `signal`, this waits for that pull
-   * until the signal aborts.
+   * Starts a container. On a swarm, the host may have to pull the image first. If `signal` is passed, this waits for
+   * the pull until it finishes or the signal aborts.
    */
   startContainer(id: string, signal?: AbortSignal): Promise<void>;
   /**
@@ -200,8 +201,8 @@ export interface ContainerCalls {
    */
   stopContainer(id: string, options?: { readonly timeoutMs: number }): Promise<void>;
   /**
-   * Stops a container like `stopContainer` and starts it again. The engine does both, so the container is started even
-   * if zkd exits in between.
+   * Stops a container like `stopContainer` and starts it again. Both steps are one engine request, so the container is
+   * started even if zkd exits in between.
    */
   restartContainer(id: string, options: { readonly timeoutMs: number }): Promise<void>;
   /** Sends a signal to a container. Rejects with `not-running` if the container is not running. */
@@ -214,7 +215,8 @@ export interface ContainerCalls {
     options?: { readonly force?: boolean; readonly anonymousVolumes?: boolean },
   ): Promise<void>;
   /**
-   * Renames a container. If several containers compete for a name, one gets it, and the others fail with `name-taken`.
+   * Renames a container. If several containers are given the same name at once, one rename succeeds and the others fail
+   * with `name-taken`.
    */
   renameContainer(id: string, name: string): Promise<void>;
   /** Changes the restart policy. See `ContainerSpec.deferredRestart` for engines that cannot do this. */
@@ -227,8 +229,8 @@ export interface ContainerCalls {
   findContainer(idOrName: string): Promise<ContainerDetails | undefined>;
   /**
    * Returns the container that this process runs in, if it belongs to this engine. Calls the engine only if the process
-   * runs in a container. If that container shares the network of another one, returns the other one, because its
-   * networks are those of this process.
+   * runs in a container. If that container has joined another container's network, returns that other container,
+   * because its networks are the ones that this process uses.
    */
   findOwnContainer(): Promise<ContainerDetails | undefined>;
   /** Lists all containers with these labels, running or not. */

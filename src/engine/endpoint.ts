@@ -1,7 +1,7 @@
 /**
- * Selects the engine: flag, variable, docker context, default socket, in that order (docs/engines.md). The
- * environment, the home directory and the files are injected, and no connection is opened. Formats: `docker context`
- * metadata as docker/cli 20.10-28 writes it (cli/context/store).
+ * Selects the engine from a flag, a variable, the docker context or the default socket, in that order
+ * (docs/engines.md). The environment, the home directory and the files are injected, and no connection is opened. The
+ * metadata of `docker context` is read in the format that docker/cli 20.10-28 writes (cli/context/store).
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -173,8 +173,7 @@ interface RemoteAddress {
 }
 
 function parseRemoteUrl(text: string, source: string): RemoteAddress {
-  // The URL parser applies only generic rules to the host and port of tcp: and ssh: URLs. It checks them strictly
-  // enough in an http: URL.
+  // Parse the URL as `http:`, because the parser validates the host and port of `tcp:` and `ssh:` URLs too loosely.
   const httpText = text.replace(/^[a-z]+:/, 'http:');
   if (!/^(?:tcp|http|https|ssh):\/\//.test(text) || !URL.canParse(text) || !URL.canParse(httpText))
     throw invalidUrlError(source, 'it is malformed or has an unsupported scheme');
@@ -236,8 +235,8 @@ export function readJson(path: string, machine: Machine): unknown {
     const text = machine.readFile(path);
     return text === undefined ? undefined : JSON.parse(text);
   } catch (error) {
-    // Falling back to the default socket could modify a different engine than the user intended.
-    // A syntax error quotes the text around it, which may be a password.
+    // Fail instead of falling back to the default socket, which could modify a different engine than the user intended.
+    // The message of a syntax error is not shown, because it quotes nearby text, which may be a password.
     const problem = error instanceof SyntaxError ? 'it is not valid JSON' : messageOf(error);
     throw new ZkdError('usage', `Cannot read the Docker configuration ${path}: ${problem}`);
   }

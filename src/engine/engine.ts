@@ -103,7 +103,7 @@ export interface EngineIdentity {
 
 /**
  * A container engine. Every method rejects with a ZkdError that contains an {@link EngineErrorReason}. The `find...`
- * methods return undefined if the object does not exist. Start, stop and kill succeed if the container already has that
+ * methods return undefined if the object does not exist. Start and stop succeed if the container already has that
  * state, and removing something that no longer exists succeeds, too.
  */
 export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, NetworkCalls, VolumeCalls {
@@ -132,8 +132,9 @@ export interface SwarmCalls {
   /** Creates a secret that belongs to no container. Returns false, and changes nothing, if the name already exists. */
   createSecret(name: string, content: string): Promise<boolean>;
   /**
-   * Reads a secret through a short job on this engine's host, never through a log. Returns undefined if it does not
-   * exist. The job runs `image` with a tmpfs on each of `folders`, for which the image would otherwise create volumes.
+   * Returns the content of a secret, or undefined if it does not exist. A short job on this engine's host reads the
+   * secret, which never passes through a log. The job runs `image`, and mounts a tmpfs on each of `folders` so that the
+   * engine creates no anonymous volumes there.
    */
   readSecret(
     name: string,
@@ -142,7 +143,10 @@ export interface SwarmCalls {
   removeSecret(name: string): Promise<void>;
   /** Changes the name and labels of a volume on a swarm. Its data is not moved, so this works for a lost host too. */
   renameVolume(name: string, to: string, labels: Labels): Promise<void>;
-  /** Lists the hosts of the swarm that the engine manages. Rejects with `no-manager` if it manages none. */
+  /**
+   * Lists the hosts of the swarm that the engine manages. Rejects with `no-manager` if the engine is not a swarm
+   * manager.
+   */
   listHosts(): Promise<SwarmHost[]>;
   /**
    * Applies a new specification to a container on a swarm, keeping its name, host and volumes. A running container is
@@ -151,7 +155,7 @@ export interface SwarmCalls {
   changeContainer(id: string, spec: ContainerSpec, signal?: AbortSignal): Promise<void>;
   /**
    * Runs a command in a temporary container with the same image, host, network, files and volumes as a container on a
-   * swarm, and waits until it exits. The engine briefly stores the output, so it must not contain secrets.
+   * swarm, and waits until it exits. The output must not contain secrets, because the engine briefly stores it.
    */
   execInSidecar(id: string, options: SidecarExecOptions): Promise<ExecResult>;
   /**
@@ -164,7 +168,7 @@ export interface SwarmCalls {
 export interface SidecarExecOptions extends Pick<ExecOptions, 'command'> {
   /** Whether the volumes are mounted writable. By default they are read-only. */
   readonly canWrite?: boolean;
-  /** How long to wait for the command. The default is enough for one that exits immediately. */
+  /** How long to wait for the command. The default is enough for a command that exits immediately. */
   readonly timeoutMs?: number;
 }
 
@@ -179,7 +183,10 @@ export interface PullProgress {
 export interface PullOptions {
   /** Cancels the pull. */
   readonly signal?: AbortSignal;
-  /** Called when the request goes to the engine. A credential helper runs before that, and may wait for the user. */
+  /**
+   * Called when the pull request is sent to the engine. A credential helper runs before that, and may wait for the
+   * user.
+   */
   readonly onRequest?: () => void;
   /** Called for each message of the engine. */
   readonly onProgress?: (progress: PullProgress) => void;
@@ -207,7 +214,10 @@ export interface NetworkCalls {
 }
 
 export interface VolumeCalls {
-  /** Creates a volume. With `isShared`, it holds no data, and only stores labels that all swarm managers can read. */
+  /**
+   * Creates a volume. With `isShared`, the volume holds no data: it is only a set of labels that all swarm managers can
+   * read.
+   */
   createVolume(name: string, labels?: Labels, options?: { readonly isShared?: boolean }): Promise<void>;
   listVolumes(filter: VolumeFilter): Promise<VolumeSummary[]>;
   removeVolume(name: string): Promise<void>;

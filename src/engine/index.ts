@@ -16,9 +16,9 @@ export { explicitAliases, isUp } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
 
 /**
- * Opens the engine that the options, the environment and the docker configuration select. This does not connect yet,
- * unless several are listed: the first call (`info()`) shows whether the engine responds. The caller has to close it.
- * Throws a ZkdError `usage` if no engine can be determined.
+ * Opens the engine that the options, the environment and the docker configuration select. This does not connect yet, so
+ * the first call, such as `info()`, shows whether the engine responds. Only a comma-separated list of engines is probed
+ * at once. The caller has to close the engine. Throws a ZkdError `usage` if no engine can be determined.
  */
 export async function openEngine(options: EndpointOptions = {}): Promise<Engine> {
   const { dockerHost, context } = options;
@@ -56,7 +56,9 @@ async function openSingleEngine(options: EndpointOptions): Promise<Engine> {
   );
 }
 
-/** Sets the host of an ssh endpoint to the one that ssh actually connects to, because ports are published there. */
+/**
+ * For an ssh endpoint, replaces a host alias with the real host name, because published ports are reached at that host.
+ */
 async function withEffectiveHost({ endpoint, transport }: EngineConnection): Promise<EngineConnection> {
   if (transport.kind !== 'ssh') return { endpoint, transport };
   const { resolveSshHost } = await import('./docker/ssh.js');

@@ -1,7 +1,8 @@
 /**
- * Finds the credentials that `docker login` has stored for the registry of an image, as `docker pull` does: in the
- * credential helper of that registry (`credHelpers`), in the one for all registries (`credsStore`), or in the file
- * itself (`auths`). Format of the file and protocol of the helpers: docker/cli 20.10-28, docker-credential-helpers.
+ * Finds the credentials that `docker login` has stored for the registry of an image. Like `docker pull`, it uses that
+ * registry's credential helper (`credHelpers`), or else the helper for all registries (`credsStore`), or else the
+ * entries in config.json (`auths`). The file format and the helper protocol follow docker/cli 20.10-28 and
+ * docker-credential-helpers.
  */
 import { messageOf } from '../errors.js';
 import { runHelper } from '../runtime/process/run-helper.js';
@@ -38,7 +39,10 @@ export function registryOf(reference: string): string {
   return !isHost || first === 'index.docker.io' ? DOCKER_HUB : first;
 }
 
-/** Looks up the credentials for an image. Never rejects: most images need none, and otherwise the pull fails. */
+/**
+ * Looks up the credentials for an image. Never rejects, because most images need no credentials. If an image does need
+ * them, its pull reports the failure.
+ */
 export async function findCredentials(
   reference: string,
   machine: Machine,

@@ -13,8 +13,8 @@ interface UnknownCommand {
 }
 
 const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
-  // oclif treats a word after a command without arguments as part of the command's name. Run the command, so that it
-  // reports the unexpected argument.
+  // If a command takes no arguments, oclif treats an extra word as part of the command's name. Run the real command, so
+  // that it reports the unexpected argument.
   const known = config.commands.find((command) => id.startsWith(`${command.id}:`))?.id;
   if (known) return config.runCommand(known, [...id.slice(known.length + 1).split(':'), ...argv]);
   const { env, stdin, stdout, stderr } = contextOf(config);

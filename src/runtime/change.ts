@@ -1,6 +1,6 @@
 /**
- * The steps of every change: show the plan, confirm it, apply that plan, and verify the result. The caller has resolved
- * the target, validated its input and made the plan, all without changing anything.
+ * Executes a change in the standard steps: show the plan, confirm it, apply it, and verify the result. Before that, the
+ * caller resolves the target, validates the input and builds the plan, all without changing anything.
  */
 import { requireConsent, type Consent, type Question } from './consent.js';
 
@@ -15,7 +15,7 @@ export interface ChangePlan<Result> {
   preview(): Result | Promise<Result>;
   /** Makes the planned changes, and no others. */
   apply(): Promise<Result>;
-  /** Rejects if the changes did not have their effect. Not needed where a server acknowledges each of them. */
+  /** Rejects if the changes did not take effect. A plan can omit this method if a server acknowledges each change. */
   verify?(result: Result): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** Logs requests on stderr if `ZKD_DEBUG` names their channel. Callers pass neither secrets nor data. */
+/** Logs requests on stderr if `ZKD_DEBUG` names their channel. Callers must not pass secrets or user data. */
 import { escapeLine } from './text/encode-text.js';
 
 /** Starts to time a request. The returned function logs the request with its outcome and duration. */
@@ -17,7 +17,9 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
   };
 }
 
-/** Logs whether `work` succeeds or fails, and returns it. This is for requests without a status to log. */
+/**
+ * Logs whether `work` succeeds or fails, and returns the same promise. Use this for requests that have no status code.
+ */
 export function withDebugLog<T>(channel: 'engine' | 'zookeeper', request: string, work: Promise<T>): Promise<T> {
   const end = debugLog(channel)?.(request);
   if (end)

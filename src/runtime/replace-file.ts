@@ -14,9 +14,9 @@ export interface ReplaceOptions {
 }
 
 /**
- * Writes a temporary file, and renames it to `path` once it is complete and synced to disk. Only its owner can read it,
- * unless `fill` changes that. A symbolic link is kept, and its target is replaced. Devices and named pipes are written
- * directly.
+ * Writes a temporary file, and renames it to `path` once it is complete and synced to disk. Only the owner can read the
+ * new file, unless `fill` changes its mode. If `path` is a symbolic link, the link is kept and its target is replaced.
+ * Devices and named pipes are written directly.
  */
 export async function replaceFile<T>(
   path: string,

@@ -3,8 +3,8 @@ import { lookup } from 'node:dns/promises';
 import { ignoreError } from './ignore-error.js';
 
 /**
- * The lookups in progress, by host. They are shared, because each lookup at an unresponsive name server blocks one of
- * Node's few threads.
+ * The lookups in progress, by host. Callers share them, because each lookup blocks one of Node's few threads for as
+ * long as the name server does not respond.
  */
 const pendingLookups = new Map<string, Promise<string[]>>();
 

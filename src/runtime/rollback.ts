@@ -1,4 +1,6 @@
-/** Undoes the steps of a change that has failed. A rollback that fails becomes part of the error. */
+/**
+ * Undoes the steps of a change that has failed. If a rollback fails, too, its failure is added to the original error.
+ */
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { uniqueSuggestions, type Suggestion } from './text/suggestion.js';
 
@@ -18,7 +20,7 @@ export interface FailedRollback {
 export const describeFailedRollback = ({ step, error }: FailedRollback): string =>
   `The rollback failed to ${step}: ${error}`;
 
-/** Returns the rollbacks that have failed after this error. */
+/** Returns the failed rollbacks that are recorded in an error's details. */
 export function failedRollbacksOf(error: unknown): readonly FailedRollback[] {
   const failures = error instanceof ZkdError ? error.details['failedRollbacks'] : undefined;
   return (failures as readonly FailedRollback[] | undefined) ?? [];
@@ -48,7 +50,7 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
   });
 }
 
-/** Runs `work`, and the rollbacks if it fails. */
+/** Runs `work`. If it fails, runs the rollbacks and rethrows the error. */
 export async function withRollback<T>(work: () => Promise<T>, rollbacks: readonly Rollback[]): Promise<T> {
   try {
     return await work();

@@ -5,7 +5,7 @@ import type { Suggestion } from './text/suggestion.js';
 export interface StepSummary {
   /** A shorter form of the step. */
   readonly title?: string;
-  /** The line that announces this step together with the others of the same group. */
+  /** The title of a group of steps. It is printed once, in place of the steps that belong to the group. */
   readonly group?: string;
 }
 

@@ -13,8 +13,9 @@ export interface FormatVersions {
 }
 
 /**
- * Returns an error if the stored version is newer than the known one, else undefined. Callers throw it before they
- * change anything, or show it if they can continue without the data. `details` becomes part of the error's details.
+ * Returns an error if the stored version is newer than this zkd can read; otherwise returns undefined. Callers throw
+ * the error before they change anything, or only show it if they can continue without the data. `details` is added to
+ * the error's details.
  */
 export function newerFormatError(
   subject: string,
@@ -51,8 +52,8 @@ export function parseStoredObject(data: Uint8Array | string): Readonly<Record<st
 const IMAGE_LABEL = /^zkd\.(build|[^.]+\.version)$/;
 
 /**
- * Returns zkd's own labels that this version does not know. A newer zkd has set them on a container, and they have to
- * be copied to the container that replaces it. `known` lists the labels that the caller sets itself.
+ * Returns the `zkd.*` labels that this version of zkd does not know. A newer zkd has set them on a container, so they
+ * must be copied when that container is replaced. `known` lists the labels that the caller sets itself.
  */
 export function unknownLabels(
   labels: Readonly<Record<string, string>>,

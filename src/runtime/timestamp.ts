@@ -1,6 +1,6 @@
 /**
- * Points in time that processes of one machine can compare. Neither a suspended machine nor a clock that is set back
- * makes the time between them appear shorter.
+ * Points in time that can be compared between the processes of one machine. They combine two clocks, so that the
+ * elapsed time is not underestimated if the machine is suspended or its clock is set back.
  */
 
 export interface Timestamp {

@@ -10,8 +10,8 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
   /**
-   * Returns the servers and keys of one side. `needsTls` is true if an attempt without TLS has failed. `--super-user`
-   * applies only to the first side.
+   * Returns the servers and keys of the ensemble that `selection` selects. `needsTls` is true if an attempt without TLS
+   * has failed. In a command between two ensembles, `--super-user` applies only to the first ensemble.
    */
   protected async resolveAccess(flags: Flags, selection: TargetSelection, needsTls: boolean): Promise<Access> {
     const name = await this.selectTarget(flags, selection);
@@ -21,7 +21,8 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     const explicit: Access = { servers, ...(chroot !== null && { chroot }) };
     const tls = await this.#readTls(flags, selection);
     if (tls) return { ...explicit, tls };
-    // `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER. The ensemble's keys are used only for its own addresses.
+    // `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER. The keys of the named ensemble are used only if the
+    // connection string points to that ensemble.
     const { cluster } = selection;
     if (cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === cluster)) {
       const ensembleAccess = await this.#ensembleAccess(flags, selection, cluster).catch(
@@ -32,7 +33,10 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return explicit;
   }
 
-  /** Returns the ensemble that the flags name, or the one whose running members have the given addresses. */
+  /**
+   * Returns the ensemble that the flags name, or else the only ensemble with running members at the `--connect`
+   * addresses.
+   */
   protected async findClusterForSuperUser(flags: Flags): Promise<string | undefined> {
     const name = await this.selectedCluster(flags);
     if (name !== undefined) return name;
@@ -41,8 +45,8 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
   }
 
   /**
-   * Returns the super user's access. A connection string only selects the ensemble and the chroot; the addresses always
-   * come from the engine.
+   * Returns the servers and credentials for connecting as the super user. A connection string only selects the ensemble
+   * and the chroot; the addresses always come from the engine.
    */
   async #superUserAccess(flags: Flags, selected: string | undefined): Promise<Access> {
     const name = selected ?? (await this.findClusterForSuperUser(flags));
@@ -70,8 +74,8 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
   }
 
   /**
-   * Reads the TLS files of one side. A second side that is selected by its addresses uses the first side's files,
-   * unless it has TLS flags of its own.
+   * Reads the TLS files for the selected ensemble. A second ensemble that is selected with `--to-connect` uses the
+   * files of the first ensemble, unless it has TLS flags of its own.
    */
   async #readTls(
     flags: Flags & OtherSideFlagValues,

@@ -1,10 +1,10 @@
 /**
- * The base class of every command. It parses the input and runs the plan of a change. Anything thrown becomes one
- * failure with its exit code. Clients open at first use and are always closed.
+ * The base class of every command. It parses the input, and executes planned changes. It reports anything thrown as one
+ * failure with an exit code. Clients are opened at first use and are always closed.
  *
- * It also works around three problems of oclif. With `--json` oclif respects only the `exitCode` of an error, and
- * without it only `oclif.exit`. A parse error under `--json` prints the whole parser state. Everything after `--` is
- * parsed and reordered.
+ * It also works around three problems of oclif. First, oclif takes the exit code from an error's `exitCode` with
+ * `--json`, but from `oclif.exit` without it. Second, a parse error under `--json` prints the whole parser state.
+ * Third, oclif parses and reorders everything after `--`.
  */
 import { ExitError } from '@oclif/core/errors';
 import { boolean } from '@oclif/core/flags';
@@ -47,11 +47,14 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     quiet: boolean({ char: 'q', env: 'ZKD_QUIET', summary: 'Print only errors on stderr.', helpGroup: 'GLOBAL' }),
     'no-color': boolean({ summary: 'Print without colours and animation (like NO_COLOR=1).', helpGroup: 'GLOBAL' }),
   };
-  /** The exit codes of this command in addition to those of every command. Help prints them. */
+  /** The exit codes that this command can return, besides those that all commands share. The help text lists them. */
   static exits: readonly ExitCodeName[] = [];
   /** Whether the command runs another command, which follows `--`. Otherwise `--` is a usage error. */
   static takesChild = false;
-  /** Whether the command changes something. A list means that it does so only with these flags or arguments. */
+  /**
+   * Whether the command makes changes. If this is a list of flags or arguments, the command makes changes only when one
+   * of them is set.
+   */
   static changes: boolean | readonly string[] = false;
 
   /** The arguments after the first `--`, unchanged. */
@@ -132,14 +135,17 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     }
   }
 
-  /** Applies an explicit `--timeout` to the probe of the context, through which all probes of the command go. */
+  /**
+   * Raises the time limit of `context.queryServer` to an explicit `--timeout`. All probes of the command use that
+   * function.
+   */
   #raiseProbeLimit(isDefault: boolean): void {
     const { timeout } = this.#input;
     if (isDefault || typeof timeout !== 'number') return;
     this.context = { ...this.context, queryServer: withRaisedLimit(this.context.queryServer, timeout) };
   }
 
-  /** Rejects or reports the variables that may have been set for another command. */
+  /** Rejects or reports environment variables that the user may have set for another command. */
   async #checkVariables(): Promise<void> {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
     if (file && this.#topic !== 'cluster') await rejectSettingsFile(file.value, this.#topic);
@@ -149,7 +155,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
       this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
   }
 
-  /** Whether this flag was set by a variable that several topics read. */
+  /** Whether this flag was set by an environment variable that the commands of several topics read. */
   protected isFromSharedVariable(flag: string): boolean {
     return this.#sharedVariables.some((variable) => variable.flag === flag);
   }
@@ -162,12 +168,15 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     return this.commandName.split(' ')[0] ?? '';
   }
 
-  /** Whether to print JSON. `--json` counts only before `--`, and no longer once a child owns stdout. */
+  /** Whether to print JSON. `--json` counts only before `--`, and is ignored once a child process is using stdout. */
   override jsonEnabled(): boolean {
     return !this.childReport.isStarted && hasJsonFlag(this.argv);
   }
 
-  /** Whether the command exits with the code of a child, so that zkd's own codes must be distinguishable from it. */
+  /**
+   * Whether the command exits with the exit code of a child process. If so, users need a way to tell that code from
+   * zkd's own exit codes.
+   */
   protected get exitsAsChild(): boolean {
     return 'own-exit-base' in { ...this.ctor.baseFlags, ...this.ctor.flags };
   }
@@ -227,7 +236,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   override async catch(error: Error): Promise<void> {
     if (error instanceof ExitError) throw error;
-    // Otherwise oclif prints a warning for developers on stderr if NODE_ENV is set and not `production`.
+    // Without this, oclif prints a warning for developers on stderr if NODE_ENV is set to anything but `production`.
     this.parsed = true;
     this.#hasFailed = true;
     this.closeProgress();

@@ -22,7 +22,9 @@ interface ClusterInput {
 export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
-  /** Returns the ensemble that the argument, the flag or the variable names, or else the only one that exists. */
+  /**
+   * Returns the ensemble that the NAME argument, `--cluster` or ZKD_CLUSTER names, or else the only existing ensemble.
+   */
   protected async clusterName(
     { args, flags }: ClusterInput,
     options: { readonly requiresExplicitName?: boolean } = {},
@@ -53,8 +55,8 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   }
 
   /**
-   * Warns if the name of an ensemble is also the name of a member's container. The engine is queried only if the name
-   * has that form.
+   * Warns if `name`, which is used as an ensemble name, is the name of a member's container. The engine is queried only
+   * if `name` looks like such a container name.
    */
   protected async warnIfContainerName(name: string, flags: EngineFlagValues): Promise<void> {
     if (!parseContainerName(name)) return;
@@ -67,7 +69,10 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     );
   }
 
-  /** Returns the command after `--`, if there is one. If that command runs zkd, it uses the same engine as this one. */
+  /**
+   * Returns the child command after `--`, if there is one. Its environment makes any nested zkd call use the same
+   * engine as this command.
+   */
   protected childCommand(flags: EngineFlagValues): Pick<ChildOptions, 'command' | 'env'> | undefined {
     if (!this.hasChildSeparator) return undefined;
     const [file, ...rest] = this.childArgv;

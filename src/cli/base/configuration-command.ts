@@ -34,7 +34,7 @@ import { formatCount } from '../../runtime/text/plural.js';
 /** The JSON document with the outcome for each key. */
 export interface ChangeDocument {
   readonly changed: readonly ChangedKey[];
-  /** The revision of the configuration that contains the changes; in a dry run, the current one. */
+  /** The revision of the configuration that contains the changes. In a dry run, this is the current revision. */
   readonly version: number;
   readonly dryRun: boolean;
 }
@@ -42,7 +42,7 @@ export interface ChangeDocument {
 interface KeysPlan extends Pick<ChangePlan<ChangeDocument>, 'steps' | 'questions'> {
   readonly root: string;
   readonly changes: readonly KeyChange[];
-  /** Whether a flag other than `--yes` has confirmed the questions. */
+  /** Whether the user has already confirmed the change with a flag other than `--yes`. */
   readonly isConfirmed?: boolean;
 }
 
@@ -52,7 +52,7 @@ interface DifferenceOptions {
   readonly isBrief?: boolean;
 }
 
-/** The number of warnings to print about one file. More would only hide the first ones. */
+/** The maximum number of warnings to print about one file. More warnings would push the first ones out of view. */
 const MAX_WARNINGS = 20;
 
 export abstract class ConfigurationCommand<Result extends object> extends SessionCommand<Result> {
@@ -80,7 +80,8 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     const by = declareSelf(this.context.env).toString();
     const preview = (): Promise<ChangeResult> => previewKeys(session, { root, changes });
     const apply = (): Promise<ChangeResult> => changeKeys(session, { root, changes, by });
-    // Do not prompt for a change that will be rejected. Without a prompt, `changeKeys` validates it early enough.
+    // Validate the change first, so that the user is not asked to confirm a change that will be rejected. If there is
+    // no prompt, the validation in `changeKeys` is early enough.
     if (questions.length > 0 && !yes && !dryRun) await preview();
     const { changed, revision } = await executeChange({ steps, questions, preview, apply }, options);
     return { changed, version: revision, dryRun };
@@ -126,8 +127,8 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   /**
-   * Returns one line for each difference. Secret values are included only on request, and no values at all with
-   * `isBrief`.
+   * Returns one line for each difference. Secret values are included only with `--show-secrets`. With `isBrief`, the
+   * lines contain no values at all.
    */
   protected async describeDifferences(
     session: ZooKeeperSession,

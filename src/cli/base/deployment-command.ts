@@ -33,7 +33,8 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     ]);
     const cluster = await this.identifyCluster(flags);
     const connect = (await this.selectedCluster(flags)) === undefined ? flags.connect : undefined;
-    // A change is planned twice, before and after it acquires the lease, so each warning would appear twice.
+    // A change is planned twice, before and after zkd acquires the lease for it. Without `warnOnce`, each warning would
+    // appear twice.
     return {
       engine,
       session,

@@ -1,5 +1,6 @@
 /**
- * The base class of `cluster exec` and `cluster shell`, which run a command in a member on this process's own streams.
+ * The base class of `cluster exec` and `cluster shell`. Both run a command in a member's container, attached to zkd's
+ * stdin, stdout and stderr.
  */
 import type { ExecTarget } from '../../cluster/index.js';
 import type { AttachedExec } from '../../engine/index.js';

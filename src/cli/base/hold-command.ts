@@ -1,6 +1,6 @@
 /**
- * The base class of commands that queue for a lock, run a command while they hold it, and exit with that command's
- * code.
+ * The base class of commands that wait for a lock, run a child command while they hold the lock, and exit with the
+ * child's exit code.
  */
 import { ZkdError } from '../../errors.js';
 import {
@@ -60,8 +60,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /**
-   * Prints a progress message, and adds the target to the first one. The target gets no message of its own, because
-   * cron mails any output.
+   * Prints a progress message. The first message also names the target ensemble. The target is not printed as a
+   * separate message, because cron sends a mail for any output.
    */
   #reportProgress(text: string): void {
     this.printInfo(this.#hasNamedTarget ? text : this.withTarget(text));
@@ -74,7 +74,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     const error = runsCommand ? findProcessTableError() : null;
     if (error === null) return;
     const cause = `zkd cannot list processes (there is no /proc, and ${error})`;
-    // Only a command that does not read from a terminal has its own process group.
+    // The child command gets its own process group only if stdin is not a terminal.
     if (this.context.stdin.isTTY === true) {
       throw new ZkdError('refused', `${cause}, so it would be unable to stop the processes that the command starts`, {
         suggestions: ['Run the same command with </dev/null, so that zkd can stop its process group'],
@@ -88,9 +88,9 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     return takeLock(this.holder(flags), { path, contender, waitMs: waitMsOf(flags), graceMs: flags.grace });
   }
 
-  /** Adopts the exit code of the work. Rejects with `lost` if the work was stopped because the lock was lost. */
+  /** Adopts the child command's exit code. Rejects with `lost` if the child was stopped because the lock was lost. */
   protected async finishRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
-    // Without a token, no work was started.
+    // If there is no fencing token, the child command was never started.
     if (end.loss !== null) throw lockLostError(topic, acquired, end.loss, end.token === null ? undefined : end);
     const reason = end.wasRevoked ? 'revoked' : 'ended';
     return this.childReport.exitAsChild({

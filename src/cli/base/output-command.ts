@@ -23,7 +23,7 @@ import { wrapLine, wrapMessage } from '../terminal/wrap.js';
 /** The result of a command that has already written its JSON documents, one per line. */
 export type Streamed = Record<string, never>;
 
-/** How long an interrupted command waits for the reader of its last output, which may include an error. */
+/** How long an interrupted command waits until its remaining output has been read. That output may include an error. */
 const UNREAD_OUTPUT_TIMEOUT_MS = 500;
 
 export abstract class OutputCommand extends Command {
@@ -36,7 +36,8 @@ export abstract class OutputCommand extends Command {
    */
   protected isStream = false;
   /**
-   * Whether a signal is the normal way to stop the command. If so, it prints no error but keeps the signal's exit code.
+   * Whether a signal is the normal way to stop the command. If so, an interrupted command prints no error, but still
+   * exits with the signal's exit code.
    */
   protected runsUntilInterrupted = false;
 
@@ -91,8 +92,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * With `--json`, writes the result before `run()` returns it, at the speed of the reader. This is for lists that may
-   * be too long for memory: fields that are asynchronous iterables become arrays.
+   * With `--json`, writes the result to stdout before `run()` returns it, and only as fast as it is read. Use this for
+   * lists that may not fit in memory: fields that are asynchronous iterables are written as arrays.
    */
   protected async writeLongResult(result: object): Promise<void> {
     if (!this.jsonEnabled()) return;
@@ -131,8 +132,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * Writes a list in the requested format, at the speed of the reader. Writes nothing with `--json`. `document` is
-   * printed for the formats `json` and `yaml`.
+   * Writes a list to stdout in the requested format, only as fast as it is read. Writes nothing with `--json`. The
+   * formats `json` and `yaml` print `document` instead of `rows`.
    */
   protected async printList<Row>(
     rows: readonly Row[],
@@ -174,7 +175,10 @@ export abstract class OutputCommand extends Command {
     return this.#write(documents.map((part) => `${format(part)}\n`).join(''));
   }
 
-  /** Writes lines of a streamed result, at the speed of the reader. Returns false once the reader has closed stdout. */
+  /**
+   * Writes lines of a streamed result, and waits until they are flushed. Returns false once the reader has closed
+   * stdout.
+   */
   protected async writeLines(...lines: readonly string[]): Promise<boolean> {
     return lines.length === 0 || this.#write(`${lines.map(asLine).join('\n')}\n`);
   }
@@ -211,13 +215,18 @@ export abstract class OutputCommand extends Command {
     this.context.stderr.write(`${asMessage(message)}\n`);
   }
 
-  /** Returns a signal that aborts at the first SIGINT, SIGTERM or SIGHUP. A second one exits the process at once. */
+  /**
+   * Returns a signal that aborts at the first SIGINT, SIGTERM or SIGHUP. If a second of these arrives, the process
+   * exits at once.
+   */
   protected interruption(): AbortSignal {
     this.#interruption ??= listenForInterruption();
     return this.#interruption.signal;
   }
 
-  /** Ignores SIGINT while `work` runs a program in the foreground of the terminal, which handles that signal itself. */
+  /**
+   * Ignores SIGINT while `work` runs a program in the foreground of the terminal. That program handles SIGINT itself.
+   */
   protected withForegroundProgram<T>(work: () => Promise<T>): Promise<T> {
     this.#interruption ??= listenForInterruption();
     return this.#interruption.ignoreTerminalSignals(work);

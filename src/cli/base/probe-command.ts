@@ -1,4 +1,7 @@
-/** The base class of `cluster` commands that send four-letter words to any ZooKeeper, and open no session. */
+/**
+ * The base class of `cluster` commands that send four-letter words without opening a session. They also work on servers
+ * that zkd does not manage.
+ */
 import { ZkdError } from '../../errors.js';
 import type { Ensemble } from '../../top/index.js';
 import type { Flags } from './selecting-command.js';

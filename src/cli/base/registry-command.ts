@@ -1,6 +1,6 @@
 /**
- * The base class of commands for registered containers. It combines the registry with the state of the engine, if that
- * is available.
+ * The base class of commands for registered containers. It combines the registry's records with the container states
+ * from the engine, if the engine is available.
  */
 import type { EngineView, Registrations, RegistryQuery } from '../../registry/index.js';
 import { listRegistrations, viewEngine } from '../../registry/index.js';

@@ -1,6 +1,6 @@
 /**
- * Selects the ensemble of a command that connects to ZooKeeper: by flags, by variables, or because it is the only one.
- * It also sets the target's name for messages, and checks that the variables agree.
+ * Selects the ensemble of a command that connects to ZooKeeper: by flags, by variables, or because only one ensemble
+ * exists. It also records the ensemble's name for messages, and checks that ZKD_CONNECT and ZKD_CLUSTER agree.
  */
 import type { AddressOwner } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
@@ -15,7 +15,10 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export type Flags = SessionFlagValues &
   EngineFlagValues & { readonly 'read-only'?: boolean; readonly 'super-user'?: boolean };
 
-/** The flags that select one side of a command. Only commands between two ensembles have a second side. */
+/**
+ * The flags that select one ensemble of a command, which is called a "side". Only commands between two ensembles, such
+ * as `znode cp`, have a second side.
+ */
 export interface TargetSelection {
   readonly connect: ConnectTarget | undefined;
   readonly cluster: string | undefined;
@@ -33,12 +36,15 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
 
   protected hasOtherSide = false;
-  /** The results of {@link #compareVariables}, keyed by the name of the flag with the connection string. */
+  /** The results of {@link #compareVariables}, keyed by flag name: `connect` or `to-connect`. */
   readonly #comparisons = new Map<string, Promise<boolean>>();
-  /** The names of the selected ensembles, keyed by the name of the flag that selects them. */
+  /** The names of the selected ensembles, keyed by flag name: `cluster` or `to-cluster`. */
   readonly #chosenClusters = new Map<string, string>();
 
-  /** Selects one side and sets the target's name. Returns the side's ensemble, or undefined for a connection string. */
+  /**
+   * Resolves `selection`, and records the name of its target for messages. Returns the ensemble's name, or undefined if
+   * a connection string is used.
+   */
   protected async selectTarget(flags: Flags, selection: TargetSelection): Promise<string | undefined> {
     const name = await this.#clusterOf(flags, selection);
     const description = name === undefined ? await this.#describeServers(selection) : `ensemble "${name}"`;
@@ -46,7 +52,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return name;
   }
 
-  /** Returns the ensemble of one side, if it was selected by name. */
+  /** Returns the ensemble that was chosen for `selection`, or undefined if it was not selected by name. */
   protected chosenCluster({ names }: TargetSelection): string | undefined {
     return this.#chosenClusters.get(names[1]);
   }
@@ -57,13 +63,19 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return isOwn ? `ensemble "${cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`;
   }
 
-  /** Sets the target's name. For a command between two ensembles, the target is the second one, which it changes. */
+  /**
+   * Records the target's name for messages. A command between two ensembles changes the second one, so that ensemble is
+   * its target.
+   */
   #nameSide({ names }: TargetSelection, name: string): void {
     this.hasOtherSide ||= names[0] === 'to-connect';
     if (names[0] === 'to-connect' || !this.hasOtherSide) this.setTargetName(name);
   }
 
-  /** Checks that two variables select the same ensemble. Returns whether the addresses are known to belong to it. */
+  /**
+   * Checks that the variables for the connection string and for the ensemble name select the same ensemble. Returns
+   * whether the addresses are known to belong to `cluster`.
+   */
   async #compareVariables(
     flags: Flags,
     { servers, chroot }: ConnectTarget,
@@ -84,8 +96,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   }
 
   /**
-   * Returns the flags without a connection string from a variable, for commands that need the network of an ensemble.
-   * `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only ZKD_CLUSTER identifies the network.
+   * Returns the flags, but drops a connection string that came from ZKD_CONNECT if an ensemble is also named. This is
+   * for commands that need the ensemble's network: `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
+   * ZKD_CLUSTER identifies the network.
    */
   protected async preferClusterForNetwork<Values extends Flags & { readonly network?: string | undefined }>(
     flags: Values,
@@ -102,8 +115,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   }
 
   /**
-   * Works like {@link selectedCluster}, but also returns the ensemble if the connection string points to it, as it does
-   * after `cluster env`.
+   * Works like {@link selectedCluster}, but also returns the ensemble in ZKD_CLUSTER if the connection string points to
+   * that ensemble. This is the case after `cluster env`.
    */
   protected async findOwnCluster(flags: Flags): Promise<string | undefined> {
     const { cluster, connect } = flags;
@@ -131,8 +144,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   }
 
   /**
-   * Returns the ensemble of one side, or undefined for a connection string. A flag overrides a variable. If both
-   * variables are set, the connection string wins, because it also works without an engine.
+   * Returns the name of the ensemble that `selection` selects, or undefined if it selects a connection string. A flag
+   * overrides a variable. If both variables are set, the connection string wins, because it also works without an
+   * engine.
    */
   async #clusterOf(flags: Flags, selection: TargetSelection): Promise<string | undefined> {
     const { connect, cluster } = selection;

@@ -1,6 +1,7 @@
 /**
- * The base class of commands that connect to ZooKeeper. It opens a session that is always closed at the end. If it has
- * only a connection string, it neither connects to a container engine nor loads the modules for that.
+ * The base class of commands that connect to ZooKeeper. It opens a session, and always closes it when the command ends.
+ * If only a connection string is given, the command neither connects to a container engine nor loads the engine's
+ * modules.
  */
 import {
   Connection,
@@ -29,17 +30,17 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
   protected readonly sessions = new OpenSessions();
   #isEngineUnavailable = false;
-  /** The latest session with the first side. */
+  /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
   #firstSide: (ConnectedSession & { readonly flags: Flags }) | undefined;
   /**
-   * Whether to exit the process at the end of the command without closing the sessions. They and their ephemeral nodes
-   * then remain until the servers expire them.
+   * Whether to exit the process at the end of the command without closing the sessions. The sessions and their
+   * ephemeral nodes then remain until the servers expire the sessions.
    */
   protected keepsSessionsOpen = false;
 
   /**
-   * Calls `work` with a session to the ensemble that the flags select. SIGINT and SIGTERM stop waiting for `work` and
-   * close the session.
+   * Calls `work` with a session to the ensemble that the flags select. On SIGINT or SIGTERM, the command stops waiting
+   * for `work` and closes the session.
    */
   protected async inSession<T>(
     flags: Flags,
@@ -55,7 +56,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return unlessAborted(connectAndWork(), signal);
   }
 
-  /** Calls `work` with the context for looking up who is connected. Unreadable data sets the exit code `partial`. */
+  /**
+   * Calls `work` with the context for identifying the connected clients. If some data cannot be read, the exit code
+   * becomes `partial`.
+   */
   protected withLookup<T>(flags: Flags, work: (lookup: LookupContext) => Promise<T>): Promise<T> {
     return this.inSession(flags, (session, _, connection) => work(this.lookupContext(flags, { session, connection })));
   }
@@ -128,8 +132,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /**
-   * Returns a function that opens sessions, for work that retries during outages. After the first session, it warns
-   * about each new cause of a failure.
+   * Returns a function that opens sessions, for work that retries during outages. Once a session has been opened, the
+   * function warns whenever a later attempt fails for a new reason.
    */
   protected sessionOpener(flags: Flags): () => Promise<ZooKeeperSession> {
     let hasConnected = false;
@@ -155,7 +159,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     this.printWarning(`${cause}; retrying`);
   }
 
-  /** Opens a session with the ensemble of the second path. Returns undefined if both paths are in the same ensemble. */
+  /**
+   * Opens a session with the second ensemble, which `--to-connect` or `--to-cluster` selects. Returns undefined if
+   * neither is set.
+   */
   protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<ConnectedSession | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
@@ -172,7 +179,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     }
   }
 
-  /** Rejects ZKD_EPHEMERAL if the ensemble is ephemeral, because it was then most likely set for `cluster up`. */
+  /**
+   * Rejects ZKD_EPHEMERAL if the ensemble is ephemeral. In that case the variable was most likely set for `cluster up`,
+   * not for this command.
+   */
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
     const owners = await this.ownersOf(flags, servers);
@@ -222,7 +232,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /**
-   * Sets the exit code `partial` for a result that ACLs have left incomplete, and suggests `--super-user` if it can
+   * Sets the exit code `partial` when ACLs have hidden a part of the result. Suggests `--super-user` if that flag can
    * help.
    */
   protected async reportPartialAccess(): Promise<void> {
@@ -257,7 +267,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   override async finally(): Promise<void> {
     // After an interruption, do not wait for the end of stdin.
     this.context.stdin.unref?.();
-    // Closing a session would end it, and an open client would keep the process alive, so exit explicitly.
+    // Closing the client would end its session, but an open client keeps the process alive. So exit explicitly.
     if (this.keepsSessionsOpen) {
       await super.finally();
       process.exit();

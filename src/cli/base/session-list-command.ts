@@ -15,8 +15,8 @@ type OwnReport = SessionReport & { readonly ownId: string };
 
 export abstract class SessionListCommand<Result extends object> extends SessionCommand<Result> {
   /**
-   * Reports the sessions. If a server may accept only one more connection, the command opens its own session after the
-   * other queries.
+   * Reports the sessions. If a server may have room for only one more connection, the command queries the servers first
+   * and opens its own session afterwards.
    */
   protected async reportSessions(flags: Flags, withWatches: boolean): Promise<OwnReport> {
     const signal = this.interruption();

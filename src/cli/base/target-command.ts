@@ -1,4 +1,7 @@
-/** Keeps track of a command's target, and adds it to prompts, summaries and suggested commands. */
+/**
+ * Keeps track of a command's target, which is the ensemble and engine that it works on. Adds the target to prompts,
+ * summaries and suggested commands.
+ */
 import type { Consent } from '../../runtime/consent.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { CommandTarget } from '../flags/target.js';
@@ -20,7 +23,10 @@ export abstract class TargetCommand extends OutputCommand {
     this.#target = target;
   }
 
-  /** Records a part of the target that zkd has chosen, so that suggested commands get it as a flag. */
+  /**
+   * Records a flag value that zkd has chosen itself, such as the ensemble's name, so that suggested commands include
+   * it.
+   */
   protected setImpliedTarget(flag: string, value: string): void {
     this.#target = { ...this.#target, implied: { ...this.#target.implied, [flag]: value } };
   }
@@ -79,7 +85,7 @@ export abstract class TargetCommand extends OutputCommand {
     this.suggestNext(next);
   }
 
-  /** Renders suggestions with the flags that give their commands the same target as this one. */
+  /** Renders suggestions, and adds the flags that make the suggested commands work on this command's target. */
   protected renderSuggestions(suggestions: readonly Suggestion[]): string[] {
     return suggestions.flatMap((suggestion) => renderSuggestion(suggestion, this.#target));
   }

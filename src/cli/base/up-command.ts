@@ -27,8 +27,8 @@ interface UpInput {
 }
 
 /**
- * The flags with which errors suggest running `up` or `run` again. Such a suggestion would drop the user's other
- * arguments, so these commands suggest only the flag.
+ * The flags that an error may suggest for another attempt at `up` or `run`. A complete suggested command would lack the
+ * user's other arguments, so `up` and `run` suggest only the flag to add.
  */
 const FLAGS_TO_ADD = ['--accept-data-loss', '--keep-on-failure'];
 

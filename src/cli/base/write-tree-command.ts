@@ -37,7 +37,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     return { ...result, dryRun: false };
   }
 
-  /** Prints the extra znodes that are not removed. */
+  /** Lists the znodes that exist only in the target but are kept: ephemeral or unreadable znodes, and their parents. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
     const report = (heading: string, paths: readonly string[]): void => {
       if (paths.length > 0) this.printInfo(`${heading}: ${listPaths(paths)}`);

@@ -1,4 +1,4 @@
-/** Determines the possible completions at the cursor of a command line, as far as this needs no engine. Pure. */
+/** Determines the possible completions at the cursor of a command line, without querying the engine. Pure. */
 import {
   findCommand,
   findFlag,
@@ -28,7 +28,7 @@ export type Expectation = { readonly prefix: string; readonly partial: string; r
 type CandidateSource = Exclude<Expectation['type'], 'words'> | readonly Candidate[];
 
 const EMPTY_LINE: ParsedLine = { args: [], flags: new Map(), pending: undefined, isChild: false };
-/** The commands whose NAME must not exist yet. */
+/** The commands whose NAME argument must be a new name, so existing ensembles are not offered. */
 const COMMANDS_WITH_NEW_NAME = ['cluster:run'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };
 const VERSION: Candidate = { value: '--version', description: 'Print the version.' };

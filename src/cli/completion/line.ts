@@ -1,6 +1,6 @@
 /**
- * Parses an unfinished command line against the existing commands: the command, its arguments and flags, and what is
- * still missing. Pure.
+ * Parses an unfinished command line. It finds the command, the arguments and flags entered so far, and any flag that
+ * still needs a value. Pure.
  */
 
 /** A flag as the manifest describes it, with the fields that completion uses. */
@@ -43,7 +43,7 @@ export interface Surface {
 /** The arguments and flags before the cursor. */
 export interface ParsedLine {
   readonly args: readonly string[];
-  /** The values of each flag, by its name. The list of a boolean flag is empty. */
+  /** The values of each flag, keyed by the flag's name. A boolean flag has an empty list. */
   readonly flags: ReadonlyMap<string, readonly string[]>;
   /** The flag whose value is the next word. */
   readonly pending: SurfaceFlag | undefined;

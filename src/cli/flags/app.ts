@@ -69,7 +69,9 @@ type App = Omit<DesiredApp, 'service' | 'port' | 'replicas' | 'container'> & {
   readonly container: Omit<DesiredApp['container'], 'image'>;
 };
 
-/** Returns the settings that the flags describe. `command` is what follows "--", and `env` is zkd's own environment. */
+/**
+ * Returns the settings that the flags describe. `command` is the words after "--", and `env` is zkd's own environment.
+ */
 export async function appSettings(
   flags: AppFlagValues,
   command: readonly string[] | undefined,

@@ -21,7 +21,8 @@ const readTextFile = async (label: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
 
 /**
- * Rejects PEM content that was passed instead of a path. The error does not echo it, because it may be a private key.
+ * Returns the path of a PEM file, and rejects PEM content that was passed instead. The error does not echo the input,
+ * because it may be a private key.
  */
 async function parsePemPath(input: string): Promise<string> {
   if (!input.includes('-----BEGIN')) return input;

@@ -9,9 +9,9 @@ interface Flag {
 }
 
 /**
- * Normalizes the variables of all boolean flags to `true` or `false`. Throws `usage` for any other word. This modifies
- * `env` in place, because oclif's parser reads `process.env` itself, knows fewer words, and treats every other word as
- * false.
+ * Normalizes the environment variables of all boolean flags to `true` or `false`. Throws `usage` for a value that is
+ * not a boolean word. This modifies `env` in place, because oclif's parser reads `process.env` itself. That parser
+ * recognizes fewer words than zkd, and treats all other words as false.
  */
 export function normalizeBooleanVariables(flags: Readonly<Record<string, Flag>>, env: NodeJS.ProcessEnv): void {
   for (const { type, env: variable } of Object.values(flags)) {

@@ -1,11 +1,11 @@
 /**
- * Flags of commands that run a child and exit with its exit code. They make zkd's own exit codes distinguishable, and
- * write a result file, because stdout belongs to the child.
+ * Flags of commands that run a child process and exit with its exit code. One flag makes zkd's own exit codes
+ * distinguishable from the child's. The other writes the result to a file, because the child uses stdout.
  */
 import { custom, string } from '@oclif/core/flags';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 
-/** zkd's own highest exit code is 143, and the highest possible one is 255. */
+/** The highest offset for exit codes. zkd's own highest exit code is 143, and the sum must not exceed 255. */
 const MAX_BASE = 112;
 
 export const childFlags = {

@@ -1,11 +1,12 @@
 /** The flags that confirm or preview a change. */
 import { boolean } from '@oclif/core/flags';
 
-/** This flag has no variable, because a confirmation is valid for one call only. */
+/** The `--yes` flag. It has no environment variable, because a confirmation is valid for one call only. */
 export const yesFlag = { yes: boolean({ char: 'y', summary: 'Confirm in advance, without being asked.' }) };
 
 /**
- * A `--yes` without effect, for commands that remove or replace something without a prompt. People pass it by habit.
+ * A `--yes` flag that has no effect. Commands that remove or replace something without a prompt accept it, because
+ * people pass it by habit.
  */
 export const ignoredYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect: this command does not ask.' }) };
 

@@ -34,7 +34,7 @@ export const containerFlags = {
     summary:
       "Set an environment variable; without a value, take it from zkd's environment. Can be repeated; ZKD_ENV takes one per line.",
   }),
-  // The name is not `env-file`, because Node 20 interprets that option itself, wherever it is given.
+  // The flag is not called `--env-file`, because Node 20 interprets that option itself, anywhere on the command line.
   'env-from': string({
     ...REPEATABLE,
     env: 'ZKD_ENV_FROM',

@@ -7,8 +7,8 @@ import { repeatedValues } from './repeated.js';
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 
 /**
- * Returns the `--from-*` flags. `variables` names their environment variables, for commands that were released with
- * them.
+ * Returns the `--from-*` flags. `variables` names the flags' environment variables. Only commands that already had
+ * these variables in a released version pass it.
  */
 export const locationFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
   'from-dir': string({

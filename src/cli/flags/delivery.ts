@@ -1,4 +1,4 @@
-/** Flags for the targets and the method of configuration delivery. */
+/** Flags that select which files in containers receive configuration, and how it is delivered. */
 import { boolean, custom, option, string } from '@oclif/core/flags';
 import {
   KEY_FORMATS,
@@ -17,7 +17,7 @@ import { parseMode } from './out-file.js';
 import { repeatedValues } from './repeated.js';
 import { durationFlag } from './duration.js';
 
-/** The flag for files in containers to deliver to. */
+/** The flag that names a file in a container to which the configuration is written. */
 export const targetFlag = custom<NamedTarget>({
   helpValue: 'CONTAINER:PATH',
   parse: async (input) => parseTarget(input),

@@ -7,7 +7,7 @@ interface DurationOptions {
   readonly summary: string;
   /** The name of the value in error messages, such as "Session timeout". */
   readonly label?: string;
-  /** Replaces the parser, for a flag with its own rules about valid durations. */
+  /** A custom parser, for a flag that has its own rules about valid durations. */
   readonly parse?: (input: string) => number;
   readonly env?: string;
   readonly helpGroup?: string;

@@ -33,8 +33,8 @@ export interface EngineFlagValues {
 }
 
 /**
- * Returns the selected engine. An explicit flag overrides the variable of the other flag. Throws `usage` if both flags
- * are explicit.
+ * Returns the selected engine. `--docker-host` on the command line overrides ZKD_CONTEXT, and `--context` overrides
+ * ZKD_DOCKER_HOST. Throws `usage` if both flags are on the command line.
  */
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
   const isHostExplicit = isExplicit(argv, 'docker-host', 'H');

@@ -1,4 +1,4 @@
-/** Lets an explicit flag override the environment variables of the flags that it excludes. */
+/** Lets a flag on the command line override the environment variables of the flags that it cannot be combined with. */
 import { isExplicit } from './explicit.js';
 
 /** The part of a flag's definition used here. */
@@ -9,8 +9,8 @@ interface Flag {
 }
 
 /**
- * Returns the flag definitions without the variables of the flags that an explicit flag excludes. Otherwise oclif would
- * reject the combination. Pure.
+ * Returns the flag definitions. A flag loses its environment variable if it cannot be combined with a flag on the
+ * command line. Otherwise oclif would reject the combination. Pure.
  */
 export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,

@@ -8,8 +8,8 @@ import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
 
 /**
- * These flags have no variables, because `cluster env` sets ZKD_CONNECT. The TLS variables apply only together with an
- * explicit `--connect`.
+ * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets
+ * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only if `--connect` is on the command line.
  */
 export const externalServerFlags = Object.fromEntries(
   Object.entries(FLAGS_WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),

@@ -22,7 +22,7 @@ export const fileArgument = {
   }),
 };
 
-/** The flag that names the application, for files that do not, such as Spring's application.yml. */
+/** The flag that names the application if the file does not name one. Spring's application.yml is such a file. */
 export const appFlag = {
   app: string({
     env: 'ZKD_APP',

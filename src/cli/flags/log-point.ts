@@ -6,8 +6,8 @@ import type { Explainable, Explanation } from './explained.js';
 
 const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;
 /**
- * A Unix time from 2001 on, in seconds or in a finer unit down to nanoseconds. Decimal zxids of an ensemble start at
- * 4294967296.
+ * Matches a Unix time from 2001 on, in seconds or in a finer unit down to nanoseconds. In decimal, the zxids of an
+ * ensemble start at 4294967296, which is above any such time in seconds.
  */
 const UNIX_TIME = /^([12]\d{9})(?:\d{3}){0,3}$/;
 
@@ -21,8 +21,8 @@ export function logPointFlag(options: {
 }
 
 /**
- * Explains how the value was read. Times are shown in UTC, because a date alone is UTC but a time without a zone is
- * local.
+ * Explains how the value was interpreted. Times are shown in UTC to avoid confusion: a date without a time is read as
+ * UTC, but a time without a zone is read as local time.
  */
 function explainLogPoint(point: LogPoint): Explanation | undefined {
   if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
@@ -32,7 +32,7 @@ function explainLogPoint(point: LogPoint): Explanation | undefined {
   return { text, isWarning: true };
 }
 
-/** Returns the time that a number looks like, in a form that the flag reads as a time. */
+/** If the digits look like a date or a Unix time, returns that time in ISO format, which the flag accepts. */
 function asTime(number: string): string | undefined {
   const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(number) ?? [];
   const date = `${year}-${month}-${day}`;

@@ -4,7 +4,7 @@ import { parseContainerName } from '../../cluster/index.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { invalidValue } from '../../errors.js';
 
-/** Parses the id of a member. For the name of a member's container, the error suggests the id. */
+/** Parses the id of a member. If the input is the name of a member's container, the error suggests that member's id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {
   const member = parseContainerName(input);
   if (!member) return parseWholeNumber(input, 'Member', 1, 255);

@@ -51,7 +51,7 @@ export interface OutFileFlagValues {
 
 /**
  * Returns how to write the output file. `context.signal` aborts the commands that run before and after the write.
- * Rejects with `usage` if the owner does not exist, or if `--signal` has no process to go to.
+ * Rejects with `usage` if the owner does not exist, or if `--signal` is used without `--pid-file`.
  */
 export async function filePlacementOf(
   path: string,

@@ -63,7 +63,10 @@ export interface SessionFlagValues extends TlsFlagValues {
   readonly 'admin-url'?: readonly string[] | undefined;
 }
 
-/** Flags for the second ensemble of a command between two ensembles. Without them both sides are the same ensemble. */
+/**
+ * Flags for the second ensemble of a command that takes two paths. Without these flags, both paths are in the same
+ * ensemble.
+ */
 export const otherSideFlags = {
   'to-connect': custom({
     env: 'ZKD_TO_CONNECT',
@@ -119,7 +122,7 @@ export const adminFlag = {
 export const adminUrlsOf = (flags: SessionFlagValues): URL[] =>
   repeatedValues(flags['admin-url']).flatMap(parseAdminUrls);
 
-/** Replaces the flags that a connection error mentions with those for the second ensemble. */
+/** Rewrites a connection error so that it mentions the `--to-*` flags of the second ensemble. */
 export function rewordForOtherSide(error: ZkdError): ZkdError {
   const { code, message, cause, details, suggestions } = error;
   if (code === 'usage') return error;

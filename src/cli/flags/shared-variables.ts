@@ -1,6 +1,6 @@
 /**
- * Finds the variables that several topics read, and that affect what a command writes. Such a variable may have been
- * set for another command, so zkd reports it. Pure.
+ * Finds the environment variables that affect what a command writes and that the commands of several topics read. The
+ * user may have set such a variable for another command, so zkd reports when it uses one. Pure.
  */
 import { SHARED_VARIABLES, topicVariableOf } from './topic-variables.js';
 

@@ -1,4 +1,7 @@
-/** The flags that select a command's target. The commands that it suggests must have the same target. Pure. */
+/**
+ * The flags that select a command's target, such as its ensemble and engine. Suggested commands get the same flags, so
+ * that they work on the same target. Pure.
+ */
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
 export const ENSEMBLE_FLAGS = ['connect', 'cluster'];
@@ -14,7 +17,7 @@ export interface CommandTarget {
   readonly explicit: TargetFlags;
   /** The values that come from variables, or that zkd has chosen. */
   readonly implied: TargetFlags;
-  /** The name of the command, such as `cluster down`, if its dry run has failed. */
+  /** The name of the command, such as `cluster down`. It is set only if the command failed during a dry run. */
   readonly dryRunOf?: string;
 }
 

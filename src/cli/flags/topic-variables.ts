@@ -17,14 +17,14 @@ export const SHARED_VARIABLES: readonly string[] = [
   ...['ZKD_OWNER', 'ZKD_ROOT', 'ZKD_WAIT'],
 ];
 
-/** The named modes of all commands: of balancers, locks and imports. Any other word is rejected as a mistake. */
+/** The words that `--mode` accepts for balancers, locks and imports. Any other word is rejected as a mistake. */
 const MODES = ['http', 'tcp', 'read', 'write', 'create', 'overwrite', 'mirror'];
 const isFileMode = (text: string): boolean => /^[0-7]{3,4}$/.test(text);
 const isDuration = (text: string): boolean => /^\d[\d.]*\s*[a-z]/.test(text);
 /** The formats of all commands. */
 const FORMATS = ['shell', 'dotenv', 'json', 'github', 'yaml', 'properties'];
 
-/** Whether the value fits another command's flag of the same name, rather than this flag. */
+/** Whether a variable's value looks as if it was set for another command's flag, rather than for this flag. */
 function isForOtherCommand({ type, env, options }: Flag, topic: string, value: string): boolean {
   const isYesOrNo = parseBoolean(value) !== undefined;
   switch (env) {
@@ -37,10 +37,11 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
       return options !== undefined && !options.includes(value) && FORMATS.includes(value);
     case 'ZKD_CHECK':
     case 'ZKD_CONTAINER':
-      // One command takes yes or no, and another takes a shell command or a name. A single word may be a misspelt yes.
+      // One command takes yes or no, and another takes a shell command or a name. A boolean flag does not ignore a
+      // single word, because it may be a misspelling of yes or no.
       return type === 'boolean' ? !isYesOrNo && !/^[a-z]+$/i.test(value) : isYesOrNo;
     case 'ZKD_ROOT':
-      // The default root of the configuration is not a registry, and vice versa.
+      // `/docker` is the registry's default root and `/config` is the configuration's. Neither suits the other topic.
       return value === (topic === 'config' ? '/docker' : '/config');
     case 'ZKD_OWNER':
       // The owner is a session id for `znode` commands, and a file's user for the others.
@@ -53,8 +54,8 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
 }
 
 /**
- * Removes the trailing carriage returns that variables get from a file with Windows line endings. Modifies `env` in
- * place, because oclif's parser reads `process.env` itself.
+ * Removes trailing carriage returns from `ZKD_*` variables. They appear if the variables come from a file with Windows
+ * line endings. Modifies `env` in place, because oclif's parser reads `process.env` itself.
  */
 export function removeCarriageReturns(env: NodeJS.ProcessEnv): void {
   for (const [name, value] of Object.entries(env))

@@ -1,4 +1,6 @@
-/** The flag of commands that summarize their progress in logs. */
+/**
+ * The `--verbose` flag, for commands that by default print only a summary of their progress when there is no terminal.
+ */
 import { boolean } from '@oclif/core/flags';
 
 export const verboseFlag = {

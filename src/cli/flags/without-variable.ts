@@ -1,2 +1,5 @@
-/** Removes the variable of a flag, because existing scripts set it for other commands (docs/compatibility.md). */
+/**
+ * Returns a flag without its environment variable. Use this if existing scripts set that variable for other commands
+ * (docs/compatibility.md).
+ */
 export const withoutVariable = <Flag extends object>(flag: Flag): Flag => ({ ...flag, env: undefined });

@@ -36,11 +36,14 @@ export const dataFlag = {
 interface DataInput {
   readonly data: string | undefined;
   readonly file: string | undefined;
-  /** Whether `--file` is on the command line. An argument overrides its variable, but not the flag itself. */
+  /**
+   * Whether `--file` is on the command line. A data argument overrides ZKD_FILE, but conflicts with an explicit
+   * `--file`.
+   */
   readonly isFileExplicit: boolean;
 }
 
-/** No server accepts this much data in one request. */
+/** The limit for reading a znode's data from a file or stdin. No server accepts this much data in one request. */
 const DATA_LIMIT: InputLimit = { label: 'The data', maxKilobytes: 64 * 1024 };
 
 /** Returns the data from the argument, stdin or a file, byte for byte, or undefined if there is none. */
@@ -60,7 +63,7 @@ export async function readInput(file: string, stdin: CommandContext['stdin'], li
   return readAtMost(await openInput(file, stdin), limit);
 }
 
-/** Defines the flag for the expected version. Any other version is a conflict. */
+/** Defines the flag for the expected version. The command fails with a conflict if the actual version differs. */
 export const versionFlag = (subject: string) => ({
   version: custom<number>({
     env: 'ZKD_VERSION',

@@ -6,7 +6,10 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Returns a more helpful error if the missing ensemble is really a member's container, otherwise `error` itself. */
+/**
+ * Returns a more helpful error if the ensemble name that was not found is the name of a member's container. Otherwise
+ * returns `error` itself.
+ */
 export async function explainContainerName(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
   const name = String(error.details['cluster']);
   if (error.message !== noSuchEnsemble(name).message) return error;

@@ -1,6 +1,7 @@
 /**
- * The hints for users who enter a command, flag or argument of docker, zkCli.sh or another tool. They are only
- * suggestions in an error, never aliases. They use placeholders, because the user's values may be secrets.
+ * The hints for users who enter a command, flag or argument of docker, zkCli.sh or another tool. A hint is only a
+ * suggestion in an error; zkd never accepts such input as an alias. Hints contain placeholders instead of the user's
+ * values, which may be secrets.
  */
 
 /** The command that has failed. */
@@ -42,7 +43,10 @@ const topLevel = hintsFor('');
 const zkCli = hintsFor('', 'znode');
 const ensemble = hintsFor('', 'cluster');
 
-/** Returns a hint for each four-letter word: first the command that sends it, then the alternatives. */
+/**
+ * Returns a hint for each four-letter word. Each hint lists the zkd command that sends the word, and then the
+ * alternatives.
+ */
 const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[] =>
   words.split(' ').map((word) => ensemble(word, `zkd cluster query ${word}`, ...alternatives));
 

@@ -32,7 +32,10 @@ function splitFlags(word: string, command: FailedCommand): string[] {
   return flags.every((flag) => findFlagHint(flag, command)) ? flags : [word];
 }
 
-/** Returns the arguments that the error rejects, or that the parser has not checked because of an unknown flag. */
+/**
+ * Returns the arguments that may need a hint: those that the error rejects, or those that the parser did not check
+ * because it stopped at an unknown flag.
+ */
 function suspectArguments(error: unknown, argv: readonly string[]): string[] {
   if (error instanceof InvalidClusterNameError) return argv.filter((word) => maskValue(word) === error.value);
   if (!isParseError(error)) return [];

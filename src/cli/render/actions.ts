@@ -2,7 +2,10 @@
 import type { ActionResult, RemovalResult } from '../../cluster/index.js';
 import type { Style } from '../terminal/style.js';
 
-/** Formats one line, such as `zk: stopped zkd-zk-1, zkd-zk-2`. If nothing changed, it says "nothing to" and `verb`. */
+/**
+ * Formats one line, such as `zk: stopped zkd-zk-1, zkd-zk-2`. If nothing changed, the line uses `verb`, as in `zk:
+ * nothing to stop`.
+ */
 export function renderActions({ cluster, members }: ActionResult, verb: string, style: Style): string {
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const containers = changed.map(({ container }) => container).join(', ');

@@ -54,7 +54,7 @@ function formatValue(value: Buffer | null): string {
     : `${JSON.stringify(text.slice(0, MAX_VALUE_LENGTH))}... ${value.length} bytes`;
 }
 
-/** Formats the old and the new value. Of long texts, it shows only the part around the first difference. */
+/** Formats the old and the new value. For long texts, only the part around the first difference is shown. */
 function formatChange(before: Buffer, after: Buffer): string {
   if (!isPrintable(before) || !isPrintable(after)) return `${formatValue(before)} -> ${formatValue(after)}`;
   const oldText = before.toString();

@@ -42,13 +42,13 @@ export function renderElection({ path, recipe, leader, candidates, warnings }: E
   return [heading, ...queueLines(lines, style), ...renderWarnings(warnings, style)];
 }
 
-/** Describes the owner of a contender, with the name that it gives itself: `kafka-1 "broker 3"`. */
+/** Describes the owner of a contender, followed by the name that the contender has declared: `kafka-1 "broker 3"`. */
 export function describeContender(contender: Contender): string {
   const name = contenderName(contender);
   return describeNamedOwner(contender.owner, name === null ? [] : [name]);
 }
 
-/** Describes an owner with the names that its contenders give themselves. */
+/** Describes an owner, followed by the names that its contenders have declared. */
 export function describeNamedOwner(owner: Owner, names: readonly string[]): string {
   const described = describeOwner(owner);
   if (names.length === 0) return described;
@@ -58,8 +58,8 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
 }
 
 /**
- * Returns the quoted name of a candidate, or of a contender without a container. The leader's name is left out, because
- * it is already in the heading.
+ * Returns a contender's declared name in quotes, or an empty string. The name is shown for election candidates, and for
+ * lock contenders whose container is unknown. The leader's name is left out, because it is already in the heading.
  */
 function quotedName(contender: Contender, isFirst: boolean): string {
   const isShown = contender.mode === 'leader' ? !isFirst : contender.owner.container === null;
@@ -89,8 +89,8 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
 }
 
 /**
- * Describes whom a contender waits for: by their marks in the queue, or by their sequence numbers if they are not
- * listed. Several contenders are shown as a range.
+ * Describes which contenders this one waits for. They are identified by their marks in the displayed queue, or by their
+ * sequence numbers if they are not in it. Several contenders are shown as a range.
  */
 function describeWait({ waitsFor }: Contender, lines: readonly Line[]): string {
   const first = waitsFor[0];

@@ -9,7 +9,7 @@ export function describeRaisedCounters(report: CounterReport, isDryRun: boolean)
   return [`${isDryRun ? 'Would raise' : 'Raised'} the sequence counter of ${list}`];
 }
 
-/** Returns at most one warning for each cause, however many parents it concerns. */
+/** Returns the warnings about sequence counters. Parent znodes with the same problem share one warning. */
 export function counterWarnings(report: CounterReport): string[] {
   const describeReuse = (outcome: CounterOutcome): string => {
     const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
@@ -42,7 +42,10 @@ function withOutcome({ parents }: CounterReport, outcome: CounterOutcome): LowCo
   return parents.filter((parent) => parent.outcome === outcome);
 }
 
-/** Lists the parents with the largest gaps, which are the most likely ones to have sequential children. */
+/**
+ * Lists the parent znodes whose counters were furthest below the expected value. These znodes are the most likely to
+ * have sequential children.
+ */
 function listCounters(report: CounterReport, outcome: CounterOutcome, detail: (counter: LowCounter) => string): string {
   const gap = ({ found, expected }: LowCounter): number => expected - found;
   const largest = withOutcome(report, outcome).sort((a, b) => gap(b) - gap(a));

@@ -23,7 +23,10 @@ export function renderPlannedDelivery(planned: DeliveryOutcome, after: AfterDeli
   return `${style.strong(planned.container)}: would deliver ${planned.paths.join(', ')}${describeNotification(after)}`;
 }
 
-/** Describes what follows a delivery. It leaves out the text of a command, which may contain a secret. */
+/**
+ * Describes the action after a delivery, such as a signal. The text of an `--exec` command is left out, because it may
+ * contain a secret.
+ */
 function describeNotification(after: AfterDelivery): string {
   switch (after.kind) {
     case 'nothing':

@@ -15,8 +15,8 @@ export function renderChecks(checks: readonly Check[], style: Style): string[] {
 }
 
 /**
- * Lists failures first, and each fix once. Checks that are unknown for the same reason share a row, and so do all that
- * have passed.
+ * Formats a short report that lists failures first and prints each fix only once. Checks that are unknown for the same
+ * reason share one row. All checks that passed share another.
  */
 export function renderSummary(checks: readonly Check[], style: Style): string[] {
   const problems = [...withStatus(checks, 'fail'), ...withStatus(checks, 'warn')];

@@ -14,7 +14,7 @@ export interface HistoryDocument extends Omit<HistoryEntry, 'data' | 'declared'>
   readonly isNull?: boolean;
 }
 
-/** Returns the JSON document of a change. `owners` has the owners of the sessions that are still open. */
+/** Returns the JSON document of a change. `owners` identifies the clients of the sessions that are still open. */
 export function historyDocument(entry: HistoryEntry, withData: boolean, owners: Owners | undefined): HistoryDocument {
   const { time, zxid, session, type, path, cause, kind, data, declared } = entry;
   const owner: Owner | null = owners?.view.connections.has(session)

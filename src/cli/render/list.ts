@@ -25,8 +25,8 @@ function* partsOf<T>(items: readonly T[]): Generator<readonly T[], void, undefin
 }
 
 /**
- * Yields the lines of a table, of plain names or of YAML in parts. An empty part only gives the event loop a turn.
- * `document` is used for YAML, whose library loads only when it is needed.
+ * Yields a list in chunks of lines, formatted as a table, as plain names or as YAML. An empty chunk only lets the
+ * caller yield to the event loop. YAML is generated from `document`, and its library is loaded only when needed.
  */
 export async function* listParts<Row>(
   rows: readonly Row[],
@@ -74,8 +74,8 @@ function* yamlParts(document: object, stringify: typeof Stringify): Generator<st
 }
 
 /**
- * Formats a value as YAML. Text with unsafe characters gets double quotes, because YAML can escape characters only
- * there.
+ * Formats a value as YAML. If it contains unsafe characters, strings are double-quoted, because YAML supports escapes
+ * only in double quotes.
  */
 function yamlLines(value: object, stringify: typeof Stringify): string[] {
   const lines = stringify(value).trimEnd().split('\n');

@@ -14,7 +14,9 @@ export function describeOwner({ container, certainty, address, declared, cause }
   return `${name}${state} (${certainty})`;
 }
 
-/** Describes the host and the process that an owner has declared. Returns an empty string if it has not. */
+/**
+ * Describes the host and the process that an owner has declared. Returns an empty string if it has declared nothing.
+ */
 function describeDeclaration(declared: Owner['declared']): string {
   if (!declared) return '';
   const pid = declared.pid === null ? null : `pid ${declared.pid}`;

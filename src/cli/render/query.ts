@@ -5,7 +5,8 @@ import type { Style } from '../terminal/style.js';
 const labelOf = ({ id, address }: MemberResponse): string => (id === null ? address : `member-${id}`);
 
 /**
- * Formats the responses. As in `cluster logs`, each line starts with its server, so that `grep` keeps the two together.
+ * Formats the responses. As in `cluster logs`, each line starts with the server's name, so that lines filtered with
+ * `grep` still show their server.
  */
 export function renderAnswers(members: readonly MemberResponse[], style: Style): string[] {
   const width = Math.max(...members.map((member) => labelOf(member).length));

@@ -9,10 +9,10 @@ import { renderTable, type Column } from './list.js';
 import { describeOwner } from './owner.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The width of the other required columns. A name gets the rest of the window. */
+/** The total width of the required columns other than the name column, which gets the rest of the window. */
 const OTHER_COLUMNS_WIDTH = 32;
 const MIN_NAME_WIDTH = 12;
-/** A ranking is shown with at least its heading and its first entry, or not at all. */
+/** The minimum height of a ranking of sessions or paths: its heading and first entry. With less room, it is hidden. */
 const MIN_RANKING_LINES = 2;
 
 function formatNumber(value: number | null): string {
@@ -78,14 +78,14 @@ function renderRanking<Row>(
   ifEmpty: string,
   layout: TableLayout,
 ): string[] {
-  // If a ranking is unknown, a note says why.
+  // `rows` is null if the ranking could not be determined. A note in the report gives the reason.
   if (rows === null) return [];
   return rows.length === 0 ? [layout.style.faint(ifEmpty)] : renderTable(rows, columns, layout);
 }
 
 /**
- * Returns the lines for a window of `height` rows. The rankings are shortened to fit; the live view cuts off anything
- * that still does not.
+ * Returns the lines for a window of `height` rows. The rankings of sessions and paths are shortened to fit. The live
+ * view cuts off any lines that still do not fit.
  */
 export function renderLoad(load: LoadReport, layout: TableLayout, height = Infinity): string[] {
   const { style, width } = layout;

@@ -16,7 +16,7 @@ function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }:
   return attributes.map((attribute) => `  ${attribute}`).join('');
 }
 
-/** Draws the tree with the number of omitted nodes, and a last line with both totals. */
+/** Draws the tree, and shows where nodes were omitted. The last line counts the shown and the omitted nodes. */
 export function renderTree({ root, nodes, leftOut }: TreeView, style: Style): string[] {
   const lines = [`${style.strong(root.path)}${renderAttributes(root, style)}`];
   const draw = (node: TreeViewNode, indent: string): void => {

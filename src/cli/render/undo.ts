@@ -6,7 +6,7 @@ import { formatNodeCount } from '../terminal/node-progress.js';
 
 export interface UndoAdvice {
   readonly notes: readonly Suggestion[];
-  /** The command that undoes the deletion. Absent if zkd is not sure which restore is right. */
+  /** The command that undoes the deletion. Absent if zkd is not sure which point in time to restore. */
   readonly next?: Advice;
 }
 

@@ -8,7 +8,10 @@ function describeSession({ owners }: GraphResult, session: string, names: readon
   return owner ? `${describeNamedOwner(owner, names)} ${session}` : session;
 }
 
-/** Returns a function that describes a session with the names of all its contenders in the graph. */
+/**
+ * Returns a function that describes a session. The description includes the names that the session's contenders have
+ * declared anywhere in the graph.
+ */
 export function sessionLabels(graph: GraphResult): (session: string) => string {
   const names = new Map<string, Set<string>>();
   const add = (session: string, added: readonly string[] = []): void => {

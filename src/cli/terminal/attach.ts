@@ -1,7 +1,7 @@
 /**
- * Runs a command inside a container on this process's own streams. Data passes byte for byte and with flow control, and
- * signals are forwarded. On a terminal, keys and size changes are forwarded, too, and the terminal's mode is always
- * restored.
+ * Runs a command inside a container, attached to zkd's stdin, stdout and stderr. Data passes byte for byte and with
+ * flow control, and signals are forwarded. On a terminal, keystrokes and size changes are forwarded, too, and the
+ * terminal's mode is always restored.
  */
 import type { AttachedExec, ExecExitStatus, TerminalSize } from '../../engine/index.js';
 import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
@@ -22,7 +22,7 @@ export interface Attachment {
 
 /**
  * Decides how to attach to a command. By default, the command gets a terminal if both stdin and stdout are terminals.
- * It gets input if stdin is not a terminal, or if it gets a terminal.
+ * It receives zkd's stdin if it gets a terminal, or if stdin is not a terminal.
  */
 export function chooseAttachment(
   requested: { readonly tty: boolean | undefined; readonly input: boolean },
@@ -48,9 +48,9 @@ const signalName = (signal: ForwardedSignal, { isTerminal }: Attachment): string
 const END_OF_TRANSMISSION = '\u0004';
 
 /**
- * Starts the command and waits until it exits. Signals that arrive meanwhile are forwarded. At the third one, this
- * rejects with `interrupted` or `terminated`, and the command keeps running. If the reader closes the output, the
- * command gets PIPE, as a local one would.
+ * Starts the command and waits until it exits. Signals that arrive meanwhile are forwarded. At the third signal, this
+ * function rejects with `interrupted` or `terminated`, and the command keeps running. If the reader closes stdout, the
+ * command gets SIGPIPE, as a local command would.
  */
 export async function runAttached(
   start: () => Promise<AttachedExec>,
@@ -132,8 +132,8 @@ async function forwardOutput(exec: AttachedExec, { stdout, stderr }: Streams): P
     if (closedStreams.has(stream)) continue;
     if (await writeAndWait(stream === 'stderr' ? stderr : stdout, data)) continue;
     closedStreams.add(stream);
-    // Keep reading, even after this signal: the engine does not report that a command has exited while it has unread
-    // output.
+    // Keep reading after sending SIGPIPE. The engine does not report a command's exit while some of its output is
+    // unread.
     if (stream === 'stdout') exec.signal('PIPE').catch(ignoreExitedCommand);
   }
 }

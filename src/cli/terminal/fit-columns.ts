@@ -2,7 +2,9 @@
 
 export interface Heading {
   readonly title: string;
-  /** On a narrow terminal, the column with the lowest number is dropped first. One without a number always stays. */
+  /**
+   * The order in which columns are dropped on a narrow terminal, lowest first. A column without it is never dropped.
+   */
   readonly dropOrder?: number;
   /** Whether the column contains sentences. If the table is too wide, each note moves below its row. */
   readonly isNote?: boolean;

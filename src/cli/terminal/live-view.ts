@@ -1,4 +1,4 @@
-/** A result that is redrawn in place on a terminal, below the messages that are written meanwhile. */
+/** Shows a result that is redrawn in place on a terminal. Messages that are printed meanwhile appear above it. */
 import type { Output } from '../command-context.js';
 import { createRedraw } from './redraw.js';
 import type { Style } from './style.js';
@@ -17,7 +17,7 @@ export interface LiveView {
   close(): void;
 }
 
-/** The footer, the empty line above it, and the line of the cursor. */
+/** The rows that are reserved below the content: an empty line, the footer, and the line of the cursor. */
 const ROWS_BELOW_LINES = 3;
 
 /** Returns the longest footer that fits one row. */
@@ -45,7 +45,9 @@ function cutToFit(lines: readonly string[], width: number, height: number): stri
 export async function createLiveView(output: Output, style: Style): Promise<LiveView> {
   const redraw = await createRedraw(output);
   const getHeight = (): number => (output.rows || Infinity) - ROWS_BELOW_LINES;
-  /** Adds the footer, and drops the lines that do not fit, because the first ones would scroll out of the window. */
+  /**
+   * Adds the footer, and drops the last lines if not all fit. Otherwise the first lines would scroll out of the window.
+   */
   const addFooter = (lines: readonly string[], time: string): string[] => {
     const width = widthOf(output);
     if (countRows(lines, width) <= getHeight()) return [...lines, '', style.faint(formatFooter(time, 0, width))];

@@ -10,9 +10,10 @@ const SHOW_AFTER_MS = 1000;
 const STALLED_AFTER_MS = 2000;
 
 /**
- * Shows a step with its count and rate once it takes longer than a second. Call `onProgress` with the number of nodes
- * so far, and `done` at the end; without `done` the step is shown as stopped. `total` is the expected number, if known.
- * `activity` replaces the rate while something other than znodes makes progress.
+ * Shows a step with its znode count and rate once it has taken longer than a second. Call `onProgress` with the number
+ * of znodes so far, and `done` at the end. If `done` is not called, the step is shown as stopped. `total` is the
+ * expected number of znodes, if known. `activity` is a text that is shown instead of the rate during work that does not
+ * increase the count.
  */
 export function trackNodes(
   progress: Progress,

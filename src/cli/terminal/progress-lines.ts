@@ -1,4 +1,7 @@
-/** The two forms of progress for logs and CI: a summary, and every step. Pure. */
+/**
+ * The two formats of progress output without a terminal: a short summary, and a verbose form that shows every step.
+ * Pure.
+ */
 import type { StepSummary } from '../../runtime/step-observer.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 

@@ -9,9 +9,9 @@ export interface ResultStream {
   readonly closed: AbortSignal;
   write(text: string): void;
   /**
-   * Call this after each poll without output. Only a write detects that the reader has closed the pipe (`| head -1`),
-   * so this writes `blank` after one such poll, after two, four, eight and so on. `blank` must be text that readers
-   * ignore.
+   * Call this after each poll that produced no output. Only a write can detect that the reader has closed the pipe (`|
+   * head -1`). So this writes `blank` after the first, second, fourth and eighth idle poll, and so on. `blank` must be
+   * text that readers ignore.
    */
   idle(): void;
 }

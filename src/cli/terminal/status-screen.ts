@@ -31,7 +31,10 @@ function statusLines(status: StatusResult<string>, output: Output, style: Style)
   return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
 }
 
-/** Writes one document per line, each with the time of the poll. JSON parsers ignore the spaces written while idle. */
+/**
+ * Creates a screen that writes one JSON document per line, with the time of the poll. While nothing changes, it writes
+ * spaces to detect a closed pipe; JSON parsers ignore them.
+ */
 export function createJsonScreen(output: Output): StatusScreen {
   const stream = openResultStream(output, ' ');
   return {
@@ -45,7 +48,9 @@ export function createJsonScreen(output: Output): StatusScreen {
   };
 }
 
-/** Writes tables one after the other, separated by an empty line, each below its time. */
+/**
+ * Creates a screen that appends a table for each change. Each table has a timestamp above it and an empty line below.
+ */
 export function createAppendedScreen(output: Output, style: Style): StatusScreen {
   const stream = openResultStream(output);
   let isSeparated = true;
@@ -56,7 +61,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
   return {
     closed: stream.closed,
     show(status, isNew) {
-      // The empty line is written at the poll after a table, because only a write detects a closed pipe.
+      // The empty line after a table is delayed until the next poll, so that this write can detect a closed pipe.
       separate();
       if (!isNew) return;
       const lines = [style.faint(new Date().toISOString()), ...statusLines(status, output, style)];

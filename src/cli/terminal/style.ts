@@ -16,8 +16,9 @@ export interface Style {
 }
 
 /**
- * Replaces the start of a colour code until the text is written. It is random, so untrusted text cannot contain it:
- * only zkd's own codes become colours, and all others are escaped.
+ * A placeholder for the start of zkd's own colour codes, which is replaced when the text is written. The placeholder is
+ * random, so untrusted text cannot contain it. Only zkd's own codes therefore become colours, and all others are
+ * escaped.
  */
 const COLOUR_MARKER = `\uE000${Math.random().toString(36).slice(2)}[`;
 

@@ -24,9 +24,9 @@ export interface TableLayout {
 }
 
 /**
- * Yields the lines of a table with upper-case headings, two spaces between columns, and no trailing blanks. Each row
- * is exactly one line, whatever its cells contain; only a note that does not fit gets a line of its own. It first
- * measures all rows, and yields empty parts meanwhile.
+ * Yields the lines of a table with upper-case headings, two spaces between columns, and no trailing blanks. Each row is
+ * exactly one line, whatever its cells contain; only a note that does not fit gets a line of its own. All rows are
+ * measured first. During that phase the generator yields empty arrays, so that the caller can handle signals.
  */
 export function* tableParts(
   headings: readonly Heading[],
@@ -36,7 +36,7 @@ export function* tableParts(
   const widths = headings.map(() => 1);
   const measure = (row: Cells): string[] => {
     const cells = row.map((cell) => asLine(escapeField(cell)));
-    // Measure as the library does, because it would cut off wider text.
+    // Measure the width in the same way as cli-table3, which cuts off text that is wider than its column.
     for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
     return cells;
   };

@@ -1,12 +1,14 @@
 /**
- * Wraps lines between words. It inserts no line breaks: it fills each row with spaces, and the terminal wraps at its
- * edge. A command that is copied from the screen therefore stays one line, and cannot run without its last flags.
+ * Wraps lines between words without inserting line breaks. Each row is padded with spaces, so that the terminal itself
+ * wraps it at the right place. A command that is copied from the screen therefore stays one line, and cannot run
+ * without its last flags.
  */
 import stringWidth from 'string-width';
 import { asLine, asMessage, markColourCodes } from './style.js';
 
 /**
- * A word with the spaces before it. Spaces in shell quotes belong to the word, because padding there would change it.
+ * Matches a word and the spaces before it. Spaces inside shell quotes count as part of the word, because padding there
+ * would change the quoted value.
  */
 const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|[^ ])+)/g;
 const DEFAULT_INDENT = 2;
@@ -52,7 +54,10 @@ export function wrapMessage(text: string, width: number): string {
   return lines.map((line) => wrapLine(markColourCodes(line), width)).join('\n');
 }
 
-/** Returns the indent of continuation rows: the position of the line's last column that starts in the left half. */
+/**
+ * Returns the indent for the wrapped rows of a line. They align with the last table column that starts in the left half
+ * of the terminal.
+ */
 function findIndent(words: readonly Word[], width: number): number {
   let indent = DEFAULT_INDENT;
   let column = 0;

@@ -75,7 +75,9 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     return {};
   }
 
-  /** Prints one document per line, including failures. Streamed results need no final document. */
+  /**
+   * Prints each JSON document on one line, including a failure. The empty result after streamed logs is not printed.
+   */
   override logJson(document: object): void {
     if (Object.keys(document).length > 0) this.context.stdout.write(`${formatJson(document)}\n`);
   }

@@ -53,7 +53,10 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
   };
   static override flags = { member: withoutVariable(membersFlag.member), ...yesFlag, ...dryRunFlag };
 
-  /** Reads the raw arguments, because the base class needs the result before they are parsed. */
+  /**
+   * Whether the word resets counters. This checks the raw arguments, because the base class needs the answer before
+   * parsing has finished.
+   */
   protected override get isChanging(): boolean {
     return this.argv.some(isResettingWord);
   }

@@ -16,7 +16,10 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
-/** The environment variables of `--swarm` and `--spread` apply only to `up`, as they did when they were released. */
+/**
+ * The flags for the ensemble's settings. `--swarm` and `--spread` have no environment variables here, because released
+ * versions read those variables only in `cluster up`.
+ */
 const restoreSettingFlags = settingFlags('swarm', 'spread');
 
 export default class ClusterRestore extends ClusterCommand<RestoreResult> {
@@ -108,12 +111,15 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     return result;
   }
 
-  /** Returns where the data comes from, and the name argument. Without FILE, the first argument is the name. */
+  /**
+   * Returns where the data comes from, and the ensemble name from the arguments. With a `--from-*` flag there is no
+   * FILE, so the first argument is the name.
+   */
   #chooseOrigin(
     { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
-    // One explicit location flag overrides the environment variables of all of them.
+    // If any `--from-*` location flag is on the command line, ignore the environment variables of all location flags.
     const explicit = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
     const locations = explicit.length > 0 ? Object.fromEntries(explicit) : flags;
     const cluster = flags['from-cluster'];

@@ -71,7 +71,7 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
       ...child,
       hasOwnGroup: this.context.stdin.isTTY !== true,
     });
-    // Handle signals again, so that a single additional one does not prevent the removal of the ensemble.
+    // Handle signals in zkd again. Otherwise one more signal would kill zkd before it has removed the ensemble.
     this.interruption();
     if (startError !== null) this.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
     await this.childReport.exitAsChild({ source: 'child', code: exitCode });

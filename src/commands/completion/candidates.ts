@@ -5,7 +5,7 @@ import { clusterFlag } from '../../cli/flags/cluster.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** Users do not wait longer than this for a completion. */
+/** How long to wait for the engine. Users would not wait longer for a completion. */
 const ENGINE_TIMEOUT_MS = 1000;
 
 interface CandidatesResult {
@@ -17,7 +17,10 @@ interface CandidateFlags extends EngineFlagValues {
   readonly cluster?: string | undefined;
 }
 
-/** Whether a candidate is safe to offer to the shell. Labels set by other programs may contain anything. */
+/**
+ * Whether a candidate is safe to offer to the shell. Candidates can come from labels, which other programs may have set
+ * to any text.
+ */
 const isPlain = ({ value }: Candidate): boolean => /^[\w@%+=:,./-]+$/.test(value);
 
 /** Returns the first line of the output, which tells the shell's script what to complete. */

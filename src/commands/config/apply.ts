@@ -56,10 +56,11 @@ Keys that are not in the file stay. With --prune they are removed from the appli
       const applied = differences.filter((difference) => prune || !isExtra(difference));
       const keptCount = differences.length - applied.length;
       if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; use --prune to remove them`);
-      // Nobody reads this many values, and finding the secret ones takes as long as writing them all.
+      // Omit the values for a large change. Nobody would read them, and finding out which are secret takes as long as
+      // writing them all.
       const isBrief = changes.length > MAX_PRINTED_VALUES;
-      // Make this call even without changes: an interrupted call may have committed changes that are not written to all
-      // nodes yet.
+      // Call `change` even if there are no differences. An interrupted run may have committed changes that are not yet
+      // written to all znodes.
       const result = await this.change(session, {
         root,
         changes: [...changes, ...conditionsOf(comparison)],

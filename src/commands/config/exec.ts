@@ -88,7 +88,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     ...settleFlag,
     ...configurationRootFlag,
   };
-  /** Set once the command is running. From then on, only its exit aborts the remaining work. */
+  /** Replaces zkd's signal handling once the child command is running. It aborts only when the child has exited. */
   #running: AbortController | undefined;
 
   async run(): Promise<ExecResult> {
@@ -164,7 +164,10 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     yield configuration;
   }
 
-  /** While the command runs, a reopened session must not handle the signals that belong to the command. */
+  /**
+   * Returns the signal that aborts zkd's work. While the child command runs, signals are forwarded to it, so opening a
+   * new session must not install zkd's own signal handlers again.
+   */
   protected override interruption(): AbortSignal {
     return this.#running?.signal ?? super.interruption();
   }

@@ -111,7 +111,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   }
 }
 
-/** Returns the change that removes exactly the key that was read. */
+/** Returns a change that removes the key, but only if the key is unchanged since it was read. */
 function removalOf({ key, version, identity }: ConfigurationKey): KeyChange {
   return { key, value: null, expected: version, identity };
 }

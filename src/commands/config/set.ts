@@ -53,7 +53,8 @@ With --version nothing is written if somebody else has changed the key in the me
     }
     const isFromStream = argument === undefined || argument === '-';
     const value = isFromStream && flags.trim ? withoutLineBreak(input) : input;
-    // Files and "echo" add a line break. A password rarely has one, and a login would then fail without a hint.
+    // Editors and "echo" add a trailing line break. In a password it is rarely intended, and would make logins fail for
+    // no visible reason.
     if (isFromStream && !flags.trim && isSingleLine(input))
       this.printInfo('The value ends with a line break; use --trim to remove it');
     return this.inSession(flags, async (session) => {
@@ -78,7 +79,10 @@ function withoutLineBreak(value: Buffer): Buffer {
   return value.subarray(0, -lineBreakLength);
 }
 
-/** Whether the value is a single line that ends with a line break. In a text with several lines, that is intended. */
+/**
+ * Whether the value is a single line that ends with a line break. Values with several lines do not count, because their
+ * final line break is usually intended.
+ */
 const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(LINE_FEED) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */

@@ -16,7 +16,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 interface StatusResult {
   readonly targets: readonly TargetStatus[];
-  /** The files, as `container:path`, that --prune and --forget have forgotten, or would forget in a dry run. */
+  /**
+   * The files, as `container:path`, whose delivery records --prune or --forget has removed, or would remove in a dry
+   * run.
+   */
   readonly forgotten: readonly string[];
   readonly dryRun: boolean;
 }

@@ -177,8 +177,8 @@ With --dry-run zkd reports once which containers would get the file. It does not
   }
 
   /**
-   * Waits for running deliveries after Ctrl-C, so that no file is left incomplete and no program misses its
-   * notification.
+   * Waits for running deliveries after Ctrl-C, so that no file is left incomplete, and every program with a new file
+   * still gets its signal, command or restart.
    */
   override async finally(): Promise<void> {
     await this.#delivering?.catch(ignoreError('The command has already failed or was interrupted'));

@@ -23,7 +23,10 @@ interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
 }
 
-/** The command streams its result, except with `--once` or `--dry-run`. */
+/**
+ * The result of a single pass with `--once` or `--dry-run`. Otherwise the command streams its output, and the result is
+ * empty.
+ */
 type AgentResult = PassResult | Record<string, never>;
 
 export default class ContainersAgent extends SessionCommand<AgentResult> {

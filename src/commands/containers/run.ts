@@ -132,7 +132,8 @@ With --connect, you have to give --network, too.`;
     const flags = await this.preferClusterForNetwork(parsedFlags);
     const desired = await this.#desiredApp(args.image, flags);
     checkRun(desired);
-    // A reserved name would otherwise be rejected only by the wait, after the containers have started.
+    // Validate the service name now. Otherwise `--wait` would reject a reserved name only after the containers have
+    // started.
     if (flags.wait) servicePath(flags.root, desired.service);
     if (desired.payload === 'spring') this.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine(flags);
@@ -140,7 +141,7 @@ With --connect, you have to give --network, too.`;
     const userFolder = flags['user-files'];
     const user = userFolder === undefined ? undefined : await readUserFolder(userFolder, target.connect);
     const container = { ...desired.container, ...(user && { env: { ...user.env, ...desired.container.env } }) };
-    // Connect first: without a session, `--wait` could not wait for the registration.
+    // Connect before starting any container, so that the command fails early if `--wait` cannot get a session.
     const session = flags.wait ? await this.session(flags) : undefined;
     const signal = this.interruption();
     const plan = await planContainers(

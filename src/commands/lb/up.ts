@@ -33,7 +33,10 @@ interface LbUpDryRun extends UpPreview {
   readonly dryRun: boolean;
 }
 
-/** The timeout for connecting to the ensemble. It is shorter than the one for the image and for HAProxy's start. */
+/**
+ * The timeout for connecting to the ensemble. It is shorter than the default `--timeout`, which also has to cover the
+ * image and HAProxy's startup.
+ */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 export default class LbUp extends SessionCommand<LbUpResult | LbUpDryRun> {

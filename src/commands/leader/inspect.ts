@@ -7,7 +7,7 @@ import { loadInspection, type ElectionState } from '../../recipes/index.js';
 
 interface SingleElectionResult {
   readonly election: ElectionState;
-  /** Other recipes in the same path; absent if there are none. */
+  /** Other elections that use the same path with a different recipe; absent if there are none. */
   readonly others?: readonly ElectionState[];
 }
 

@@ -15,7 +15,7 @@ const DEFAULT_WAIT = '30s';
 
 interface ResignResult {
   readonly path: string;
-  /** The previous leader; in a dry run, the one that would be asked. */
+  /** The previous leader. In a dry run, this is the leader that would be asked to resign. */
   readonly resigned: Contender;
   /** The current leader; null if there is none yet. */
   readonly leader: Contender | null;
@@ -66,7 +66,8 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
         });
       const owners = await readOwners(lookup, [declarationOf(leader)]);
       const addOwner = withOwner(owners.of);
-      // If the leader was asked before, the request has replaced its declaration. A zkd that holds a lock also has a
+      // Only `zkd leader run` can resign. Its znode contains a declaration, in which zkd identifies itself, unless an
+      // earlier request to resign has replaced it. The recipe is checked, too: `zkd lock run` also writes a
       // declaration, but ignores such requests.
       if (recipe !== 'curator-latch' || (!declarationOf(leader) && leader.data !== REVOKE_REQUEST)) {
         throw new ZkdError(

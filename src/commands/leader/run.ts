@@ -64,7 +64,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
     const { args, flags } = await this.parse(LeaderRun);
     const [file, ...rest] = this.childArgv;
     const hasCommand = file !== undefined;
-    // A command takes precedence over ZKD_CONTAINER, but not over the flag.
+    // A command after "--" overrides ZKD_CONTAINER, but conflicts with an explicit --container.
     const hasContainer = flags.container !== undefined && (!hasCommand || this.isExplicit('container'));
     if (!hasCommand && !hasContainer)
       throw usageError('Nothing to run: pass a command after "--", or use --container NAME');

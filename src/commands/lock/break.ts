@@ -12,7 +12,9 @@ interface BreakResult {
   readonly broken: boolean;
   /** The holders whose nodes were removed. */
   readonly holders: readonly Contender[];
-  /** The minimum hold that was removed; absent if there was none. */
+  /**
+   * The removed hold of `lock run --at-least`, which keeps a lock held for a minimum time. Absent if there was none.
+   */
   readonly minimumHold?: MinimumHold;
   /** Whether this was a dry run. The other fields then describe what would be removed. */
   readonly dryRun: boolean;

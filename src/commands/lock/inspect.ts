@@ -8,7 +8,7 @@ import { loadInspection, type LockState } from '../../recipes/index.js';
 
 interface SingleLockResult {
   readonly lock: LockState;
-  /** Other recipes in the same path; absent if there are none. */
+  /** Other locks that use the same path with a different recipe; absent if there are none. */
   readonly others?: readonly LockState[];
 }
 

@@ -67,7 +67,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
       const second = await read(b, otherSession);
       for await (const difference of diffTrees(first, second)) {
         this.setExitCode('negative');
-        // A JSON document must be complete, but lines can be printed one by one.
+        // With --json, collect the differences for one document. Otherwise print each line at once.
         if (this.jsonEnabled()) {
           different.push(difference);
           continue;
@@ -92,7 +92,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
   }
 }
 
-/** Adds a suggestion to use the prefix `file:` if the missing znode has the path of an existing file. */
+/** If the znode that was not found is also the path of a local file, adds a suggestion to use the prefix `file:`. */
 async function suggestFilePrefix(error: unknown, args: readonly string[], ephemerals: boolean): Promise<unknown> {
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
   const { code, message, cause, details } = error;

@@ -70,8 +70,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   }
 
   /**
-   * Collects the nodes of a tree for a table or a JSON document. With `isStreamed`, it prints their names as they
-   * arrive instead, so that memory use does not grow with the tree.
+   * Collects the nodes of a tree for a table or a JSON document. With `isStreamed`, the nodes are not collected: their
+   * names are printed as they arrive, so that memory use does not grow with the tree.
    */
   async #collectTree(tree: AsyncIterable<TreeNode>, isStreamed: boolean): Promise<Listing> {
     const nodes: ListedNode[] = [];

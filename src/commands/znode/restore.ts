@@ -125,7 +125,8 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       this.printWarning(
         `These znodes have changed since the plan was shown, and are skipped: ${listPaths(paths, total)}`,
       );
-    // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
+    // With --yes, the planned paths are restored even if they have changed since the plan was made. Otherwise a
+    // frequently changing znode could never be restored.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>
       this.applyWrite(`Restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));

@@ -96,7 +96,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     yes: boolean,
     signal: AbortSignal,
   ): Promise<RemovalCounts> {
-    // With --yes, the whole tree is confirmed, whatever it contains by the time of its removal.
+    // With --yes, the whole tree is removed, even znodes that change after this count. So no revisions are recorded.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;
     if (!this.isDryRun) this.printInfo(`"${path}": ${describeCount(plan)}`);

@@ -1,6 +1,6 @@
 /**
- * Packs files into tar archives and unpacks them: engines exchange files in this form. Whole archives are kept in
- * memory, because zkd transfers configuration and not data. Unpacking returns only regular files; links to anything
+ * Packs and unpacks the tar archives in which engines exchange files. Whole archives are kept in memory, because they
+ * contain only configuration files, not ZooKeeper's data. Unpacking returns only regular files; links to anything
  * outside the archive are ignored.
  */
 import { posix } from 'node:path';
@@ -10,9 +10,9 @@ import { readTar, type Bytes } from '../../runtime/streams/tar.js';
 import type { FileEntry } from '../engine.js';
 
 /**
- * Groups the entries by the directory to write them into: the deepest parent that is not itself an entry. If that
- * directory is missing, the engine then rejects the write instead of creating it. An entry at or below one of the
- * `mounts` is written into that mount.
+ * Groups the entries by the directory in which the engine should unpack them. This is an entry's deepest parent that is
+ * not itself an entry. If that directory is missing, the engine rejects the write instead of creating the directory. An
+ * entry at or below one of the `mounts` is unpacked inside that mount.
  */
 export function groupByExistingDirectory(
   files: readonly FileEntry[],

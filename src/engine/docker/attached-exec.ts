@@ -1,8 +1,8 @@
 /**
- * Runs a command inside a container with its streams attached. The streams use the upgraded connection, so that the
- * input can end while the output continues. Resizing and signals are separate calls. The engine has no call to signal a
- * command, so a second command looks for the first one inside the container, by an environment variable that only the
- * first one has.
+ * Runs a command inside a container with its streams attached. The streams use an upgraded HTTP connection, so that the
+ * input can end while the output continues. Resizing and signalling are separate calls. The engine has no call to
+ * signal a command, so zkd runs a script in the container for this. The script finds the command by a unique
+ * environment variable.
  */
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
@@ -17,8 +17,8 @@ import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, Te
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 /**
- * If a command cannot be started, the engine writes the error to the command's output, and always reports exit code
- * 126.
+ * Matches the engine's message for a command that cannot be started. The engine writes this message to the command's
+ * output, and always reports exit code 126.
  */
 const START_FAILURE = /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i;
 /** Output that is longer than this cannot be the engine's start error. */
@@ -28,7 +28,10 @@ const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i
 /** The variable that identifies a command. */
 const EXEC_ID_VARIABLE = 'ZKD_EXEC';
 
-/** A command cannot be resized until it has started, and the engine does not report when that is. */
+/**
+ * The retry settings for a resize. A command's terminal cannot be resized until the command has started, and the engine
+ * does not report when that happens.
+ */
 const RESIZE_RETRY = { timeoutMs: 2000, intervalMs: 20 };
 const isNotStartedYet = (error: unknown): boolean =>
   isApiError(error, /not started|no such process|cannot resize a stopped|exec process/i);
@@ -48,7 +51,7 @@ export async function startAttachedExec(
   const exec = await createExec(docker, id, { ...options, env: { ...env, [EXEC_ID_VARIABLE]: execId } });
   const connection = await exec.start({ Detach: false, Tty: terminal !== undefined, hijack: true });
   const attached = new DockerAttachedExec(docker, exec, connection, { container: id, options, execId, operation });
-  // The command may have read the terminal's size before this call, so the size only applies from now on.
+  // This does not set the initial size: the command may already have read the default size before this call.
   if (terminal) attached.resize(terminal).catch(ignoreError('The command also runs with the default terminal size'));
   return attached;
 }
@@ -91,7 +94,7 @@ class DockerAttachedExec implements AttachedExec {
   }
 
   resize(size: TerminalSize): Promise<void> {
-    // Send the sizes one after the other, so that the last one is final.
+    // Send resize requests one after the other, so that an older size cannot overwrite a newer one.
     const previous = this.#resizes.catch(ignoreError('The new terminal size replaces the one that failed'));
     this.#resizes = previous.then(() => this.#translateErrors(() => this.#resize(size)));
     return this.#resizes;
@@ -131,7 +134,7 @@ class DockerAttachedExec implements AttachedExec {
     }
   }
 
-  /** Removes the engine's error message from the output if it is the only output. */
+  /** Passes the output through. If the only output is the engine's start error, records that error instead. */
   async *#withoutStartFailure(output: AsyncIterable<OutputChunk>): AsyncGenerator<OutputChunk, void, undefined> {
     let possibleError: OutputChunk | undefined;
     let isFirst = true;

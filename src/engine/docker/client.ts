@@ -18,7 +18,7 @@ export class DockerClient extends Docker {
   readonly #send: SendRequest;
   readonly #signal: AbortSignal | undefined;
 
-  /** `isPodman` enables workarounds for the features that podman omits without reporting an error. */
+  /** `isPodman` enables workarounds for the features that podman silently ignores. */
   constructor(
     send: SendRequest,
     readonly isPodman = false,
@@ -74,8 +74,9 @@ function encodePathSegment(kind: string, name: string): string {
 }
 
 /**
- * Pings the engine, and returns a client for its API version. This way there is only one login or failure before many
- * parallel requests. It also detects a server that never responds, because long requests have no timeout of their own.
+ * Pings the engine, and returns a client for its API version. Because the ping comes before all parallel requests,
+ * there is only one initial login, and a connection failure occurs only once. The ping also detects a server that never
+ * responds. Later requests could not detect this, because they have no timeout.
  */
 export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerConnection): Promise<DockerClient> {
   const modem = createModem(options);
@@ -100,8 +101,8 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
 }
 
 /**
- * Creates the modem with DOCKER_HOST hidden. The modem would parse that variable and its certificates even if all
- * options are set, and throw if they are invalid.
+ * Creates dockerode's modem (its HTTP layer) while DOCKER_HOST is temporarily unset. The modem would parse that
+ * variable and read its certificates even if all options are set, and would throw if they are invalid.
  */
 function createModem(options: DockerConnection['options']): Modem {
   const { DOCKER_HOST } = process.env;

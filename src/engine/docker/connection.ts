@@ -1,7 +1,7 @@
 /**
- * Creates connections to a Docker engine: one HTTP agent for each transport, and the options that dockerode's modem
- * needs for it. Opens nothing before the first request. All connections belong to the agent, so destroying it closes
- * them.
+ * Creates connections to a Docker engine: an HTTP agent for the transport, and the matching options for dockerode's
+ * HTTP layer, the modem. Nothing is opened before the first request. The agent owns all connections, so destroying the
+ * agent closes them.
  */
 import { readFileSync } from 'node:fs';
 import { Agent as HttpAgent } from 'node:http';
@@ -24,8 +24,9 @@ export interface DockerConnection {
 /** Without this limit, an engine behind a firewall that drops packets would block a command for minutes. */
 const CONNECT_TIMEOUT_MS = 15_000;
 /**
- * Without this timeout, a server that accepts connections but never responds (such as a frozen engine) would block a
- * command forever. An ssh login may pass through other hosts, and a local socket may first have to start the engine.
+ * The timeout for the first response, by transport. Without it, a frozen engine that accepts connections but never
+ * responds would block a command forever. ssh gets more time because a login may pass through other hosts. A local
+ * socket gets the most, because connecting to it may first start the engine.
  */
 const PING_TIMEOUT_MS = { unix: 60_000, tcp: 15_000, ssh: 30_000 } as const;
 
@@ -121,8 +122,8 @@ function withConnectTimeout<A extends HttpAgent>(agent: A): A {
 }
 
 /**
- * Works around two problems of the modem. First, it follows redirects with a request that has no error listener, so a
- * failure would crash the process. Engines send no redirects, but a proxy may, so the location header is removed.
+ * Works around two problems of the modem. First, the modem follows redirects with a request that has no error listener,
+ * so a failure would crash the process. Engines send no redirects, but a proxy may, so the location header is removed.
  */
 function adaptForModem<A extends HttpAgent>(agent: A): A {
   const queue = agent as unknown as { addRequest: (request: ClientRequest, ...rest: unknown[]) => void };
@@ -131,8 +132,8 @@ function adaptForModem<A extends HttpAgent>(agent: A): A {
     request.prependOnceListener('response', (response) => delete response.headers.location);
     add(request, ...rest);
   };
-  // Second, it formats all its options for an unused debug line, including the agent with every open socket. That takes
-  // 20 ms per request.
+  // Second, the modem formats all its options for an unused debug line, including the agent with every open socket.
+  // That would take 20 ms per request.
   Object.defineProperty(agent, inspect.custom, { value: () => 'Agent' });
   return agent;
 }

@@ -13,7 +13,7 @@ import type { DockerClient } from './client.js';
 
 /** How long to wait for a removal that another client has started. */
 const REMOVAL_WAIT = { timeoutMs: 60_000, intervalMs: 100 };
-/** How long the engine may need to notice that a program has ended. */
+/** How long to retry an update while the engine has not yet noticed that the container's process has exited. */
 const UPDATE_RETRY = { timeoutMs: 5000, intervalMs: 20 };
 
 const toTimeoutQuery = ({ timeoutMs }: { readonly timeoutMs: number }) => ({ t: Math.ceil(timeoutMs / 1000) });
@@ -105,7 +105,8 @@ async function setRestartPolicy(
     await retryWhile(isUpdateRace, update, UPDATE_RETRY);
   } catch (error) {
     if (!isApiError(error, UNSUPPORTED_CALL)) throw error;
-    // The container may have been created with this policy; see `ContainerSpec.deferredRestart`.
+    // The engine cannot change the policy. That is fine if the container was created with it; see
+    // `ContainerSpec.deferredRestart`.
     const container = await findContainer(link, id);
     if (container?.restartPolicy !== policy) throw error;
   }

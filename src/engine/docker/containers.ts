@@ -157,8 +157,8 @@ function toLastHealthCheck(last: HealthCheckResult | undefined): ContainerDetail
 }
 
 /**
- * Converts an engine's time to UTC and keeps the nanoseconds. Networks and volumes have times in the engine's time
- * zone.
+ * Converts a time from the engine to UTC and keeps the nanoseconds. The engine reports the times of networks and
+ * volumes in its local time zone.
  */
 export function toUtc(time: string): string {
   const match = /^(.*?)(\.\d+)?([+-]\d\d:\d\d)$/.exec(time);

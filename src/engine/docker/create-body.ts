@@ -45,8 +45,9 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
 }
 
 /**
- * Returns the settings of a network endpoint. Docker 20.10.24 replaces a network's id with its name at creation. If two
- * networks have that name, the start fails as ambiguous unless the id is repeated here.
+ * Returns the settings of a network endpoint. When it creates a container, Docker 20.10.24 replaces the network's id
+ * with the network's name. If two networks have that name, the container then fails to start, unless the id is repeated
+ * here.
  */
 function endpointSettings(network: string, { networkAliases }: ContainerSpec): Record<string, unknown> {
   return omitUndefined({ Aliases: networkAliases, NetworkID: /^[0-9a-f]{64}$/.test(network) ? network : undefined });

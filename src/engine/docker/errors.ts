@@ -1,7 +1,7 @@
 /**
  * Translates rejected requests and failed connections of a Docker engine into a ZkdError with a reason. The engine has
- * no error codes, so the HTTP status and the message decide; every message seen so far (20.10 to 28) has a pattern
- * here. Errors include the engine's message, but never the request's data.
+ * no error codes, so the reason is derived from the HTTP status and the message. Every message seen so far (Docker
+ * 20.10 to 28) has a pattern here. Errors include the engine's message, but never the request's data.
  */
 import { ZkdError, messageOf } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -22,7 +22,7 @@ export class EngineApiError extends Error {
 
 /** The operation that failed. */
 export interface EngineOperation {
-  /** Completes "Cannot ...": `start container "zkd-dev-1"`. */
+  /** The action as it appears after "Cannot" in an error message, such as `start container "zkd-dev-1"`. */
   readonly action: string;
   readonly endpoint: EngineEndpoint;
   /** Overrides the reason of every error response, unless the disk is full or the engine is unreachable. */
@@ -55,7 +55,10 @@ const EXIT_CODES: Readonly<Record<EngineErrorReason, ExitCodeName>> = {
   other: 'failure',
 };
 
-/** The first match wins: a full disk can cause any other message, too, and "not found" is the least specific text. */
+/**
+ * The reasons for the engine's messages. The first match wins. A full disk comes first, because its message may also
+ * contain any other text. "Not found" patterns come late, because they are the least specific.
+ */
 const MESSAGE_PATTERNS: readonly (readonly [RegExp, EngineErrorReason])[] = [
   // The last pattern appears if the kernel had no space for an overlay's work directory. The kernel continues without
   // that directory, and the engine then fails to find it.
@@ -102,14 +105,14 @@ export function isApiError(error: unknown, engineMessage: RegExp): boolean {
 
 /**
  * Whether an update of a container failed because its process is exiting. The engine has not noticed the exit yet, so
- * it fails and rolls back the update; a retry shortly afterwards succeeds. The message depends on how far the exit has
+ * the update fails and is rolled back. A retry shortly afterwards succeeds. The message depends on how far the exit has
  * progressed: "cannot update a stopped container", "ttrpc: closed", "no such process".
  */
 export function isUpdateRace(error: unknown): boolean {
   if (!(error instanceof EngineApiError)) return false;
   const { status, engineMessage } = error;
   if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(engineMessage)) return true;
-  // This covers any other failure of the container runtime. A full disk and similar causes have their own reasons.
+  // Any other failure of the container runtime counts, too, unless it has a known cause such as a full disk.
   return status >= 500 && /cannot update container/i.test(engineMessage) && reasonOf(engineMessage) === 'other';
 }
 
@@ -226,7 +229,7 @@ function errorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** Returns `-p 2222 user@host`, because ssh(1) does not accept a URL that contains the socket's path. */
+/** Returns ssh(1) arguments such as `-p 2222 user@host`. ssh does not accept a URL that contains the socket's path. */
 function sshLogin(url: string): string {
   const [, login = '', port] = /^ssh:\/\/([^/]*?)(?::(\d+))?(?:\/.*)?$/.exec(url) ?? [];
   return `${port === undefined ? '' : `-p ${port} `}${login}`;

@@ -9,13 +9,16 @@ export interface EventMessage {
   readonly Action: string;
   readonly Actor: { readonly ID: string; readonly Attributes?: Nullable<Record<string, string>> };
   readonly time: number;
-  /** Only podman has this field. Docker's action ends with the result: `health_status: healthy`. */
+  /**
+   * The result of a health check. Only podman has this field; Docker appends the result to the action, as in
+   * `health_status: healthy`.
+   */
   readonly HealthStatus?: string;
 }
 
 /**
- * Converts a line of the event stream. The nanoseconds are read from the line itself, because they exceed 2^53 and the
- * JSON parser rounds them.
+ * Converts a line of the event stream. The nanoseconds are read from the raw line, because `timeNano` exceeds 2^53 and
+ * the JSON parser rounds it.
  */
 export function toEngineEvent(message: EventMessage, line: string): EngineEvent {
   const nanoseconds = /"timeNano":\d+(\d{9})\}$/.exec(line)?.[1] ?? '000000000';

@@ -1,7 +1,8 @@
 /**
- * Runs a command inside a container and returns its exit code. This takes three calls; the second one carries the
- * streams. With input, the connection is upgraded, because in plain HTTP a request ends before its response starts. A
- * command that cannot be started also has a result: engine 20.10 returns exit code 126 and writes the cause to stdout.
+ * Runs a command inside a container and returns its exit code. This takes three engine calls: create, start and
+ * inspect. The start call carries the streams. If the command gets input, the connection is upgraded, because in plain
+ * HTTP a request ends before its response starts. A command that cannot be started also has a result: Docker 20.10
+ * returns exit code 126 and writes the cause to stdout.
  */
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { AttachedExecOptions } from '../container-io.js';

@@ -1,6 +1,6 @@
 /**
- * Reads and writes files in a container through a Docker engine's archive calls. Errors are not translated here;
- * link.ts does that. Links are not followed.
+ * Reads and writes files in a container through a Docker engine's archive calls. Symbolic links are not followed. The
+ * engine's errors are passed on unchanged; link.ts translates them.
  */
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
@@ -30,8 +30,9 @@ const retryOnMissingRoot = <T>(send: () => Promise<T>): Promise<T> =>
   retryWhile((error) => isApiError(error, MISSING_ROOT_ERROR), send, { timeoutMs: 1000, intervalMs: 100 });
 
 /**
- * Writes files with one request for each directory that must already exist. The engine then fails if that directory is
- * missing, instead of creating it with root as the owner.
+ * Writes files into a container. Files are grouped by the directory that must already exist, and each group is one
+ * request. If such a directory is missing, the request fails; otherwise the engine would create the directory with root
+ * as its owner.
  */
 export async function writeFiles(docker: DockerClient, id: string, files: readonly FileEntry[]): Promise<void> {
   const mounts = docker.isPodman ? await listMountPoints(docker, id) : [];
@@ -57,7 +58,8 @@ async function openArchive(
     return await retryOnMissingRoot(() => docker.getContainer(id)[method](pathQuery(path)) as Promise<IncomingMessage>);
   } catch (error) {
     if (!(error instanceof EngineApiError) || error.status !== 404) throw error;
-    // The message varies between engines, and a HEAD response has none. This throws if the container itself is missing.
+    // A 404 can mean a missing path or a missing container. Its message varies between engines, and a HEAD response has
+    // none. So inspect the container, which throws if it is missing.
     await docker.getContainer(id).inspect();
     return undefined;
   }
@@ -156,7 +158,7 @@ export async function writeArchive(
 }
 
 interface PathStat {
-  /** A Go file mode: type bits high, permission bits low. */
+  /** A Go file mode, with the file type in the high bits and the permissions in the low bits. */
   readonly mode: number;
   readonly size: number;
   readonly mtime: string;

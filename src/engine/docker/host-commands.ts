@@ -22,7 +22,8 @@ export function suggestEngineStart(url: string, platform: NodeJS.Platform): stri
   if (platform === 'linux') return 'sudo systemctl start docker';
   if (platform !== 'darwin') return 'Start your container engine, for example Docker Desktop';
   if (url.endsWith('/.docker/run/docker.sock')) return 'open -a Docker';
-  // Any of them may provide /var/run/docker.sock, and Colima removes its context when it stops.
+  // Any of these engines may provide /var/run/docker.sock. The context is no clue either, because Colima removes its
+  // context when it stops.
   return 'Start your container engine: "open -a Docker", "colima start", "orb start" or "podman machine start"';
 }
 

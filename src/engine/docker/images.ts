@@ -59,14 +59,17 @@ export function pullCancelledError(image: string, reason: unknown): ZkdError {
   return new ZkdError('engine-unavailable', `The pull of image "${image}" was cancelled`, { cause: reason, details });
 }
 
-/** The messages that may mean missing credentials. Registries often use the same ones for an unknown image. */
+/** Matches the errors that may mean missing credentials. Registries often report an unknown image in the same way. */
 const NEEDS_CREDENTIALS =
   /unauthorized|authentication required|no basic auth credentials|access (?:to the resource is )?denied|docker login|incorrect username or password/i;
 
 /** The error code of registries for a rate limit, and the HTTP status that the containerd store reports instead. */
 const RATE_LIMIT = /toomanyrequests|too many requests/i;
 
-/** Suggests `docker login` and says which credentials were sent, if logging in could fix a failed pull. */
+/**
+ * If logging in could fix a failed pull, extends the error: it then suggests `docker login`, and says whether
+ * credentials were sent.
+ */
 export function withCredentialsHint(error: unknown, { registry, credentials, problem }: CredentialLookup): unknown {
   if (!(error instanceof ZkdError)) return error;
   const engineMessage = error.details['engine'];
@@ -76,7 +79,7 @@ export function withCredentialsHint(error: unknown, { registry, credentials, pro
   const login = registry === 'docker.io' ? cmd`docker login` : cmd`docker login ${registry}`;
   const missing = `zkd has no credentials for ${registry}${problem === null ? '' : `: ${problem}`}`;
   const sent = credentials ? `zkd sent the credentials that are stored for ${registry}` : missing;
-  // The warning about a fallback shows this text, but no suggestions.
+  // The command is part of the hint, because the warning about falling back after a failed pull shows no suggestions.
   const hint = isRateLimit && !credentials ? `${sent}; "${String(login)}" may raise the limit` : sent;
   return new ZkdError(error.code, `${error.message} (${hint})`, {
     cause: error,

@@ -17,7 +17,7 @@ const FIELDS = {
   memoryReservationBytes: 'MemoryReservation',
 } as const satisfies Record<Exclude<keyof ResourceTuning, 'swapBytes'>, string>;
 
-/** Each of these fields is absent, null, 0 or empty if it is not set. */
+/** The resource limits in `HostConfig`. A limit that is not set is absent, null, 0 or empty. */
 export type HostLimits = Readonly<
   Partial<Record<'Memory' | 'MemorySwap' | 'NanoCpus' | 'PidsLimit', number | null | undefined>> &
     Partial<Record<(typeof FIELDS)[keyof typeof FIELDS], number | string | null | undefined>>
@@ -27,7 +27,7 @@ const UNLIMITED = -1;
 
 /** Returns the limits as fields of `HostConfig`. `memoryBytes` and `cpus` take precedence over `tuning`. */
 export function toHostLimits({ memoryBytes, cpus, pidsLimit, tuning = {} }: Limits): HostLimits {
-  // No swap by default: a Java heap that is swapped out misses its ticks.
+  // No swap by default: a ZooKeeper server whose heap is swapped out misses its heartbeats.
   const { swapBytes = 0, memoryReservationBytes: reservation } = tuning;
   const copied = Object.entries(FIELDS).map(([key, field]) => [field, tuning[key as keyof typeof FIELDS]]);
   return {

@@ -1,6 +1,7 @@
 /**
- * Sits between dockerode's methods and its modem, and corrects how requests are sent and responses are read: see
- * docs/adr/0025. Rejects with EngineApiError or the connection's own error, which `errors.ts` translates.
+ * An adapter between dockerode's methods and its HTTP layer, docker-modem. It corrects how requests are sent and
+ * responses are read; see docs/adr/0025. Requests reject with an EngineApiError or with the connection's own error, and
+ * `errors.ts` translates both.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -9,7 +10,7 @@ import { promisify } from 'node:util';
 import { debugLog } from '../../runtime/debug.js';
 import { EngineApiError } from './errors.js';
 
-/** A request as a method of dockerode describes it. */
+/** A request in the form in which dockerode's methods pass it to the modem. */
 export interface ModemRequest {
   readonly method: string;
   readonly path: string;
@@ -25,7 +26,10 @@ export interface Modem {
   dial(request: object, callback: (error: Error | null, response: unknown) => void): void;
 }
 
-/** Sends a request. Returns the parsed body; for a stream the unread response, or the upgraded connection. */
+/**
+ * Sends a request and returns the parsed body. For a streamed request, returns the unread response or the upgraded
+ * connection instead.
+ */
 export type SendRequest = (request: ModemRequest, signal?: AbortSignal) => Promise<unknown>;
 
 /** Accepts every HTTP status. The modem passes a response on only if its status is listed. */

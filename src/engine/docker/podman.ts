@@ -14,7 +14,8 @@ export async function prepareContainer(docker: DockerClient, spec: ContainerSpec
     deferredRestart === undefined || canSetRestartPolicy(docker),
     createLabelledVolumes(docker, spec),
   ]);
-  // Older versions restart a container only if it has run before, so it is safe to set the policy at creation.
+  // Podman versions that cannot change the policy later restart a container only if it has run before. So it is safe to
+  // set the policy at creation.
   return deferredRestart === undefined || canSetLater ? spec : { ...spec, restart: deferredRestart };
 }
 
@@ -29,7 +30,10 @@ async function canSetRestartPolicy(docker: DockerClient): Promise<boolean> {
   }
 }
 
-/** Creates the named volumes of a container: podman ignores the labels of volumes that it creates along with it. */
+/**
+ * Creates the named volumes of a container in advance, because podman ignores the labels of volumes that it creates
+ * together with a container.
+ */
 async function createLabelledVolumes(docker: DockerClient, { mounts = [], user }: ContainerSpec): Promise<void> {
   const [uid, gid] = /^(\d+):(\d+)$/.exec(user ?? '')?.slice(1) ?? [];
   const options = uid === undefined ? {} : { DriverOpts: { o: `uid=${uid},gid=${gid}` } };
@@ -40,12 +44,18 @@ async function createLabelledVolumes(docker: DockerClient, { mounts = [], user }
   );
 }
 
-/** Whether a volume has all these labels: podman 4.3 also lists those that have only one of them. */
+/**
+ * Whether a volume has all these labels. This check is needed because podman 4.3 also lists volumes that match only one
+ * label of a filter.
+ */
 export function hasLabels({ labels }: VolumeSummary, filter: LabelFilter = {}): boolean {
   return Object.entries(filter).every(([key, value]) => (value === true ? key in labels : labels[key] === value));
 }
 
-/** Lists a container's mount points. Podman bypasses a volume if an archive is unpacked above its mount point. */
+/**
+ * Lists a container's mount points. If an archive is unpacked in a parent folder of a mount point, podman does not
+ * write the files into the mounted volume.
+ */
 export async function listMountPoints(docker: DockerClient, containerId: string): Promise<string[]> {
   type ContainerMounts = { Mounts?: { Destination: string }[] | null };
   const { Mounts } = (await docker.getContainer(containerId).inspect()) as ContainerMounts;

@@ -1,6 +1,7 @@
 /**
  * Converts ports between zkd's types and a Docker engine's JSON. Pure. Only IPv4 addresses are used, because a port
- * published on all addresses is listed for both versions. Formats: Docker Engine API 1.41 (create, list, inspect).
+ * published on all addresses is listed twice, for IPv4 and for IPv6. Formats: Docker Engine API 1.41 (create, list,
+ * inspect).
  */
 import { compare } from '../../runtime/compare.js';
 import type { ExposedPort, PortBinding } from '../engine.js';

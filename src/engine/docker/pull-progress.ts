@@ -34,7 +34,8 @@ export class PullTracker {
         this.#layers.set(id, { downloadedBytes: current, totalBytes: total > 0 ? total : null, isDownloaded: false });
         break;
       }
-      // The counts of "Extracting" are not those of the download; the containerd store even counts seconds there.
+      // The counts in "Extracting" are ignored, because they are not download progress. The containerd image store even
+      // reports seconds there.
       case 'Extracting':
       case 'Download complete':
       case 'Already exists':

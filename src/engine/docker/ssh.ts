@@ -18,8 +18,8 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 type SshTarget = EngineTransport & { readonly kind: 'ssh' };
 
 /**
- * By default, sshd drops some logins if ten or more are in progress (`MaxStartups`). Together, the limits on pooled
- * connections and on concurrent logins for streams stay below that.
+ * The maximum number of pooled connections. By default, sshd drops some logins if ten or more are in progress
+ * (`MaxStartups`). This limit plus MAX_CONCURRENT_LOGINS, which applies to streams, stays below ten.
  */
 const MAX_CONNECTIONS = 6;
 const MAX_CONCURRENT_LOGINS = 3;
@@ -129,8 +129,8 @@ async function waitForLogin(socket: ChildSocket): Promise<void> {
 }
 
 /**
- * Shortens ssh's error output to one line. ssh prints a frame around the message about a changed host key, and its
- * advice applies only to users who run `ssh` themselves. Pure.
+ * Shortens ssh's error output to one line. Messages about host keys are replaced, because ssh prints them as a large
+ * banner, with advice that applies only to users who run `ssh` themselves. Pure.
  */
 export function summarizeSshError(stderr: string): string {
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr))
@@ -178,8 +178,8 @@ class ChildSocket extends Duplex {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: (error?: Error | null) => void): void {
-    // If the child ends before it has read everything, it writes the cause to stderr. `close` reports that; the error
-    // of a broken pipe would only hide it.
+    // Ignore write errors. If the child exits before it has read everything, it writes the cause to stderr, and the
+    // `close` handler reports that cause. A "broken pipe" error would only hide it.
     this.#child.stdin.write(chunk, () => callback());
   }
 

@@ -1,7 +1,7 @@
 /**
- * Parses the byte streams of a Docker engine: multiplexed frames, log lines, NDJSON. Pure transformations of async
- * iterables: they open nothing, and ending one ends its source. Formats: "Stream format" of the container attach call,
- * `docker logs --timestamps`, one JSON document per line.
+ * Parses the byte streams of a Docker engine: multiplexed frames, log lines and NDJSON. The functions only transform
+ * async iterables and open nothing. Ending an iteration also ends its source. Formats: "Stream format" of the container
+ * attach call, `docker logs --timestamps`, one JSON document per line.
  */
 import type { LogLine, OutputChunk } from '../engine.js';
 import { EngineApiError } from './errors.js';
@@ -19,8 +19,8 @@ const ERROR_FRAME = 3;
 const MAX_LINE_BYTES = MIB;
 
 /**
- * Splits a multiplexed stream into frames, regardless of its chunks. Frames larger than `maxBufferedBytes` are yielded
- * in parts as they arrive, so that they are not copied. Rejects if the engine sends an error frame.
+ * Splits a multiplexed stream into frames, wherever its chunks begin and end. Frames larger than `maxBufferedBytes` are
+ * yielded in parts as they arrive, so that they are not copied. Rejects if the engine sends an error frame.
  */
 export async function* readFrames(
   source: AsyncIterable<Buffer>,
@@ -30,8 +30,8 @@ export async function* readFrames(
 }
 
 /**
- * Yields the frames that each chunk completes as one batch, which must be consumed before the next one. A log has a
- * frame for each line, and one step of an async generator costs more than parsing a frame.
+ * Yields one batch of frames for each chunk. Each batch must be consumed before the next one is requested. Batches are
+ * used for speed: a log has a frame for each line, and one step of an async generator costs more than parsing a frame.
  */
 async function* framesByChunk(
   source: AsyncIterable<Buffer>,
@@ -113,9 +113,9 @@ export async function* readLines(source: AsyncIterable<Buffer>): AsyncGenerator<
 }
 
 /**
- * Yields the frames of a log. The log of a terminal is not multiplexed, which the first byte shows: a frame starts with
- * 0 to 3, and a plain line with the first digit of its timestamp. This saves an inspect request, and no response header
- * reports the format before API version 1.42.
+ * Yields the frames of a log. The log of a container with a terminal is not multiplexed. The format is detected from
+ * the first byte: a frame starts with 0 to 3, and a plain line with the first digit of its timestamp. This saves an
+ * inspect request; before API version 1.42, no response header reports the format.
  */
 async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Frame>, void, undefined> {
   const iterator = source[Symbol.asyncIterator]();
@@ -154,7 +154,10 @@ function logLine(stream: Frame['stream'], { time, parts }: { time: string; parts
   return { time, stream, line: decodeLine(parts) };
 }
 
-/** Decodes a complete line without its line end. A single chunk may end in the middle of a character. */
+/**
+ * Decodes a complete line without its line end. The parts are joined first, because one part may end in the middle of a
+ * character.
+ */
 function decodeLine(parts: readonly Buffer[]): string {
   const [first] = parts;
   const bytes = first && parts.length === 1 ? first : Buffer.concat(parts);

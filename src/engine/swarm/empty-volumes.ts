@@ -1,6 +1,6 @@
 /**
- * Removes the data of volumes on the hosts of a swarm: a container on each host empties them. A manager cannot remove
- * the volumes themselves. Volumes that are removed at the same time share the containers.
+ * Deletes the data in volumes on the hosts of a swarm. A manager cannot remove volumes on other hosts, so a container
+ * on each host empties them instead. Volumes that are removed at the same time share one container per host.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, ZkdError } from '../../errors.js';

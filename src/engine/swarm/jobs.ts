@@ -9,7 +9,9 @@ import type { SwarmTask } from './swarm-json.js';
 
 const JOB_LABEL = 'zkd.swarm.job';
 const POLL_INTERVAL_MS = 50;
-/** The zkd process that started a job reads its output within this time after the job has finished. */
+/**
+ * How long after its end a job counts as abandoned. The zkd process that started it reads its output within this time.
+ */
 const ABANDONED_AFTER_MS = 60_000;
 
 export interface Job {
@@ -28,8 +30,8 @@ export class Jobs {
   }
 
   /**
-   * Runs a job and returns its result. With `onlyErrors`, the output is read only after a failure, because the swarm
-   * may not deliver the logs of a host that has just come back, although that host runs jobs.
+   * Runs a job and returns its result. With `onlyErrors`, the output is read only if the job fails. This helps with a
+   * host that has just reconnected: it runs jobs, but the swarm may not deliver its logs yet.
    */
   run(job: Job, { onlyErrors = false } = {}): Promise<ExecResult> {
     return this.#runUntil(

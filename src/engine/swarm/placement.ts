@@ -9,12 +9,15 @@ export interface SwarmHost {
   /** Why the host accepts no new containers, such as `down` or `drained`. Null if it accepts them. */
   readonly unavailableReason: string | null;
   readonly isManager: boolean;
-  /** Whether this is the host of the connected engine, which can access only the containers on its own host. */
+  /**
+   * Whether this is the host of the engine that zkd is connected to. That engine can access only the containers on this
+   * host.
+   */
   readonly isLocal: boolean;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** A read-only file that a container has at each start. */
+/** A read-only file that is mounted into a container each time it starts. */
 export interface SwarmFile {
   /** The prefix of the name under which the swarm stores the file. */
   readonly name: string;
@@ -38,7 +41,8 @@ export interface SwarmPlacement {
   readonly entrypoint: readonly string[];
   readonly files: readonly SwarmFile[];
   /**
-   * A file that cannot be read through the engine's API. If a secret of this name already exists, it keeps its content.
+   * A file that is stored as a swarm secret, so it cannot be read through the engine's API. An existing secret of the
+   * same name keeps its content.
    */
   readonly secret: SwarmFile;
 }

@@ -19,7 +19,7 @@ export interface SwarmContainerSpec extends ContainerSpec {
 
 /** The ids and names of the volumes, configs and secrets that a service refers to. */
 export interface ServiceReferences {
-  /** The name of each volume on the host, by its name in the container specification. */
+  /** Maps each volume's name in the container specification to its actual name on the host. */
   readonly sources: ReadonlyMap<string, string>;
   readonly configs: ReadonlyMap<SwarmFile, ObjectReference>;
   readonly secret: ObjectReference;
@@ -102,7 +102,8 @@ function toContainerBody(spec: SwarmContainerSpec, references: ServiceReferences
     StopGracePeriod: STOP_GRACE_PERIOD_NS,
     // The DNS names of a task resolve only once it is healthy, so a check that needs other tasks would never pass.
     Healthcheck: { Test: ['NONE'] },
-    // The name of a task whose host is down is looked up at the host's own name server, which may not respond.
+    // Keep DNS lookups short. If a task's host is down, the lookup of its name is forwarded to the name server of the
+    // asking host, which may not respond.
     DNSConfig: { Options: ['timeout:1', 'attempts:1'] },
     Mounts: toMounts(spec, references),
     ...toFileReferences(spec, references),

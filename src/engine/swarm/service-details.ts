@@ -123,7 +123,10 @@ function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures:
   return failures > 0 && !(newest && isRunning(newest)) ? 'restarting' : 'running';
 }
 
-/** Returns why a service may not be running. A manager keeps reporting the tasks on a lost host as running. */
+/**
+ * Returns why a service may not be running. The host is checked first, because a manager keeps reporting the tasks on a
+ * lost host as running.
+ */
 function swarmErrorOf(newest: SwarmTask | undefined, host: SwarmHost | undefined): string | undefined {
   if (!host) return 'its host is no longer in the swarm';
   const isTaskRunning = newest !== undefined && isRunning(newest);

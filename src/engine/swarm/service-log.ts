@@ -2,7 +2,10 @@
 import type { LogLine, LogOptions } from '../engine.js';
 import type { SwarmApi } from './swarm-api.js';
 
-/** If a host was just lost, the log stream of its service neither delivers lines nor ends. */
+/**
+ * How long to wait for the next line. If a service's host was just lost, its log stream neither delivers lines nor
+ * ends.
+ */
 const IDLE_TIMEOUT_MS = 10_000;
 
 export async function* readServiceLog(

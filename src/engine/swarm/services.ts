@@ -1,6 +1,7 @@
 /**
- * Manages containers on the hosts of a swarm. Each is a service with at most one task, pinned to the host that has its
- * volumes. The swarm replaces a container whenever it exits, so the service id serves as the container id.
+ * Manages containers on the hosts of a swarm. Each container is a service with at most one task, pinned to the host
+ * that has its volumes. The swarm replaces the task's container whenever it exits, so zkd uses the stable service id as
+ * the container id.
  */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
@@ -46,7 +47,10 @@ export class Services {
     this.#files = new SwarmFiles(this.api);
   }
 
-  /** Runs `work`. Returns undefined if the swarm is locked or the engine is not a manager; the latter is remembered. */
+  /**
+   * Runs `work`. Returns undefined if the swarm is locked or the engine is not a manager. Once the engine is known not
+   * to be a manager, later calls skip `work`.
+   */
   async ifManager<T>(work: () => Promise<T>): Promise<T | undefined> {
     if (this.#isNotManager) return undefined;
     try {
@@ -168,7 +172,10 @@ export class Services {
     await this.#files.remove(service.Spec);
   }
 
-  /** Waits until the finished tasks are deleted. Managers can crash if the service is removed at the same time. */
+  /**
+   * Waits until the service's finished tasks are deleted. Managers can crash if a service is removed while they are
+   * deleting its tasks.
+   */
   async #waitForTaskCleanup(id: string): Promise<void> {
     const isCleanedUp = async (): Promise<boolean> => {
       const tasks = await this.api.tasks([id]);
@@ -230,7 +237,10 @@ export class Services {
     if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#waitForStart(service, previous, signal);
   }
 
-  /** Waits until a new container runs. If the host cannot pull the image, starts it again with the image's id. */
+  /**
+   * Waits until a new container runs. If the host cannot pull the image, tries again with the image's id instead of its
+   * digest.
+   */
   async #waitForStart(service: SwarmService, oldTasks: readonly SwarmTask[], signal?: AbortSignal): Promise<void> {
     try {
       await waitForNewTask(this, service, oldTasks, signal);

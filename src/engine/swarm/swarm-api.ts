@@ -1,4 +1,6 @@
-/** Sends requests to a swarm manager. Each has a timeout, because it would hang if the managers have no quorum. */
+/**
+ * Sends requests to a swarm manager. Each request has a timeout, because it would hang if the managers have no quorum.
+ */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { NO_CREDENTIALS } from '../docker/client.js';
 import { EngineApiError, isApiError, ignoreApiError } from '../docker/errors.js';
@@ -75,8 +77,9 @@ export class SwarmApi {
   }
 
   /**
-   * Returns the task template with the image id instead of the digest, if `error` says that a host could not pull the
-   * image. An image from `docker load` has no digest, but has the same id as a pulled one. Rethrows any other error.
+   * If `error` says that a host could not pull the image, returns the task template with the image's id instead of its
+   * digest. This helps if the host got the image from `docker load`: such an image has no digest, but has the same id
+   * as a pulled one. Rethrows any other error.
    */
   async fallBackToImageId<Template extends { readonly ContainerSpec: { readonly Image: string } }>(
     template: Template,
@@ -91,7 +94,10 @@ export class SwarmApi {
     return { ...template, ContainerSpec: { ...template.ContainerSpec, Image: found.Id } };
   }
 
-  /** Translates a message from the swarm into the error that a rejected request with this message would cause. */
+  /**
+   * Converts an error message from the swarm into a ZkdError, as if the engine had rejected a request with that
+   * message.
+   */
   toApiError(action: string, message: string): Promise<unknown> {
     return this.attempt(action, () => Promise.reject(new EngineApiError(409, message))).catch(
       (error: unknown) => error,

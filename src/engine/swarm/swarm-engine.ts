@@ -1,6 +1,6 @@
 /**
- * Extends a Docker engine with support for containers on the hosts of its swarm, if it is a manager. Callers do not
- * need to know which containers, networks and volumes are on a swarm.
+ * Extends a Docker engine so that a swarm manager also handles containers on the other hosts of its swarm. Callers do
+ * not need to know which containers, networks and volumes are on a swarm.
  */
 import { hasReason } from '../../errors.js';
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
@@ -115,7 +115,10 @@ function withSwarmVolumes(services: Services, local: LocalEngine): VolumeCalls {
 }
 
 const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<NetworkCalls> => ({
-  /** On an overlay network the engine lists its own containers only, by the names of their tasks. */
+  /**
+   * Replaces task names with service names. On an overlay network, the engine lists only its own containers, and names
+   * them after their tasks.
+   */
   async listAttachments(networkId) {
     const attachments = (await local.listAttachments(networkId)).map(async (attachment) => {
       const [, service] = /^(.+)\.\d+\.[0-9a-z]{25}$/.exec(attachment.containerName) ?? [];
@@ -138,7 +141,10 @@ const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<Netw
   },
 });
 
-/** Adds the objects of the swarm to the local ones. Managers that do not respond must not hide the local objects. */
+/**
+ * Adds the objects of the swarm to the local ones. If the swarm cannot be queried, returns only the local objects, or
+ * rejects if there are none.
+ */
 async function mergeWithSwarm<T>(localList: Promise<T[]>, services: Services, list: () => Promise<T[]>): Promise<T[]> {
   const swarmList = Promise.allSettled([services.ifManager(list)]);
   const [localItems, [swarmResult]] = await Promise.all([localList, swarmList]);

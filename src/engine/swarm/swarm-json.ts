@@ -68,7 +68,7 @@ export interface LocalNodeInfo {
   readonly RemoteManagers?: Nullable<readonly { readonly Addr: string }[]>;
 }
 
-/** A config: a named object with labels that all managers know. */
+/** A swarm config: a named object with labels, which all managers can read. */
 export interface SwarmConfig {
   readonly ID: string;
   readonly CreatedAt: string;

@@ -1,6 +1,7 @@
 /**
- * Tracks the volumes of containers on a swarm. A manager cannot list, inspect or remove volumes on other hosts. So each
- * volume has an entry that all managers can read: a config with the volume's name, its labels and its location.
+ * Tracks the volumes of containers on a swarm. A manager cannot list, inspect or remove volumes on other hosts. So zkd
+ * records each volume in an entry: a swarm config with the volume's name, labels and location, which all managers can
+ * read.
  */
 import { randomBytes } from 'node:crypto';
 import { hasReason } from '../../errors.js';

@@ -8,7 +8,10 @@ import type { SwarmService, SwarmTask } from './swarm-json.js';
 export const POLL_INTERVAL_MS = 50;
 /** How long to wait for a host to start or stop a container. After that, the caller's health checks find the cause. */
 export const TASK_TIMEOUT_MS = 30_000;
-/** How long a task may be pending, because the previous container may hold its ports for a moment. */
+/**
+ * How long a task may be pending before it counts as stuck. Some delay is normal, because the previous container may
+ * still hold the ports.
+ */
 const MAX_PENDING_MS = 5000;
 
 interface Manager {
@@ -57,6 +60,9 @@ function findStartError({ Status: { State, Err } }: SwarmTask, pendingSince: num
   return hasFailedToStart || isStuck ? Err : undefined;
 }
 
-/** Whether the host may be pulling the image, which it does while it prepares a task. It cannot pull by image id. */
+/**
+ * Whether the host may be pulling the image, which happens while it prepares a task. An image that is given by its id
+ * is never pulled.
+ */
 const isPullingImage = ({ Status, DesiredState, Spec }: SwarmTask): boolean =>
   Status.State === 'preparing' && DesiredState === 'running' && !Spec?.ContainerSpec?.Image.startsWith('sha256:');

@@ -1,12 +1,15 @@
-/** Timeouts for responses that do not fire early just because this machine is too busy to process the response. */
+/** Timeouts that do not fire just because this machine is too busy to process a response that has already arrived. */
 
-/** The maximum time that one turn of the event loop counts for. Each turn processes the responses that have arrived. */
+/**
+ * The most that one turn of the event loop counts towards the timeout, however long the turn really takes. Each turn
+ * processes the responses that have arrived.
+ */
 const MAX_TURN_MS = 50;
 
 /**
  * Calls `callback` after the event loop has been running for `ms`, and has processed the responses that arrived by
- * then. Time in which the event loop was blocked does not count, so a response always gets the same number of turns.
- * Returns a function that cancels the timeout.
+ * then. Time in which the event loop was blocked does not count, so the same number of turns passes before the timeout
+ * even on a busy machine. Returns a function that cancels the timeout.
  */
 export function setLoopAwareTimeout(ms: number, callback: () => void): () => void {
   let remainingMs = ms;

@@ -1,6 +1,7 @@
 /**
- * The reconcile loop that balancers and configuration delivery use to keep containers consistent with ZooKeeper and an
- * engine. A change on either side starts another pass; the loop waits while either is unavailable.
+ * The reconcile loop that load balancers and configuration delivery use to keep containers consistent with ZooKeeper
+ * and an engine. A change in ZooKeeper or on the engine starts another pass. The loop waits while either is
+ * unavailable.
  */
 import { Notifier } from './notifier.js';
 import { pause } from './pause.js';
@@ -28,7 +29,7 @@ export class ReconcileLoop {
     this.#notifier.notify();
   }
 
-  /** Reports that `nextPassAtMs` now returns another value. */
+  /** Tells the loop that the result of `nextPassAtMs` has changed. */
   reschedule(): void {
     this.#notifier.notify();
   }

@@ -15,8 +15,8 @@ const INITIAL_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 1000;
 
 /**
- * Runs `work`, and restarts it after each outage until it succeeds. Rejects with the reason of the signal if that
- * aborts. Long-running work calls `onRecovered` after a successful response, so that its next failure counts as a new
+ * Runs `work`, and restarts it after each outage until it succeeds. If the signal aborts, rejects with the signal's
+ * reason. Long-running work calls `onRecovered` after a successful response, so that its next failure counts as a new
  * outage.
  */
 export async function retryDuringOutage<T>(

@@ -1,6 +1,6 @@
 /**
- * Polls for a condition that has no event, until it is met or the time is up. The clock is injected so that tests need
- * no real time.
+ * Polls a condition until it is met or the time is up. Use this if no event announces the condition. The clock is
+ * injected so that tests do not have to wait.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 

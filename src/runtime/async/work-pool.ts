@@ -24,7 +24,7 @@ export class WorkPool {
   }
 
   /**
-   * Queues a task, and resolves when it has started. Rejects once any task queued this way has failed, or the signal
+   * Queues a task, and resolves when it has started. Rejects if an earlier task from `add` has failed, or if the signal
    * has aborted.
    */
   add(task: () => Promise<void>): Promise<void> {
@@ -39,7 +39,7 @@ export class WorkPool {
     });
   }
 
-  /** Resolves when all tasks are done, and rejects like `add`. */
+  /** Resolves when all tasks are done. Rejects if a task from `add` has failed, or if the signal has aborted. */
   async drain(): Promise<void> {
     while (this.#running > 0 && !this.#failure && !this.signal?.aborted) await this.#nextEnd();
     this.#throwIfFailed();

@@ -1,6 +1,6 @@
 /**
- * Entries of a child's `stdio` after the first three. They keep the child from inheriting file descriptors that a
- * library has opened as inheritable.
+ * The entries of a child process's `stdio` option after stdin, stdout and stderr. They keep the child from inheriting
+ * file descriptors that a library has opened as inheritable.
  */
 export type ExtraStdio = (number | 'ignore')[];
 

@@ -13,8 +13,8 @@ export const isShutdownSignal = (signal: NodeJS.Signals): signal is ShutdownSign
   SHUTDOWN_SIGNALS.some((name) => name === signal);
 
 /**
- * After this many signals in quick succession, zkd assumes that it should exit, too. A command may survive occasional
- * signals, such as a request to reload, or a Ctrl-C in a shell.
+ * After this many signals in quick succession, zkd stops forwarding them and exits. Occasional signals do not add up,
+ * because a command may survive them, as with a request to reload or a Ctrl-C in a shell.
  */
 const MAX_REPEATED_SIGNALS = 3;
 const REPEAT_WINDOW_MS = 10_000;
@@ -26,8 +26,8 @@ const UNDELIVERED_GRACE_MS = 5000;
 
 export interface SignalForwarder {
   /**
-   * Rejects with `interrupted` or `terminated` if forwarding does not help: at the third signal in a row, or soon after
-   * one that could not be forwarded.
+   * Rejects with `interrupted` or `terminated` when zkd should stop waiting for the command. This happens at the third
+   * signal in quick succession, or soon after a signal that could not be forwarded.
    */
   readonly exhausted: Promise<never>;
   /** Restores the default action of the signals. */

@@ -1,6 +1,7 @@
 /**
- * Makes V8 collect garbage early for the rest of the process. Otherwise its heap grows to four times what is in use.
- * Call it only before much memory is needed: it costs CPU time, and code that loads later has to be compiled again.
+ * Makes V8 collect garbage early for the rest of the process. Otherwise the heap grows to four times the memory in use.
+ * Call this only before work that needs much memory, because it costs CPU time, and code that loads later has to be
+ * recompiled.
  */
 export async function limitHeapGrowth(): Promise<void> {
   const { setFlagsFromString } = await import('node:v8');

@@ -1,12 +1,12 @@
-/** The members of a process tree that earlier listings have shown. */
+/** Remembers the processes that earlier listings of the process table have shown to be members of a process tree. */
 import { elapsedMs, currentTimestamp, type Timestamp } from '../timestamp.js';
 import { isIdInUse } from './process-exit.js';
 import type { ProcessIdentity } from './process-info.js';
 
 /**
- * How long after a listing its process ids may be signalled without another check. This is long enough to cover a ps
- * that fails throughout the grace period. A longer time makes it more likely that an id has been reused by an unrelated
- * process.
+ * How long after a listing zkd may signal its process ids without checking them again. This is long enough even if `ps`
+ * fails during the whole grace period between SIGTERM and SIGKILL. A longer time would make it more likely that an
+ * unrelated process has reused an id.
  */
 const MAX_LISTING_AGE_MS = 15_000;
 

@@ -1,4 +1,4 @@
-/** The signals that end a program, and a way to pass them from one listener to the next without losing any. */
+/** Defines the signals that end a program, and lets one listener take over from another without losing a signal. */
 
 /**
  * All signals that end a program by default and that Node can handle. Node cannot handle real-time signals
@@ -23,12 +23,12 @@ export const TERMINATING_SIGNALS = [
 export type TerminatingSignal = (typeof TERMINATING_SIGNALS)[number];
 
 /**
- * Passes all of these signals to `listener` until the returned function is called. The next listener has to start in
- * the same turn of the event loop; without one, signals have their default action again.
+ * Passes all terminating signals to `listener` until the returned function is called. A listener that takes over has to
+ * be registered in the same turn of the event loop. Otherwise the signals have their default action again.
  *
- * When the last listener is removed, Node closes its signal handle and drops signals that the system has delivered but
- * Node has not reported yet: a Ctrl-C at that moment would have no effect. So this listener stays registered for one
- * more turn of the event loop and raises such signals again.
+ * When the last listener is removed, Node drops any signal that the system has delivered but Node has not reported yet.
+ * A Ctrl-C at that moment would have no effect. So the listener stays registered for one more turn of the event loop,
+ * and raises such signals again.
  */
 export function listenToSignals(listener: (name: TerminatingSignal) => void): () => void {
   let isReleased = false;

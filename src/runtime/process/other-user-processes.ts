@@ -15,7 +15,9 @@ export interface OtherUserProcess extends ProcessIdentity {
 
 /** The delay before the first poll. Programs like `sudo` change their user shortly after they start. */
 const FIRST_POLL_MS = 100;
-/** Polling never stops, because a script may start such a program much later. */
+/**
+ * The longest delay between polls. There is no time limit, because a script may start a program like `sudo` much later.
+ */
 const MAX_POLL_INTERVAL_MS = 30_000;
 
 /** Selects the members of a process tree that this process may not signal. */

@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import { logIgnoredError } from '../ignore-error.js';
 
 /**
- * Engines mount these three files into every container from a directory of that container:
+ * Matches the three files that engines mount into every container. Their source path contains the container's id, as in
  * `/var/lib/docker/containers/<id>/hosts`; Podman has `userdata/` before the file name. A container that joins another
- * container's network gets that container's files. zkd needs exactly that id, because it determines the networks. The
- * control group would name the joining container, and the host name can be anything, so neither is used.
+ * container's network gets the files of the network's owner. zkd needs the owner's id, because the owner determines the
+ * networks. The control group is not used because it names the joining container, and the host name is not used because
+ * it can be anything.
  */
 const MOUNTED_FILE = /^\/etc\/(hosts|hostname|resolv\.conf)$/;
 const IN_CONTAINER_FOLDER = /\/([0-9a-f]{64})\/(?:userdata\/)?(hosts|hostname|resolv\.conf)$/;
@@ -26,8 +27,8 @@ export function parseContainerId(mountinfo: string): string | undefined {
 }
 
 /**
- * Returns the id of the container that this process runs in, for any engine; undefined on a host, and on systems
- * without such a table.
+ * Returns the id of the container that this process runs in, for any engine. Returns undefined outside a container, and
+ * on systems without `/proc/self/mountinfo`.
  */
 export function findOwnContainerId(): string | undefined {
   try {

@@ -62,7 +62,8 @@ function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');
   } catch (error) {
-    // Each listing reads the environment of every process, so logging those of other users would flood the log.
+    // Each listing reads the environment of every process. Logging the denied reads for other users' processes would
+    // flood the log.
     if (!hasSystemCode(error, 'EACCES')) logIgnoredError('The process may have exited', error);
     return undefined;
   }

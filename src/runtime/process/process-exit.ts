@@ -15,8 +15,8 @@ export async function waitForProcessExit(pid: number, signal: AbortSignal): Prom
 export const isAlive = (pid: number): boolean => isRunning({ pid, startedAt: null });
 
 /**
- * Whether the process with this id and start time runs; with a null `startedAt`, any process with the id counts. If the
- * table has no information about an id that is in use, the process counts as running.
+ * Whether the process with this id and start time is running. If `startedAt` is null, any process with the id counts. A
+ * process also counts as running if its id is in use but missing from the process table.
  */
 export function isRunning(
   { pid, startedAt }: { readonly pid: number; readonly startedAt: string | null },

@@ -15,9 +15,9 @@ export interface CommandProcess {
 }
 
 /**
- * Sends a signal to the command, and to its own process group if it has one. Returns false if the processes are still
- * running but did not get the signal, usually because all of them belong to another user. Returns true if they have
- * already exited.
+ * Sends a signal to the command, and to its own process group if it has one. Returns true if the signal was sent or the
+ * processes have already exited. Returns false if they are running but did not get the signal, usually because all of
+ * them belong to another user.
  */
 export function signalCommand(
   { pid, hasOwnGroup }: CommandProcess,

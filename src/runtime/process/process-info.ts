@@ -1,7 +1,8 @@
 /** What zkd knows about the processes of this machine, whether it comes from `/proc` or from `ps`. */
 
 /**
- * The environment variable with the marks of all process trees that a process belongs to, separated by spaces.
+ * The environment variable that lists a process's marks, separated by spaces. A mark is the unique id of a process
+ * tree. Child processes inherit it, so zkd can find all processes that a command has started.
  */
 export const MARK_VARIABLE = 'ZKD_FAMILY';
 
@@ -28,7 +29,9 @@ export interface ProcessInfo extends ProcessIdentity {
 }
 
 export interface ListOptions {
-  /** The id of a process that started seconds ago. The source may leave out all older processes. */
+  /**
+   * The id of a process that started a few seconds ago. If it is set, the listing may leave out all older processes.
+   */
   readonly since?: number | undefined;
   readonly timeoutMs?: number | undefined;
 }

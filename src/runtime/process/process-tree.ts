@@ -1,7 +1,8 @@
 /**
- * A command and all processes that it has started. A process belongs to the tree if it is in the command's own process
- * group, has the tree's mark in its environment, is a child of a member, was a member at an earlier listing, or is an
- * orphan in a group that only zkd and the command use.
+ * A command and all processes that it has started, which are the tree's members. The tree's mark is a unique id that
+ * they inherit in an environment variable. A process is a member in any of these cases: it is in the command's own
+ * process group; it has the mark; it is a child of a member; it was a member at an earlier listing; or it is an orphan
+ * in a group that only zkd and the command use.
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../errors.js';
@@ -32,7 +33,7 @@ interface Listing {
 
 export class ProcessTree {
   readonly mark: string;
-  /** The group that the command shares with zkd, if it is needed to find members. */
+  /** The process group that the command shares with zkd. It is set only if it is needed to find members. */
   sharedGroup: SharedGroup | undefined;
   readonly #table: ProcessTable;
   readonly #known = new KnownMembers();
@@ -46,15 +47,16 @@ export class ProcessTree {
   }
 
   /**
-   * Why the last listing failed, or null if it succeeded. After a failure, an empty list does not mean "no members".
+   * Why the last listing of processes failed, or null if it succeeded. After a failure, an empty list does not prove
+   * that the tree has no members.
    */
   get listError(): string | null {
     return this.#listError;
   }
 
   /**
-   * Why members may have survived {@link kill}, or null if there is no such reason. A later listing does not reset it,
-   * because that listing cannot recognize a child whose parent has been killed meanwhile.
+   * Why some members may have survived {@link kill}, or null if there is no doubt. A later successful listing does not
+   * reset this, because it cannot recognize a child whose parent has been killed meanwhile.
    */
   get uncertainty(): string | null {
     return this.#uncertainty;
@@ -65,14 +67,14 @@ export class ProcessTree {
   }
 
   /**
-   * Whether members have to be listed regularly, because their mark is hidden and cannot identify them once their
-   * parent has exited.
+   * Whether the members have to be listed regularly. This is the case if the system hides environments: without the
+   * mark, a member cannot be identified once its parent has exited.
    */
   get needsPolling(): boolean {
     return this.#table.hidesEnvironments && (this.#command !== undefined || this.#known.all.length > 0);
   }
 
-  /** Returns an environment that gives processes the mark of this tree in addition to existing ones. */
+  /** Returns `env` with this tree's mark added. The marks of other trees are kept. */
   withMark(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
     return { ...env, [MARK_VARIABLE]: [env[MARK_VARIABLE], this.mark].filter(Boolean).join(' ') };
   }
@@ -89,7 +91,7 @@ export class ProcessTree {
     this.#command = command;
   }
 
-  /** Adds the findings of another process, such as the watchdog. */
+  /** Adds what another process, such as the watchdog, has found out about this tree. */
   remember({ members, uncertainty }: TreeFindings): void {
     this.#known.add(members);
     this.#uncertainty ??= uncertainty;
@@ -123,7 +125,8 @@ export class ProcessTree {
    */
   kill(onListed?: () => void): void {
     this.#forgetEnded();
-    // Killing a parent first would detach the children that it has started since the last listing.
+    // Pause all members first. Killing a running parent would orphan the children that it has started since the last
+    // listing.
     this.#signalCommand('SIGSTOP');
     const stopped = this.#stopMembers();
     onListed?.();
@@ -150,8 +153,8 @@ export class ProcessTree {
   }
 
   /**
-   * Lists the running processes at a point where a later listing could not make up for a failure, so a failure sets
-   * `uncertainty`.
+   * Lists the running processes, and sets `uncertainty` if that fails. Use this where a later listing could not find
+   * the members that this one misses.
    */
   #readEssential(options: ListOptions = {}): Listing | undefined {
     const listing = this.#read(options);
@@ -174,7 +177,8 @@ export class ProcessTree {
 
   /** Sends SIGSTOP to members until a listing shows no new ones, and returns their ids. */
   #stopMembers(): Set<number> {
-    // Only ps can be slow or fail. With /proc, there is no reason to signal an id before it is checked.
+    // With `ps`, which can be slow or fail, pause the recently known members before listing. With /proc, listing is
+    // reliable, so no id is signalled before it is checked.
     const unchecked = this.#table.hidesEnvironments ? this.#known.recent : [];
     const stopped = new Set(unchecked.map(({ pid }) => pid));
     for (const pid of stopped) signalProcess(pid, 'SIGSTOP');

@@ -7,11 +7,11 @@ import { basename } from 'node:path';
 import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
 
 /**
- * The options that list all processes, with their environment and at any width. With a leading dash, `e` would select
- * processes instead.
+ * The options that list all processes with their environment, without truncating lines. They have no leading dash,
+ * because `-e` would select processes instead of showing the environment.
  */
 const LIST_ALL_OPTIONS = 'axeww';
-/** Each column needs its own `-o`: in some versions, an empty header extends to the end of the argument. */
+/** The output columns. Each needs its own `-o`, because some versions of ps take everything after `=` as the header. */
 const COLUMNS = ['pid', 'ppid', 'pgid', 'uid', 'stat', 'lstart', 'command'].flatMap((name) => ['-o', `${name}=`]);
 /**
  * One line of the output. `lstart` has five words in the C locale: `Sat Mar  7 03:06:48 2026`. macOS prints the user
@@ -19,8 +19,8 @@ const COLUMNS = ['pid', 'ppid', 'pgid', 'uid', 'stat', 'lstart', 'command'].flat
  */
 const LINE = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(-?\d+)\s+(\S+)\s+((?:\S+\s+){4}\d{4})\s*(.*)$/;
 /**
- * The marks in an environment. Only spaces separate the variables, so a match can include the name of the next
- * variable.
+ * Matches the value of {@link MARK_VARIABLE} in an environment that ps has printed. Only spaces separate the variables,
+ * so a match can include the name of the next variable.
  */
 const MARKS = new RegExp(` ${MARK_VARIABLE}=([^=]*)`, 'g');
 const TIMEOUT_MS = 5000;
@@ -31,7 +31,8 @@ export function psTable(program = 'ps'): ProcessTable {
     // Since macOS 11, the kernel hides the environment of protected programs such as /bin/sh and /bin/sleep.
     hidesEnvironments: true,
     list: ({ timeoutMs = TIMEOUT_MS } = {}) => runPs(program, [LIST_ALL_OPTIONS], timeoutMs),
-    // Without any match ps exits with 1, as it does after an error. So this process is always selected too.
+    // If no process matches, ps exits with 1, just as after an error. To tell the two apart, zkd's own process is
+    // always selected, too.
     find: (pid) => runPs(program, ['-ww', '-p', `${pid},${process.pid}`], TIMEOUT_MS).find((info) => info.pid === pid),
   };
 }

@@ -18,7 +18,7 @@ export interface ChildOptions {
 export interface ChildRequest extends Omit<ChildOptions, 'hasInput' | 'hasOwnGroup'> {
   /** The bytes for the child's stdin. By default, the child inherits this process's stdin. */
   readonly input?: Uint8Array;
-  /** Sends SIGTERM to the child when it aborts. */
+  /** When this signal aborts, the child gets SIGTERM. */
   readonly signal?: AbortSignal;
 }
 

@@ -2,7 +2,7 @@ interface HelperOptions {
   readonly input?: string;
   readonly timeoutMs: number;
   readonly env?: NodeJS.ProcessEnv;
-  /** Terminates the program when it aborts. The outcome is then `failed`. */
+  /** When this signal aborts, the program is terminated. The outcome is then `failed`. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -4,8 +4,8 @@ import { signalCommand } from './process-group.js';
 import { startChild, type ChildExit, type ChildOptions } from './run-child.js';
 
 /**
- * Runs a command and forwards signals to it. The third signal within seconds kills the command. If it has no process
- * group of its own, it gets Ctrl-C directly from the terminal.
+ * Runs a command and forwards signals to it. A third signal in quick succession kills the command. Ctrl-C is not
+ * forwarded to a command without its own process group, because the terminal already sends it there.
  */
 export async function runInForeground(options: ChildOptions & { readonly hasOwnGroup: boolean }): Promise<ChildExit> {
   const { hasOwnGroup } = options;

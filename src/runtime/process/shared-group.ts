@@ -1,17 +1,18 @@
 /**
- * The process group that a command on a terminal shares with zkd. Where environments are hidden, this group is the only
- * way to find a process whose parent has exited before any listing, as in `(worker &)`. Pure.
+ * The process group that a command on a terminal shares with zkd. On systems that hide the environments of processes,
+ * this group is the only way to find a process whose parent exited before zkd could list it, as in `(worker &)`. Pure.
  */
 import type { ProcessIdentity, ProcessInfo } from './process-info.js';
 
 export interface SharedGroup {
   readonly id: number;
   /**
-   * Whether zkd leads the group and was alone in it, so that every orphan comes from the command. Otherwise a script
-   * that has started zkd, or another part of its pipeline, can leave orphans there too.
+   * Whether zkd leads the group and was alone in it before the command started. If so, every orphan in the group comes
+   * from the command. Otherwise orphans may also come from a script that started zkd, or from another part of its
+   * pipeline.
    */
   readonly isExclusive: boolean;
-  /** The processes in the group that do not belong to the command, listed before its start. They include zkd. */
+  /** The processes that were in the group before the command started, and so do not belong to it. They include zkd. */
   readonly outsiders: readonly ProcessIdentity[];
 }
 

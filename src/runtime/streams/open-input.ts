@@ -19,7 +19,10 @@ export async function openInput(file: string, stdin: InputChunks, label = 'The f
   return readChunks(stream as AsyncIterable<Uint8Array>, throwUnreadable);
 }
 
-/** Yields the chunks of a stream, and converts its errors. For example, a directory can be opened but not read. */
+/**
+ * Yields the chunks of a stream, and passes read errors to `throwUnreadable`. A directory, for example, can be opened
+ * but not read.
+ */
 async function* readChunks(
   stream: AsyncIterable<Uint8Array>,
   throwUnreadable: (error: unknown) => never,

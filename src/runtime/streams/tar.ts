@@ -17,7 +17,7 @@ export const END_OF_TAR = Buffer.alloc(2 * BLOCK_BYTES);
 const CHUNK_BYTES = 256 * 1024;
 
 export interface TarHeader {
-  /** The path of the entry, with at most 99 characters. That of a directory ends with a slash. */
+  /** The path of the entry, with at most 99 characters. A directory's path ends with a slash. */
   readonly name: string;
   readonly size: number;
   readonly mode: number;

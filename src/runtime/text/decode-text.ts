@@ -36,8 +36,8 @@ export function decodeLines(bytes: Uint8Array, label: string): string[] {
 export const splitLines = (text: string): string[] => text.split(/\r\n?|\n/);
 
 /**
- * Returns a file as UTF-8 without a byte-order mark, and with line feeds if its lines end with carriage returns only.
- * Other encodings stay as they are, byte for byte.
+ * Converts a file to UTF-8 without a byte-order mark. If its lines end with carriage returns only, these become line
+ * feeds. A file that is neither UTF-8 nor UTF-16 is returned unchanged.
  */
 export function asUtf8(bytes: Buffer): Buffer {
   const text = decodeText(bytes);

@@ -1,6 +1,7 @@
 /**
- * Encodes untrusted text, with one function for each destination. Anybody with access can write names, addresses and
- * data, so this text must not end a line, control a terminal or run a command. Pure.
+ * Encodes untrusted text, with one function for each destination. Anybody with access to ZooKeeper can choose the
+ * names, addresses and data that zkd prints. Such text must not be able to end a line, control a terminal or run a
+ * command. Pure.
  */
 
 /** Unsafe characters beyond ASCII: control characters, line separators, and marks that change the text direction. */

@@ -24,7 +24,10 @@ export function parseDurationMs(input: string, label = 'Duration'): number {
   return milliseconds;
 }
 
-/** Parses a lifetime such as `90d` or `10y` into milliseconds. No timer waits for it, so it may be up to 30 years. */
+/**
+ * Parses a lifetime such as `90d` or `10y` into milliseconds. It may be up to 30 years, because it is never used for a
+ * timer, which is limited to 24 days.
+ */
 export function parseLifetimeMs(input: string, label: string): number {
   const withoutYears = input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`);
   const milliseconds = sumMs(withoutYears);
@@ -43,8 +46,9 @@ function sumMs(text: string): number {
 const ISO_TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/;
 
 /**
- * Returns a time as ISO-8601 UTC with nanoseconds. Accepts an ISO-8601 time (a date alone means midnight UTC, a time
- * without a zone is local), or a duration such as `10m`: that long before `now` (milliseconds since 1970).
+ * Parses a point in time, and returns it as ISO-8601 UTC with nanoseconds. The input can be an ISO-8601 time: a date
+ * alone means midnight UTC, and a time without a zone is local. It can also be a duration such as `10m`, which means
+ * that long before `now` (milliseconds since 1970).
  */
 export function parsePointInTime(input: string, label: string, now: number): string {
   const text = input.trim();

@@ -4,7 +4,7 @@ import { compare } from '../compare.js';
 
 /**
  * Returns at most three candidates, the most similar first. The maximum edit distance is a third of the word's length,
- * but at least two, and always less than its length.
+ * but at least two, and always less than the length of the longer of the two words.
  */
 export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
   return rankGuesses(candidates.map((candidate) => ({ word, candidate })));
@@ -18,7 +18,7 @@ interface Guess {
 
 const MAX_SUGGESTIONS = 3;
 
-/** Counts the edits between the word and the candidate. An abbreviation of three or more letters needs none. */
+/** Returns the edit distance between the word and the candidate. A prefix of three or more letters has distance 0. */
 function countEdits({ word, candidate }: Guess): number {
   const isAbbreviation = word.length > 2 && candidate.startsWith(word);
   return isAbbreviation ? 0 : distance(word, candidate);
@@ -40,9 +40,9 @@ function rankGuesses(guesses: readonly Guess[]): string[] {
 }
 
 /**
- * Returns the commands (words separated by spaces) that are most similar to the input, which may include arguments.
- * Correct words do not help to find the typo, so this compares only the words after the deepest existing topic, and
- * only as many words as the command has.
+ * Returns the commands that are most similar to the input, which may include arguments. Commands are words separated by
+ * spaces. Leading words that name an existing topic are correct, so they are not compared. Of the remaining words, only
+ * as many are compared as the command has.
  */
 export function findSimilarCommands(input: string, commands: readonly string[]): string[] {
   const words = input.split(' ');

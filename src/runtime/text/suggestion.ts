@@ -29,7 +29,9 @@ export class Advice {
   }
 }
 
-/** What to do next. A string is a sentence or a flag, and never contains a command. */
+/**
+ * A hint on what the user can do next. A plain string is a sentence or a flag; text with a command must be an Advice.
+ */
 export type Suggestion = string | Advice;
 
 type Argument = string | number;

@@ -1,6 +1,6 @@
 /**
- * Finds the problems of a YAML file, for any reader of such files, and describes them to users. The caller loads the
- * YAML library and passes it in.
+ * Finds the problems in a YAML file, and describes them in terms that users understand. All modules that read YAML
+ * share this code. The caller loads the YAML library and passes it in.
  */
 import type * as Yaml from 'yaml';
 import { ZkdError } from '../../errors.js';
@@ -8,7 +8,7 @@ import { ZkdError } from '../../errors.js';
 const MAX_DEPTH = 100;
 /** The alias limit. The library searches all anchors for each alias, so its time grows quadratically. */
 const MAX_ALIASES = 10_000;
-/** The number of problems to list. More would only hide the first ones. */
+/** The maximum number of problems to list. More would push the first ones out of view. */
 const MAX_PROBLEMS = 20;
 
 const TOO_DEEP = `it is nested more than ${MAX_DEPTH} levels deep`;
@@ -77,8 +77,8 @@ const MESSAGES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Returns the first syntax error and its position. The others are left out, because the library also reports correct
- * lines after a wrong one.
+ * Returns the first syntax error and its position. Later errors are left out, because after one mistake the library
+ * also reports errors in correct lines.
  */
 export function findSyntaxError(
   { visit }: Library,
@@ -122,7 +122,10 @@ const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^\s*-[^\s-]/, NO_SPACE_AFTER_DASH],
 ];
 
-/** Returns the format of a file that is not YAML. The YAML library would read such a file as a single string. */
+/**
+ * Detects a file that is not YAML but TOML, INI, .env or .properties, and returns the name of that format. The YAML
+ * library would read such a file as a single string.
+ */
 export function detectOtherFormat(text: string): string | undefined {
   const lines = text.split('\n').filter((line) => !/^\s*([#!;].*)?$/.test(line));
   const isTable = (line: string): boolean => /^\s*\[[\w.-]+\]\s*$/.test(line);
@@ -132,7 +135,9 @@ export function detectOtherFormat(text: string): string | undefined {
   return lines.some((line) => /^\s*[\w[\]-]+\./.test(line)) ? '.properties' : '.env or .properties';
 }
 
-/** Returns the common mistake that explains the first problem, if there is one in the same line or the next. */
+/**
+ * Looks for a common mistake in the line of the first problem and in the next line. Returns its description, if any.
+ */
 function findCommonMistake(text: string, problems: readonly string[]): string | undefined {
   const lineNumbers = problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity));
   const first = Math.min(...lineNumbers);

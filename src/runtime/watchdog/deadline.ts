@@ -5,7 +5,7 @@
 import { elapsedMs, type Timestamp } from '../timestamp.js';
 
 export interface DeadlineRules {
-  /** The work must have stopped this long after the last successful check was sent. */
+  /** The time by which the work must have stopped, counted from when the last successful session check was sent. */
   readonly validMs: number;
   /** The work is asked to stop this long before the deadline. */
   readonly graceMs: number;

@@ -27,8 +27,9 @@ export interface Watchdog {
 }
 
 /**
- * Starts a watchdog process that outlives this one. It has its own session, so that it survives when the processes of a
- * terminal or job are killed. It belongs to no process tree, so that no other watchdog kills it.
+ * Starts a watchdog process that outlives this one. The watchdog has its own process session, so that it survives when
+ * the processes of a terminal or job are killed. It is marked as belonging to no process tree, so that no other
+ * watchdog kills it.
  */
 export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const child = spawn(process.execPath, [PROGRAM], {

@@ -12,9 +12,12 @@ interface EngineOptions {
 }
 
 export type WatchedTarget =
-  /** A command that is about to be started, with the mark of its process tree. */
+  /** A command that is about to be started. `mark` is the id that its processes carry in their environment. */
   | { readonly kind: 'process'; readonly hasOwnGroup: boolean; readonly mark: string }
-  /** A container on the engine that these options select, with the mark of the processes that are stopped with it. */
+  /**
+   * A container on the engine that `engine` selects. Local processes that carry `mark` in their environment are stopped
+   * together with it.
+   */
   | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
 
 export type WatchdogMessage =

@@ -44,7 +44,7 @@ STATE shows what the members enforce. A removed certificate is listed as long as
     const commands = unfinished.map(({ name, state, pendingIn }) => {
       if (name !== null && pendingIn) return suggestRenewal(cluster, name, pendingIn);
       if (name === null || state === 'adding') return cmd`zkd cluster up ${cluster}`;
-      // `user rm` would also remove the certificate that the user still has.
+      // If the user has another certificate, do not suggest `user rm`, which would remove that one, too.
       const hasOther = rows.some((row) => row.name === name && isInRecord(row));
       return hasOther ? cmd`zkd cluster up ${cluster}` : cmd`zkd cluster user rm ${name} --cluster ${cluster}`;
     });
