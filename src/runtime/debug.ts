@@ -21,11 +21,11 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
  * Logs whether `work` succeeds or fails, and returns the same promise. Use this for requests that have no status code.
  */
 export function withDebugLog<T>(channel: 'engine' | 'zookeeper', request: string, work: Promise<T>): Promise<T> {
-  const end = debugLog(channel)?.(request);
-  if (end)
+  const logOutcome = debugLog(channel)?.(request);
+  if (logOutcome)
     work.then(
-      () => end('done'),
-      () => end('failed'),
+      () => logOutcome('done'),
+      () => logOutcome('failed'),
     );
   return work;
 }

@@ -30,8 +30,13 @@ export function newerFormatError(
 }
 
 function isKnownVersion(version: unknown, latest: number): boolean {
-  const number = typeof version === 'string' ? Number(version) : version;
-  return typeof number === 'number' && Number.isInteger(number) && number >= 1 && number <= latest;
+  const parsedVersion = typeof version === 'string' ? Number(version) : version;
+  return (
+    typeof parsedVersion === 'number' &&
+    Number.isInteger(parsedVersion) &&
+    parsedVersion >= 1 &&
+    parsedVersion <= latest
+  );
 }
 
 /** Returns the fields of a stored JSON object; undefined if the data is not a JSON object. */

@@ -89,16 +89,21 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /** Adopts the child command's exit code. Rejects with `lost` if the child was stopped because the lock was lost. */
-  protected async finishRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
+  protected async finishRun(
+    topic: 'lock' | 'leader',
+    { acquired }: LockGrant,
+    outcome: RunOutcome,
+  ): Promise<HoldResult> {
     // If there is no fencing token, the child command was never started.
-    if (end.loss !== null) throw lockLostError(topic, acquired, end.loss, end.token === null ? undefined : end);
-    const reason = end.wasRevoked ? 'revoked' : 'ended';
+    if (outcome.loss !== null)
+      throw lockLostError(topic, acquired, outcome.loss, outcome.token === null ? undefined : outcome);
+    const reason = outcome.wasRevoked ? 'revoked' : 'ended';
     return this.childReport.exitAsChild({
       ...lockReportFields(acquired),
-      heldMs: end.heldMs,
-      token: end.token,
+      heldMs: outcome.heldMs,
+      token: outcome.token,
       source: 'child',
-      code: end.exitCode,
+      code: outcome.exitCode,
       reason,
     });
   }

@@ -33,11 +33,11 @@ function explainLogPoint(point: LogPoint): Explanation | undefined {
 }
 
 /** If the digits look like a date or a Unix time, returns that time in ISO format, which the flag accepts. */
-function asTime(number: string): string | undefined {
-  const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(number) ?? [];
+function asTime(digits: string): string | undefined {
+  const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(digits) ?? [];
   const date = `${year}-${month}-${day}`;
   const isoTime = hour === undefined ? date : `${date}T${hour}:${minute}:${second}`;
   if (year !== undefined && !Number.isNaN(Date.parse(isoTime))) return isoTime;
-  const [, seconds] = UNIX_TIME.exec(number) ?? [];
+  const [, seconds] = UNIX_TIME.exec(digits) ?? [];
   return seconds === undefined ? undefined : new Date(Number(seconds) * 1000).toISOString();
 }

@@ -11,8 +11,8 @@ import { pluralize } from '../../runtime/text/plural.js';
 export function renderFault({ cluster, fault, members, sessions, until }: FaultResult): string {
   if (fault === 'expire') return `${cluster}: expired ${pluralize(sessions.length, 'session')} ${sessions.join(', ')}`;
   const verb = { kill: 'killed', pause: 'paused', isolate: 'isolated' }[fault];
-  const end = until === null ? '' : ` until ${until}`;
-  return `${cluster}: ${verb} ${formatMemberIds(members)}${end}`;
+  const untilSuffix = until === null ? '' : ` until ${until}`;
+  return `${cluster}: ${verb} ${formatMemberIds(members)}${untilSuffix}`;
 }
 
 const formatDuration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));

@@ -34,14 +34,14 @@ const totalWidth = (columns: readonly MeasuredColumn[]): number =>
 export function fitColumns(columns: readonly MeasuredColumn[], width: number): FittedColumns {
   if (totalWidth(columns) <= width) return { shown: columns, notes: [], dropped: [] };
   const candidates = columns.filter(({ isNote }) => !isNote);
-  const kept = candidates.filter(({ dropOrder }) => dropOrder === undefined);
-  const optional = candidates.filter((column) => !kept.includes(column));
+  const keptColumns = candidates.filter(({ dropOrder }) => dropOrder === undefined);
+  const optional = candidates.filter((column) => !keptColumns.includes(column));
   for (const column of optional.toSorted((a, b) => (b.dropOrder ?? 0) - (a.dropOrder ?? 0))) {
-    if (totalWidth([...kept, column]) <= width) kept.push(column);
+    if (totalWidth([...keptColumns, column]) <= width) keptColumns.push(column);
   }
   return {
-    shown: candidates.filter((column) => kept.includes(column)),
+    shown: candidates.filter((column) => keptColumns.includes(column)),
     notes: columns.filter(({ isNote }) => isNote),
-    dropped: optional.filter((column) => !kept.includes(column)),
+    dropped: optional.filter((column) => !keptColumns.includes(column)),
   };
 }

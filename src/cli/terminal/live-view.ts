@@ -34,10 +34,10 @@ function formatFooter(time: string, hiddenLines: number, width: number): string 
 
 /** Returns the first lines that fit. If not even one line fits, returns its first words. */
 function cutToFit(lines: readonly string[], width: number, height: number): string[] {
-  const kept = [...lines];
-  while (kept.length > 1 && countRows(kept, width) > height) kept.pop();
-  if (countRows(kept, width) <= height) return kept;
-  const words = kept.join('').split(' ');
+  const visibleLines = [...lines];
+  while (visibleLines.length > 1 && countRows(visibleLines, width) > height) visibleLines.pop();
+  if (countRows(visibleLines, width) <= height) return visibleLines;
+  const words = visibleLines.join('').split(' ');
   while (words.length > 1 && countRows([words.join(' ')], width) > height) words.pop();
   return [words.join(' ').trimEnd()];
 }
@@ -52,8 +52,8 @@ export async function createLiveView(output: Output, style: Style): Promise<Live
     const width = widthOf(output);
     if (countRows(lines, width) <= getHeight()) return [...lines, '', style.faint(formatFooter(time, 0, width))];
     const nonEmpty = lines.filter((line) => line !== '');
-    const kept = cutToFit(nonEmpty, width, getHeight() + 1);
-    return [...kept, style.faint(formatFooter(time, nonEmpty.length - kept.length, width))];
+    const visibleLines = cutToFit(nonEmpty, width, getHeight() + 1);
+    return [...visibleLines, style.faint(formatFooter(time, nonEmpty.length - visibleLines.length, width))];
   };
   let displayed: readonly string[] = [];
   let isClosed = false;

@@ -41,11 +41,11 @@ If other containers use the network, nothing is removed (exit 12); --force disco
       this.print(renderRemoval(result));
       return result;
     }
-    const isKept = result.kept.length > 0;
+    const hasKeptVolumes = result.kept.length > 0;
     if (result.changed) {
-      if (isKept) this.suggestNext(cmd`zkd cluster up ${name}`);
+      if (hasKeptVolumes) this.suggestNext(cmd`zkd cluster up ${name}`);
       this.print(`${name}: down`);
-    } else if (isKept) {
+    } else if (hasKeptVolumes) {
       this.printInfo(`Nothing to do: ensemble "${name}" is already down, and its data volumes are kept`);
     } else {
       await this.#reportMissing(name, context.engine);

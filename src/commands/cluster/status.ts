@@ -86,13 +86,13 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
   async #watch(check: Check, intervalMs: number): Promise<StatusResult<string>> {
     this.runsUntilInterrupted = true;
     const screen = await this.#openScreen();
-    let last: StatusResult<string> | undefined;
+    let lastStatus: StatusResult<string> | undefined;
     try {
       const updates = watchStatus(check, { intervalMs, signal: this.interruption(), until: screen.closed });
       for await (const update of updates) {
         if (update.kind === 'status') {
-          last = this.#withTargetFlags(update.status);
-          screen.show(last, update.isNew);
+          lastStatus = this.#withTargetFlags(update.status);
+          screen.show(lastStatus, update.isNew);
         } else {
           screen.printAbove(() => this.#reportEngine(update));
         }
@@ -100,7 +100,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     } finally {
       screen.close();
     }
-    return last as StatusResult<string>;
+    return lastStatus as StatusResult<string>;
   }
 
   #openScreen(): Promise<StatusScreen> | StatusScreen {

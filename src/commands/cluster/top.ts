@@ -44,7 +44,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
   async run(): Promise<LoadReport> {
     const parsed = await this.parse(ClusterTop);
     const flags = await this.withNameArgument(parsed.flags, parsed.args.name);
-    let last: LoadReport | undefined;
+    let lastReport: LoadReport | undefined;
     const finished = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {
       const loads = await watchLoad({
@@ -59,7 +59,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
       await this.#openView(flags.interval);
       try {
         for await (const load of loads) {
-          last = load;
+          lastReport = load;
           await this.#show(load);
         }
       } finally {
@@ -68,7 +68,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
       }
     };
     await this.stream(watch).finally(() => finished.abort());
-    return last as LoadReport;
+    return lastReport as LoadReport;
   }
 
   protected override printWarning(warning: Suggestion): void {

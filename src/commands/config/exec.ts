@@ -125,10 +125,10 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
         graceMs,
         onChange: onChange === 'ignore' ? 'restart' : onChange,
       };
-      const end = await runWithKeys(request, configurations, this.#createListener(request.onChange, finished));
-      if (end.startError !== null)
-        context.stderr.write(`Error: Cannot run ${JSON.stringify(file)}: ${end.startError}\n`);
-      const { exitCode: code, revision, restarts } = end;
+      const outcome = await runWithKeys(request, configurations, this.#createListener(request.onChange, finished));
+      if (outcome.startError !== null)
+        context.stderr.write(`Error: Cannot run ${JSON.stringify(file)}: ${outcome.startError}\n`);
+      const { exitCode: code, revision, restarts } = outcome;
       return await this.childReport.exitAsChild({ prefix, revision, restarts, source: 'child', code });
     } finally {
       finished.abort();

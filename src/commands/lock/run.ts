@@ -76,13 +76,13 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     const command = [file, ...rest] as const;
     const work = createCommandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });
     const workName = JSON.stringify(file);
-    const end = await runWithLock(this.holder(flags), grant, {
+    const outcome = await runWithLock(this.holder(flags), grant, {
       work,
       command,
       workName,
       atLeastMs: flags['at-least'],
       suspendSignal: flags['on-suspend'],
     });
-    return this.finishRun('lock', grant, end);
+    return this.finishRun('lock', grant, outcome);
   }
 }

@@ -87,10 +87,10 @@ async function readResponse(
 /** Destroys a response when the signal aborts. docker-modem aborts a request only until its response starts. */
 function endOnAbort(response: IncomingMessage, signal: AbortSignal | undefined): void {
   if (signal === undefined) return;
-  const end = (): void => void response.destroy();
-  if (signal.aborted) return end();
-  signal.addEventListener('abort', end, { once: true });
-  response.once('close', () => signal.removeEventListener('abort', end));
+  const destroyResponse = (): void => void response.destroy();
+  if (signal.aborted) return destroyResponse();
+  signal.addEventListener('abort', destroyResponse, { once: true });
+  response.once('close', () => signal.removeEventListener('abort', destroyResponse));
 }
 
 function extractErrorMessage(body: string, response: IncomingMessage): string {

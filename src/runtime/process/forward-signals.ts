@@ -47,7 +47,7 @@ export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): S
   });
   void markHandled(exhausted);
   let undeliveredTimer: NodeJS.Timeout | undefined;
-  const end = (signal: ForwardedSignal, reason: string): void => {
+  const stopWaiting = (signal: ForwardedSignal, reason: string): void => {
     const code = signal === 'SIGINT' ? 'interrupted' : 'terminated';
     giveUp(new ZkdError(code, `${signal} ${reason}: zkd is exiting, but the command keeps running`));
   };
@@ -56,11 +56,11 @@ export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): S
     if (!isShutdownSignal(signal)) return;
     // Many programs reload their settings on SIGHUP.
     if (!wasForwarded && signal !== 'SIGHUP')
-      undeliveredTimer ??= setTimeout(() => end(signal, 'could not be forwarded'), UNDELIVERED_GRACE_MS);
+      undeliveredTimer ??= setTimeout(() => stopWaiting(signal, 'could not be forwarded'), UNDELIVERED_GRACE_MS);
     const now = performance.now();
     count = now - lastAt > REPEAT_WINDOW_MS ? 1 : count + 1;
     lastAt = now;
-    if (count >= MAX_REPEATED_SIGNALS) end(signal, `was received ${count} times`);
+    if (count >= MAX_REPEATED_SIGNALS) stopWaiting(signal, `was received ${count} times`);
   };
   const stopListening = listenToSignals(onSignal);
   return {
