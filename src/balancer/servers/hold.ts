@@ -33,7 +33,7 @@ export interface HoldInput {
   readonly now: number;
   /** How long a server is held; 0 disables holding. */
   readonly holdMs: number;
-  /** The session timeout: servers that disappear within this time may have a common cause. */
+  /** The session timeout. Servers that disappear within this time of each other may be hit by the same outage. */
   readonly windowMs: number;
 }
 

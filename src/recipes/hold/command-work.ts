@@ -10,7 +10,10 @@ import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild } from '../../runtime/process/run-child.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 
-/** If a command ran for less than this, only processes started after it are listed, because listing all is slow. */
+/**
+ * Listing all processes is slow. If a command ran for less than this time, zkd looks for its leftover processes only
+ * among those that are newer than the command.
+ */
 const SHORT_RUN_MS = 2000;
 
 export interface CommandRequest {

@@ -1,6 +1,7 @@
 /**
- * Reads the digests that members had at the same zxid. Unlike mismatch counts, digests can compare followers with each
- * other. Unlike znode counts, they also work while clients are writing.
+ * Reads the digests that members had at the same zxid. Digests show whether two followers differ from each other, while
+ * ZooKeeper's counter of digest mismatches only compares a follower with the leader. Unlike znode counts, digests are
+ * also comparable while clients are writing.
  */
 import { hasCode } from '../../../errors.js';
 import type { Address } from '../../../zookeeper/index.js';
