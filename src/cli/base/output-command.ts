@@ -67,8 +67,9 @@ export abstract class OutputCommand extends Command {
     this.style = { stdout: stdoutStyle, stderr: stderrStyle };
   }
 
-  protected isExplicit(name: string, letter?: string): boolean {
-    return isExplicit(this.argv, name, letter);
+  /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
+  protected isExplicit(flag: string, shortName?: string): boolean {
+    return isExplicit(this.argv, flag, shortName);
   }
 
   /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */

@@ -24,7 +24,7 @@ import { step } from '../../runtime/step-observer.js';
 interface DrillRequest extends Pick<DrillSetup, 'timeoutMs' | 'maxOutageMs' | 'testedCommand' | 'waitsForReady'> {
   readonly name: string;
   readonly scenarios: readonly Scenario[];
-  readonly holdMs: number | undefined;
+  readonly faultDurationMs: number | undefined;
   readonly onProgress?: DrillProgress | undefined;
 }
 
@@ -134,7 +134,7 @@ async function prepareSetup(request: DrillRequest, context: DrillContext): Promi
     ...request,
     observed,
     writers: new Writers(await findMemberAddresses(engine, observed), context),
-    holdMs: request.holdMs ?? HOLD_TICKS * observed.record.settings.tickTimeMs,
+    faultDurationMs: request.faultDurationMs ?? HOLD_TICKS * observed.record.settings.tickTimeMs,
     testedCommand: testedCommand && {
       ...testedCommand,
       env: { ...testedCommand.env, ...(await readEnvironment(engine, name)) },

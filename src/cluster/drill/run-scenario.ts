@@ -21,7 +21,7 @@ import type { WriteLog, Writers, MissingWrites } from './writers.js';
 export interface DrillSetup {
   readonly observed: LocalEnsemble;
   readonly writers: Writers;
-  readonly holdMs: number;
+  readonly faultDurationMs: number;
   readonly timeoutMs: number;
   readonly maxOutageMs: number | undefined;
   readonly testedCommand: TestedCommand | undefined;
@@ -118,12 +118,12 @@ async function injectAndHeal(
   test: CommandTest | undefined,
   context: FaultContext,
 ): Promise<Outcome> {
-  const { observed, holdMs, maxOutageMs = Infinity } = setup;
+  const { observed, faultDurationMs, maxOutageMs = Infinity } = setup;
   await waitForWrites(writeLog, setup, context);
   const faultAt = performance.now();
-  const fault = { ...scenario, name: observed.name, forMs: holdMs + ISOLATION_MARGIN_MS };
+  const fault = { ...scenario, name: observed.name, forMs: faultDurationMs + ISOLATION_MARGIN_MS };
   const { members } = await injectFault(fault, { ...context, beforeFault: test && (() => test.recordStartOfFault()) });
-  const hold = systemClock.sleep(holdMs, context.signal);
+  const hold = systemClock.sleep(faultDurationMs, context.signal);
   const unresponsive = scenario.kind === 'isolate' ? [] : members;
   await (test ? test.watchDuring(hold, unresponsive) : hold);
   const healedAt = performance.now();

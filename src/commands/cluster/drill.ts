@@ -77,7 +77,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
       repeatedValues(flags.scenario).flatMap((names) => names.split(',')),
       testedCommand !== undefined,
     );
-    const limits = { holdMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
+    const limits = { faultDurationMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
     const { junit } = flags;
     if (junit !== undefined) await checkReportFile(junit);
     const context = { ...(await this.upContext(flags)), openSession: this.context.openSession };
