@@ -73,7 +73,9 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   const container = await engine.findContainer(id);
   const balancer = container && asBalancer(container);
   if (!balancer)
-    throw new ZkdError('not-found', `Balancer "${name}" was removed in the meantime`, { details: { balancer: name } });
+    throw new ZkdError('not-found', `Balancer "${name}" was removed while this command was running`, {
+      details: { balancer: name },
+    });
   return { balancer: await describeBalancer(engine, balancer), changed: lines.length > 0, plan: lines, servers };
 }
 

@@ -129,7 +129,7 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
   if (allSeries.length > 1)
     throw new ZkdError(
       'usage',
-      `--replicas requires --name, because the containers of "${service}" have different names`,
+      `--replicas requires --name, because the containers of "${service}" have different name prefixes`,
       {
         suggestions: allSeries.map((candidate) => `--name ${candidate}`),
       },

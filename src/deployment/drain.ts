@@ -120,8 +120,11 @@ function checkIdentified({ container, registrations }: Instance, states: readonl
     if (!published) continue;
     throw new ZkdError(
       'timeout',
-      `Container "${container.name}" is marked as drained, but it has no record, so zkd cannot tell whether the server with port ${published.hostPort} in balancer "${balancer}" is this container`,
-      { suggestions: ['Start the agent, and run the command again'], details: { name: container.name, balancer } },
+      `Container "${container.name}" is marked as drained, but it is not registered, so zkd cannot tell whether the server with port ${published.hostPort} in balancer "${balancer}" is this container`,
+      {
+        suggestions: ['Start "zkd containers agent" to register the container, and run this command again'],
+        details: { name: container.name, balancer },
+      },
     );
   }
 }

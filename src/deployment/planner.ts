@@ -148,7 +148,7 @@ export class Planner {
     const spec = await pinImage(engine, desired);
     const sources = writableSources(spec.mounts).join(' and ');
     if (sources !== '' && this.#slots.size === 1)
-      this.warnings.push(`${name} will write to ${sources}, as ${template} does`);
+      this.warnings.push(`${name} and ${template} will both write to ${sources}`);
     const run = async (): Promise<void> => {
       await this.replacements.verify();
       // The container that serves as the template may still have its temporary name, if it is going to be removed.

@@ -123,8 +123,12 @@ async function selectRegistered(
 export function rejectOtherOwner(container: ContainerDetails, scope: Scope): void {
   const owner = findOtherOwner(container, scope);
   if (owner === undefined) return;
-  throw new ZkdError('not-found', `Container "${container.name}" is not registered here: it belongs to ${owner}`, {
-    suggestions: [cmd`zkd containers ls`],
-    details: { container: container.name },
-  });
+  throw new ZkdError(
+    'not-found',
+    `Container "${container.name}" is not in the selected registry: it belongs to ${owner}`,
+    {
+      suggestions: [cmd`zkd containers ls`],
+      details: { container: container.name },
+    },
+  );
 }

@@ -99,7 +99,7 @@ async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSess
 export async function checkSameNode(session: ZooKeeperSession, path: string, czxid: string): Promise<void> {
   const stat = await session.exists(path);
   if (stat?.czxid !== czxid) {
-    throw new ZkdError('conflict', `"${path}" was removed in the meantime${stat ? ' and created again' : ''}`, {
+    throw new ZkdError('conflict', `"${path}" was removed${stat ? ' and created again' : ''} after it was read`, {
       details: { reason: stat ? 'bad-version' : 'no-node', path },
     });
   }
@@ -147,7 +147,7 @@ function editorError(
 function unsavedEditError(error: unknown, path: string, file: string, dataFile: string): ZkdError {
   const { code, details } = error instanceof ZkdError ? error : new ZkdError('failure', '');
   const isConflict = code === 'conflict' || code === 'not-found';
-  const reason = isConflict ? `another client changed "${path}" in the meantime` : messageOf(error);
+  const reason = isConflict ? `another client changed "${path}" while you were editing it` : messageOf(error);
   const suggestions = hasReason(error, 'no-node')
     ? [cmd`zkd znode create ${path} --file ${dataFile}`]
     : [

@@ -82,7 +82,7 @@ async function sendSignal(
     return undefined;
   await engine.killContainer(container.id, name);
   if (!hasPolicy) return undefined;
-  return `the container has no shell, so the engine sent ${name}; this disables its restart policy until it is started again`;
+  return `the container has no shell, so the engine sent ${name}; this disables the container's restart policy until the container is started again`;
 }
 
 async function trySignalFromInside(

@@ -205,7 +205,12 @@ async function replaceFiles(
   } catch (error) {
     if (!shouldRollBack(error, signal)) throw error;
     const hadSameFiles = found.every(({ backup }, index) => isSameFile(backup, desired[index]));
-    if (hadSameFiles) throw new ZkdError('failure', `${messageOf(error)}; it already had this file`, { cause: error });
+    if (hadSameFiles)
+      throw new ZkdError(
+        'failure',
+        `${messageOf(error)}; nothing was rolled back, because the container already had this file`,
+        { cause: error },
+      );
     const { summary, details } = await rollBack(engine, replacement, isNotified ? after : undefined);
     throw new ZkdError('failure', `${messageOf(error)}; ${summary}`, { cause: error, details });
   }

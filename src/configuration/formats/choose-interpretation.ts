@@ -48,7 +48,7 @@ export function chooseInterpretation(interpretations: Interpretations, stored: S
     if (evidence.current === undefined && file === current.file)
       file = withWarning(
         file,
-        `${source} is read with --format ${current.format}; earlier releases stored other keys or values for it, as --format ${interpretation.format} does`,
+        `${source} is read with --format ${current.format}; earlier releases stored other keys or values for it, because they read it the way --format ${interpretation.format} does`,
       );
   }
   return app === undefined ? file : omitEmptyFolders(file, stored);
@@ -85,7 +85,7 @@ function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean
 function useEarlierInterpretation({ format, file }: Interpretation, key: string, source: string): ConfigurationFile {
   return withWarning(
     file,
-    `${source} is read with --format ${format}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose`,
+    `${source} is read with --format ${format}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose the format yourself`,
   );
 }
 

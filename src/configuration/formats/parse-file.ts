@@ -121,7 +121,7 @@ function withYamlWarning(
   consequence = '',
 ): Interpretation | Rejection {
   if ('error' in interpretation) return interpretation;
-  const warning = `${reason}, so zkd reads YAML despite the file's name${consequence}; pass --format to choose`;
+  const warning = `${reason}, so zkd reads YAML despite the file's name${consequence}; pass --format to choose the format yourself`;
   return { ...interpretation, file: { ...interpretation.file, warnings: [warning, ...interpretation.file.warnings] } };
 }
 

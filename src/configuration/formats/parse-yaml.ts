@@ -94,7 +94,7 @@ function createParserOptions(lineCounter: Yaml.LineCounter): Parameters<typeof Y
   };
 }
 
-const NO_MAPPING = 'the file must be a mapping of applications, each with its keys';
+const NO_MAPPING = 'the file must be a mapping of applications to their keys, such as "myapp: {port: 8080}"';
 
 interface ParseContext extends FlattenContext {
   readonly text: string;
@@ -141,7 +141,9 @@ function checkPair({ key, value }: Yaml.Pair, context: ParseContext, report: Rep
     const problem = yaml.isCollection(key) ? 'put a key with brackets in quotes' : problemOfName(name);
     if (problem) report(offset, problem);
   } else if (yaml.isCollection(key)) {
-    warnings.push(`line ${lines.linePos(offset).line}: the key loses its brackets: put it in quotes`);
+    warnings.push(
+      `line ${lines.linePos(offset).line}: the key is stored without its brackets: put it in quotes to keep them`,
+    );
   }
 }
 

@@ -74,7 +74,7 @@ const requireKey = (value: unknown): string => parseKey(requireText(value, 'a ke
 /** Returns the `default=` option. It throws for an unquoted word such as `5s`, which Handlebars reads as a field. */
 function defaultOf(named: HelperCall['named']): unknown {
   if ('default' in named && named['default'] === undefined)
-    throw new ZkdError('usage', 'default= names a field that does not exist: put text in quotes');
+    throw new ZkdError('usage', 'default= names a field that does not exist: put text in quotes, such as default="5s"');
   return named['default'];
 }
 
@@ -146,9 +146,13 @@ function treeOf(keys: readonly (readonly [name: string, found: ConfigurationKey]
     if (rest.length === 0) entry.text = textOf(found.value);
     else entry.below.push([rest.join('.'), found]);
     if (entry.text !== undefined && entry.below.length > 0) {
-      throw new ZkdError('usage', `"${found.key}" cannot be in a tree, because a key above it has a value: use ls`, {
-        details: { key: found.key },
-      });
+      throw new ZkdError(
+        'usage',
+        `"${found.key}" cannot be in a tree, because a key above it has a value: use the ls helper instead of tree`,
+        {
+          details: { key: found.key },
+        },
+      );
     }
   }
   return createPlainObject(withLists([...entries].map(([name, { text, below }]) => [name, text ?? treeOf(below)])));

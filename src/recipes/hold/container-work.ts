@@ -115,7 +115,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
         recordVolume = await recordTerm(election, acquired);
       } catch (error) {
         warn(
-          `Cannot record this term, so the next leader cannot stop "${container.name}" if zkd and its watchdog are both killed: ${messageOf(error)}`,
+          `Cannot record this leadership term, so the next leader cannot stop "${container.name}" if zkd and its watchdog are both killed: ${messageOf(error)}`,
         );
       }
     },

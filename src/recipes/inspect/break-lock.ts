@@ -38,7 +38,7 @@ export function assessHolder(
 ): HolderAssessment {
   const alive = (why: string): HolderAssessment => ({ isGone: false, why });
   if (holder.session === null) return alive('its znode belongs to no session, so its owner is unknown');
-  if (!view.isComplete) return alive('not every member has listed its connections');
+  if (!view.isComplete) return alive('not every member reported its client connections');
   const connection = view.connections.get(holder.session);
   if (connection) return alive(`its session is connected, from ${connection.address}`);
   const newerFormatError = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
@@ -104,7 +104,7 @@ export async function removeHolder(
   const stat = await session.exists(node);
   if (stat === null) return false;
   if (stat.ephemeralOwner !== owner || stat.ctime !== since) {
-    throw new ZkdError('conflict', `Znode "${node}" has changed in the meantime`, {
+    throw new ZkdError('conflict', `Znode "${node}" has changed since zkd inspected it`, {
       details: { reason: 'bad-version', node, path: parentPath(node) },
     });
   }

@@ -147,7 +147,7 @@ function writerSessionWarnings(queue: readonly QueuedNode[]): string[] {
     )
     .map(
       ({ node }) =>
-        `"${nodeName(node)}" belongs to the session of the writer: it also holds the lock if it belongs to the same thread`,
+        `"${nodeName(node)}" is a reader in the same session as the writer: it also holds the lock if both are in the same thread`,
     );
 }
 

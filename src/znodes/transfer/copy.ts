@@ -112,7 +112,7 @@ async function findCommonNode(from: TreeLocation, to: TreeLocation): Promise<str
 
 /** Returns the error for a chroot that does not exist yet, so that the ensembles cannot be compared. */
 function notComparableError(chroot: string, from: TreeLocation, to: TreeLocation): ZkdError {
-  const reason = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside it`;
+  const reason = `zkd cannot tell whether the chroot "${chroot}", which does not exist yet, will be inside that znode`;
   return new ZkdError('refused', `Znode "${pathWithChroot(from)}" cannot be copied: ${reason}`, {
     details: { from: from.path, to: to.path, override: null },
     suggestions: [`Create "${chroot}" first, in the target ensemble`],

@@ -19,7 +19,7 @@ export function parentFailedError(path: string): ZkdError {
 }
 
 export function noIdentityError(path: string): ZkdError {
-  const reason = `its ACL forbids creating children, and a key for a temporary entry cannot be stored in ${importerKeyFile()}`;
+  const reason = `its ACL forbids creating children, and zkd cannot save the key for a temporary ACL entry in ${importerKeyFile()}`;
   return new ZkdError('denied', `Znode "${path}" cannot be written: ${reason}`, {
     suggestions: ['Set ZKD_AUTH=digest:user:password, or set XDG_STATE_HOME to a writable folder'],
     details: { reason: 'no-auth', path },

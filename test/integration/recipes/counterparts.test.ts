@@ -163,7 +163,7 @@ describe('with recipes that only Curator has', () => {
     expect(state.holders.map(({ mode }) => mode)).toEqual(['write']);
     expect(state.waiters.map(asText)).toEqual(['read 1 waits for 1']);
     expect(state.warnings).toEqual([
-      `"${state.waiters[0]?.node.split('/').at(-1)}" belongs to the session of the writer: it also holds the lock if it belongs to the same thread`,
+      `"${state.waiters[0]?.node.split('/').at(-1)}" is a reader in the same session as the writer: it also holds the lock if both are in the same thread`,
     ]);
     await write.release();
     await expectShape(path, { recipe: 'curator-read-write', holders: ['read'], waiters: [] });

@@ -202,7 +202,7 @@ describe('a file for a container', () => {
     engine.onAttach = (_, { command }) =>
       command[0] === 'app' ? () => 0 : () => `"${command[0]}": executable file not found in $PATH`;
     const { warning } = await deliver({ after: { kind: 'signal', signal: 'USR2' } });
-    expect(warning).toContain('disables its restart policy');
+    expect(warning).toContain("disables the container's restart policy");
     expect(engine.calls).toContainEqual({ method: 'killContainer', args: [engine.container('app').id, 'USR2'] });
     expect(await deliver({ after: { kind: 'command', line: 'app reload now' } })).toMatchObject({ isChanged: true });
     expect(commands().at(-1)).toBe('app reload now');

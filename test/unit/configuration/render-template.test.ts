@@ -90,7 +90,7 @@ describe('a template', () => {
     [
       '{{get "app/none" default=5s}}',
       'usage',
-      'Line 1 of the template: default= names a field that does not exist: put text in quotes',
+      'Line 1 of the template: default= names a field that does not exist: put text in quotes, such as default="5s"',
     ],
     ['{{get}}', 'usage', 'Line 1 of the template: get takes 1 value'],
     ['{{get "app/none" defualt="x"}}', 'usage', 'Line 1 of the template: get has no option defualt='],
