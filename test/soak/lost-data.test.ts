@@ -26,7 +26,7 @@ it('up recreates a voter that lost its data volume only after it has started the
   await docker('stop', `zkd-${name}-1`, `zkd-${name}-3`);
   const repaired = await up(name);
   // The remaining transaction log is useless by itself: ZooKeeper would not start with it.
-  expect(repaired.plan[3]).toContain(`its data is gone; zkd-${name}-2-datalog is recreated too`);
+  expect(repaired.plan[3]).toContain(`its data is gone; log volume zkd-${name}-2-datalog is also recreated`);
   expect(repaired.plan.map((step) => step.split(':')[0])).toEqual([
     'start member 1',
     'start member 3',

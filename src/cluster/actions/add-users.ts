@@ -152,7 +152,9 @@ async function writeFiles(
   for (const { folder, identity, isStaged, isReused } of additions) {
     const saved = isReused && (await folder.archiveKeys());
     if (saved)
-      observer.warn(`${folder.path} contained the key for another ensemble "${cluster}", which was moved to ${saved}`);
+      observer.warn(
+        `${folder.path} contained the key for another ensemble "${cluster}"; that key was moved to ${saved}`,
+      );
     await folder.writeSettings(caCertificate, connect);
     if (identity) await folder.writeKey(identity, isStaged ? 'next' : 'own');
   }

@@ -222,7 +222,7 @@ function noSurvivorError(name: string, alive: readonly DesiredMember[]): ZkdErro
       suggestions: [
         cmd`zkd cluster logs ${name}`,
         cmd`zkd cluster status ${name}`,
-        advice`If they have no data: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`,
+        advice`If these members have no data: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`,
       ],
       details: { cluster: name, members: ids },
     },

@@ -151,7 +151,7 @@ async function resolveConflict(
   if (!latest || isAsPlanned) return concurrentChangeError(name, error);
   const conflict = new ZkdError(
     'conflict',
-    `Another zkd process has changed the members of ensemble "${name}" in the meantime`,
+    `Another zkd process has changed the members of ensemble "${name}" while this command was running`,
     {
       cause: error,
       suggestions: [cmd`zkd cluster status ${name}`],

@@ -78,7 +78,7 @@ async function finishRun(
   const cleanupContext = { ...context, signal: new AbortController().signal };
   if (!hasSucceeded && logs !== undefined) await tryExportLogs(name, logs, cleanupContext);
   if (!hasSucceeded && keepOnFailure)
-    context.observer.warn(`Ensemble "${name}" is kept until the next "zkd cluster run" with a command`);
+    context.observer.warn(`Ensemble "${name}" is kept; the next "zkd cluster run" that runs a command will remove it`);
   else await tryRemoveEnsemble(name, cleanupContext);
 }
 

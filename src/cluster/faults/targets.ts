@@ -56,7 +56,7 @@ export async function chooseTargets(
   const [busiest] = followers.sort((a, b) => countClients(b) - countClients(a));
   if (busiest === undefined) throw missingRoleError(observed, 'follower');
   if (countClients(busiest) === 0 && (clients.length > 0 || !ownSessions))
-    observer.warn(`No follower has a client, so the fault of member ${busiest} does not affect any client`);
+    observer.warn(`No follower has a client, so the fault injected into member ${busiest} does not affect any client`);
   return [busiest];
 }
 

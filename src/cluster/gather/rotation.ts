@@ -53,5 +53,5 @@ async function findPathLengthWarnings(observed: ObservedEnsemble, { engine }: Up
   if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];
   const { limitsPathLength } = await import('../member/certificates.js');
   if (!limitsPathLength(keys.authority)) return [];
-  return ["Clients that use Go's TLS library are an exception: they cannot connect until they have the new ca.pem"];
+  return ["Unlike other clients, those that use Go's TLS library cannot connect until they have the new ca.pem"];
 }

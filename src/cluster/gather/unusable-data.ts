@@ -32,7 +32,7 @@ export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): P
   const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);
   if (ids.length === 0) return;
   throw onlyInMemoryError(name, ids, [
-    'To copy it to the other members without a restart:',
+    'To copy the data to the other members without a restart:',
     cmd`zkd cluster up ${name} --accept-data-loss`,
   ]);
 }

@@ -91,7 +91,7 @@ function identifyMember({ source, firstTime }: ServerLog): number | string {
   if (id === undefined)
     return "does not show the server's id, so it is from a standalone server or contains no election";
   if (others.length > 0)
-    return `mixes the lines of ${formatMemberIds(source.memberIds)} (save one file for each, or use "kubectl logs --prefix")`;
+    return `mixes the lines of ${formatMemberIds(source.memberIds)} (save one file for each member, or use "kubectl logs --prefix")`;
   return firstTime === '' ? 'has no timestamps (save it with --timestamps)' : id;
 }
 

@@ -137,7 +137,7 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" uses label format ${schema ?? 'unknown'}, but this version of zkd reads format ${SECURE_V2_SCHEMA}`;
+  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${SECURE_V2_SCHEMA})`;
   const details = { schema: schema ?? null, known: SECURE_V2_SCHEMA };
   const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: SECURE_V2_SCHEMA }, details);
   throw (

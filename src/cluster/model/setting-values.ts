@@ -68,7 +68,7 @@ export const NETWORK: ValueKind<string> = defineValueKind(
     throw invalidValue(
       'Network',
       input,
-      `${NETWORK.allowed} (members find each other by name, which works only there)`,
+      `${NETWORK.allowed} (members find each other by name, which works only on such a network)`,
     );
   },
 );

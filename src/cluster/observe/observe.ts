@@ -285,7 +285,7 @@ function recordOfContainers(containers: readonly ContainerSummary[], name: strin
     'refused',
     ensemble === undefined
       ? `The labels of container ${nameList} cannot be read`
-      : `Two ensembles are named "${name}": the one of ${nameList} is not the same as that of ${first?.name ?? ''}`,
+      : `Two ensembles are named "${name}": container ${first?.name ?? ''} belongs to one, and ${nameList} to the other`,
     { suggestions: [cmd`docker inspect ${names}`], details: { cluster: name } },
   );
 }

@@ -44,7 +44,7 @@ function suggestReplacement({ cluster, settings }: EnsembleRecord): Advice {
   const flags = ['--heap', `${otherHeapMib}m`];
   if (settings.ephemeral && settings.size === 1) {
     const command = cmd`zkd cluster up ${cluster} ${flags} --accept-data-loss`;
-    return advice`Changing any setting closes it, but loses the data of this ephemeral ensemble: ${command}`;
+    return advice`Changing any setting closes the port, but loses the data of this ephemeral ensemble: ${command}`;
   }
-  return advice`Changing any setting closes it: ${cmd`zkd cluster up ${cluster} ${flags}`}`;
+  return advice`Changing any setting closes the port: ${cmd`zkd cluster up ${cluster} ${flags}`}`;
 }

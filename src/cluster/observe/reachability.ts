@@ -78,7 +78,7 @@ export function unreachableNewEnsembleError(
 ): ZkdError {
   const details = { reason: 'out-of-reach' as const, cluster: name, engine: endpoint.url };
   if (endpoint.remoteHost !== null || ownContainer === undefined) {
-    const message = `The engine is on ${endpoint.remoteHost}, whose loopback address cannot be reached from here: choose another of its addresses to publish the ports on`;
+    const message = `The engine is on ${endpoint.remoteHost}, whose loopback address cannot be reached from here: use --bind to publish the ports on another address of that host`;
     return new ZkdError('usage', message, { suggestions: ['--bind ADDRESS'], details });
   }
   const ownNetwork = ownContainer.networks.find(

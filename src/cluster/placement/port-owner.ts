@@ -38,7 +38,7 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
     // The proxy is left over from a container start during which the engine was killed. This happens with Docker
     // 20.10, and restarting the engine removes the proxy.
     if (attempt === MAX_PROXY_CHECKS) {
-      const name = `process ${listening.pid} (${ENGINE_PROXY}) for a container this engine does not have`;
+      const name = `process ${listening.pid} (${ENGINE_PROXY}), probably left over from a container that no longer exists`;
       return { name, isStaleProxy: true };
     }
     await sleep(PROXY_POLL_INTERVAL_MS);

@@ -89,10 +89,14 @@ export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly Sw
   );
   if (unavailable.length === 0) return;
   const states = unavailable.map(({ name, unavailableReason }) => `${name} is ${unavailableReason}`).join(', ');
-  throw new ZkdError('refused', `Members of ensemble "${record.cluster}" may come back with their data: ${states}`, {
-    suggestions: [cmd`docker node ls`, ...suggestRemovingLostHosts({ record, hosts })],
-    details: { cluster: record.cluster, hosts: unavailable.map(({ name }) => name) },
-  });
+  throw new ZkdError(
+    'refused',
+    `Members of ensemble "${record.cluster}" are on unavailable hosts that may come back with their data: ${states}`,
+    {
+      suggestions: [cmd`docker node ls`, ...suggestRemovingLostHosts({ record, hosts })],
+      details: { cluster: record.cluster, hosts: unavailable.map(({ name }) => name) },
+    },
+  );
 }
 
 /**

@@ -104,7 +104,7 @@ export function formatOperation(operation: Operation, bind: string): string {
     case 'create-member': {
       const { id, role, container, port } = operation.member;
       const recreated = operation.discards
-        ? `; ${operation.discards.join(', ')} is recreated too, because it is useless without that data`
+        ? `; log volume ${operation.discards.join(', ')} is also recreated, because its logs are useless without the old snapshots`
         : '';
       return `create member ${id} (${role}, ${container}, ${bind}:${port}): ${operation.cause}${recreated}`;
     }

@@ -24,7 +24,7 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
   const { cluster } = before;
   throw new ZkdError(
     'refused',
-    `The last alias of ensemble "${cluster}" cannot be removed, because its members keep listening on port ${ALIAS_PORT}. To free the name, replace it with another one`,
+    `The last alias of ensemble "${cluster}" cannot be removed, because its members keep listening on port ${ALIAS_PORT}. To free the name, replace it with another alias`,
     { suggestions: [`Run the same command with --alias ${cluster}.zkd`], details: { cluster } },
   );
 }

@@ -28,7 +28,7 @@ export function planRotation(plan: UpPlan, request: UpRequest, observed: Observe
   if (states.length === 1 || (isUrgent && !isRequested)) return { plan, hasNewCa: false };
   if (request.replaceHost && hasLostHost(record, observed)) {
     const status = cmd`zkd cluster status ${name}`;
-    const warning = advice`The keys will be rotated when the last lost host is replaced, and stay valid until then: ${status}`;
+    const warning = advice`The keys will be rotated when the last lost host is replaced; the old keys stay valid until then: ${status}`;
     return { plan: { ...plan, warnings: [...plan.warnings, warning] }, hasNewCa: false };
   }
   const outage = describeOutage(record.settings.size);

@@ -127,7 +127,7 @@ function startChangingMembers(record: EnsembleRecord, { members: existing }: Obs
     after: [],
     kind: 'start-member',
     member: desiredMember(record, entry),
-    cause: 'the others may need it for a quorum',
+    cause: 'the other members may need it for a quorum',
   }));
 }
 

@@ -191,7 +191,7 @@ function planJoinsAndRemovals(
 function planRestart(member: DesiredMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
   const old = member && members.get(member.id);
   if (!old) return [];
-  const position = 'the only voter, so that others can join';
+  const position = 'the only voter; new members can join only after this restart';
   return [{ key: `restart-${member.id}`, after, kind: 'restart-member', member, old, isHealthy: true, position }];
 }
 

@@ -46,6 +46,6 @@ function describeConsequences({ removed, restarted }: Pick<ResizePlan, 'removed'
     ...(ids.length > 0
       ? [`that ${formatMemberIds(ids)} ${pluralize(ids.length, 'leaves', 'leave')} the ensemble`]
       : []),
-    ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that others can join'] : []),
+    ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that new members can join'] : []),
   ];
 }

@@ -64,7 +64,7 @@ it('is rejected with exit code 12 if one of its containers runs, and nothing is 
   const child = await zkd(['cluster', 'exec', name, '--member', '1', '--', 'touch', '/tmp/touched']);
   expect(child).toMatchObject({ exitCode: 12, stdout: '' });
   expect(await docker('exec', `zkd-${name}-1`, 'ls', '/tmp')).not.toContain('touched');
-  const messageParts = [`Ensemble "${name}" uses label format 3, but this version of zkd reads format 6`];
+  const messageParts = [`Ensemble "${name}" has Docker labels in format 3, which this version of zkd cannot read`];
   await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', messageParts });
   expect(await everythingOf(name)).toEqual(before);
 });

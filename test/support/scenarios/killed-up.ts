@@ -213,7 +213,7 @@ async function freePorts(engine: PrivateEngine, name: string, args: readonly str
     exitCode: 4,
     code: 'conflict',
     messageParts: [
-      /Port 127\.0\.0\.1:\d+ is taken by process \d+ \(docker-proxy\) for a container this engine does not have/,
+      /Port 127\.0\.0\.1:\d+ is taken by process \d+ \(docker-proxy\), probably left over from a container that no longer exists/,
     ],
   });
   expect(failure.suggestions).toEqual(['sudo systemctl restart docker']);

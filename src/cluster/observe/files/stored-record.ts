@@ -124,10 +124,14 @@ async function requireContainer(
   [first]: readonly MemberFolders[],
 ): Promise<void> {
   if (first && (await engine.findContainer(first.container))) return;
-  throw new ZkdError('conflict', `The container that read the settings of ensemble "${cluster}" was removed`, {
-    suggestions: ['Run the same command again'],
-    details: { cluster, reason: 'claimed' },
-  });
+  throw new ZkdError(
+    'conflict',
+    `The temporary container for reading the settings of ensemble "${cluster}" was removed by another process`,
+    {
+      suggestions: ['Run the same command again'],
+      details: { cluster, reason: 'claimed' },
+    },
+  );
 }
 
 async function readFromMembers(

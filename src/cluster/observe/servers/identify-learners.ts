@@ -28,7 +28,7 @@ export interface LearnerSearch {
   readonly memberContainers?: readonly string[] | undefined;
 }
 
-const LESS_DETAIL = 'Non-members can be reported with less detail';
+const LESS_DETAIL = 'Servers that are not members are still reported, with less detail';
 
 /**
  * Returns the learners that are not members. Reads the leader's log first, and also the leader's sockets if the log

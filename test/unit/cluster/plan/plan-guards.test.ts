@@ -94,7 +94,10 @@ describe('name conflicts', () => {
 
 describe('a voter whose data is missing', () => {
   it.each([
-    ['data', 'its data is gone; zkd-zk-2-datalog is recreated too, because it is useless without that data'],
+    [
+      'data',
+      'its data is gone; log volume zkd-zk-2-datalog is also recreated, because its logs are useless without the old snapshots',
+    ],
     ['datalog', 'its data is gone'],
   ])('without its %s waits until the others are in sync, before it votes', (kind, cause) => {
     const observation = { record, members: { 2: null }, lostVolumes: [`2/${kind}`] };

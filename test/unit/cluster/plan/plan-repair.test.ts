@@ -93,7 +93,7 @@ describe('a member whose container is missing', () => {
   it('is recreated without a transaction log whose snapshots are missing, in either role', () => {
     const observed = sampleRecord({ observers: 1 });
     expect(linesFor({}, { record: observed, members: { 4: null }, lostVolumes: ['4/data'] })[0]).toMatch(
-      /^create member 4 .*: its data is gone; zkd-zk-4-datalog is recreated too/,
+      /^create member 4 .*: its data is gone; log volume zkd-zk-4-datalog is also recreated/,
     );
   });
 });
