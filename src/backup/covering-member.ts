@@ -25,7 +25,7 @@ export async function findCoveringMember(
     }
     observer.warn(
       'No single member has all changes since the restored state. The backup of the current data is complete, ' +
-        'but does not cover every point in time in between',
+        'but cannot restore every point in time between that state and now',
     );
     return openedMembers[0]?.member ?? members[0];
   });

@@ -96,7 +96,7 @@ export const incompleteDataError = (reason: string, details: object = {}): ZkdEr
 
 function describeLoss(attempt: Attempt<DataVisitor>): string | undefined {
   const loss = attempt.faults.find(({ kind }) => kind === 'loss');
-  const laterChangesNote = attempt.hasUnloggedChanges ? ', and the snapshot contains parts of later ones' : '';
+  const laterChangesNote = attempt.hasUnloggedChanges ? ', and the snapshot contains parts of later changes' : '';
   return loss && `${loss.message}. All changes up to ${formatStamp(attempt)} are intact${laterChangesNote}`;
 }
 

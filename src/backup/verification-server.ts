@@ -142,7 +142,7 @@ export class VerificationServer {
     const hasMismatch = Number(metrics.get('zk_digest_mismatches_count')) > 0;
     if (hasMismatch && hasDisputedDigests)
       observer.warn(
-        'The tree cannot be verified by the digests in the logs, because a leader with different data wrote them',
+        'The data cannot be checked against the digests in the transaction logs, because they were written by a leader whose data was different',
       );
     return {
       znodes: Number(/^Node count: (\d+)/m.exec(status)?.[1] ?? 0),

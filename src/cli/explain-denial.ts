@@ -79,7 +79,9 @@ function suggestSuperUser(denial: Denial | undefined, command: DeniedCommand): S
       : ['If the first ensemble denied the request, run the same command with --super-user'];
     return [
       ...first,
-      '--super-user does not apply to the second ensemble: export the tree, and import or compare the file',
+      '--super-user applies only to the first ensemble. If the second one denied the request, save the first tree ' +
+        'with "zkd znode export PATH FILE", then use that file on the second ensemble with "zkd znode import" or ' +
+        '"zkd znode diff", and add --super-user',
     ];
   }
   if (command.hasSuperUserFlag) return [USE_SUPER_USER];

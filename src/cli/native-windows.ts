@@ -2,7 +2,7 @@
 import { ZkdError } from '../errors.js';
 
 const REASONS = {
-  'process-tree': 'zkd cannot stop a command and the processes that it starts there',
+  'process-tree': 'zkd would be unable to stop the command and its child processes',
   shell: 'it needs a POSIX shell',
   signals: 'Windows has no signals',
 } as const;

@@ -169,7 +169,7 @@ export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
     ? unknown(`its container is ${container.state}`)
     : unknown(
         "requires access to the server's container",
-        'If it runs in a container that has bash, pass its engine to --docker-host',
+        "If it runs in a container that has bash, set --docker-host to that container's engine",
       );
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */

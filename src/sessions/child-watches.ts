@@ -111,7 +111,7 @@ function childWatchesPerSession({ sessions, childWatches, isExact }: ServerWatch
 
 function explainUnknown({ name, childWatches, isExact }: ServerWatches): string {
   if (childWatches === undefined)
-    return `The child watches on ${name} are unknown, because "mntr" returned no count. ${adviseWhitelist(['mntr'])} if it is missing there`;
+    return `The child watches on ${name} are unknown, because "mntr" returned no count. ${adviseWhitelist(['mntr'])} if it is not listed yet`;
   if (!isExact)
     return `The watches on ${name} are changing, so its child watches cannot be attributed: there are about ${childWatches} in total`;
   const amount = formatCount(childWatches, 'child watch', 'child watches');

@@ -21,31 +21,35 @@ function hasUnattributedRequests({ requests = 0, sessions }: Measurement): boole
 }
 
 const NOTES: readonly (readonly [Condition, (servers: string) => string])[] = [
-  [({ sample }) => !sample, (servers) => `The sessions and reads of ${servers} are missing.`],
+  [
+    ({ sample }) => !sample,
+    (servers) => `Sessions and reads on ${servers} are not shown, because zkd could not measure them.`,
+  ],
   [
     ({ sample, interval }) => sample !== undefined && !interval,
-    (servers) => `The rates of ${servers} need another interval after a start, an election or a reset of the counters.`,
+    (servers) =>
+      `Rates for ${servers} are not shown yet: after a start, an election or a counter reset, zkd needs one more sample.`,
   ],
   [
     (measurement) => forbids(measurement, 'mntr'),
-    (servers) => `Latencies, fsync times and paths are missing: "mntr" is not allowed on ${servers}.`,
+    (servers) => `Latencies, fsync times and paths are not shown: "mntr" is not allowed on ${servers}.`,
   ],
   [
     (measurement) =>
       measurement.sample !== undefined && !forbids(measurement, 'mntr') && !countsPaths(measurement.sample),
-    (servers) => `Latencies, fsync times and paths are missing: "mntr" has no such metrics on ${servers}.`,
+    (servers) => `Latencies, fsync times and paths are not shown: "mntr" has no such metrics on ${servers}.`,
   ],
   [
     (measurement) => forbids(measurement, 'cons'),
-    (servers) => `Sessions are missing: "cons" is not allowed on ${servers}.`,
+    (servers) => `Sessions are not shown: "cons" is not allowed on ${servers}.`,
   ],
   [
     (measurement) => measurement.interval !== undefined && !measurement.sessions && !forbids(measurement, 'cons'),
-    (servers) => `Sessions are missing: measuring them takes two responses to "cons" from ${servers}.`,
+    (servers) => `Sessions are not shown: to measure them, zkd needs two responses to "cons" from ${servers}.`,
   ],
   [
     hasUnattributedRequests,
-    (servers) => `Most requests to ${servers} came from connections that have closed, so their sessions are missing.`,
+    (servers) => `Most requests to ${servers} came from connections that have closed, so their sessions are not shown.`,
   ],
 ];
 

@@ -15,14 +15,16 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
   const others = [...listed].filter((id) => !ids.includes(id)).sort((a, b) => a - b);
   if (others.length > 0 && !ids.includes(null)) {
     const names = `${pluralize(others.length, 'member')} ${others.join(', ')}`;
-    return [`The sessions and reads of ${names} are missing. ${PASS_ALL_SERVERS}`];
+    return [`Sessions and reads on ${names} are not shown. ${PASS_ALL_SERVERS}`];
   }
   const size = Math.max(listed.size, ...measurements.map(countMembers));
   if (size > measurements.length || isLeaderMissing(measurements))
-    return [`The sessions and reads of the ensemble's other members are missing. ${PASS_ALL_SERVERS}`];
+    return [`Sessions and reads on the ensemble's other members are not shown. ${PASS_ALL_SERVERS}`];
   const isEnsemble = measurements.some((measurement) => MEMBER_MODES.includes(modeOf(measurement) ?? ''));
   if (size > 0 || !isEnsemble) return [];
-  return ['zkd cannot determine whether there are other members, whose sessions and reads would be missing.'];
+  return [
+    'zkd cannot determine whether there are other members. If there are, their sessions and reads are not shown.',
+  ];
 }
 
 /**

@@ -52,7 +52,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     const name = selected ?? (await this.findClusterForSuperUser(flags));
     if (name === undefined) {
       const servers = (flags.connect as ConnectTarget).servers.map(formatServer).join();
-      const message = `--super-user requires an ensemble managed by zkd, but ${servers} does not match exactly one that is running on this engine`;
+      const message = `--super-user requires an ensemble managed by zkd, but ${servers} matches none of those running on this engine, or more than one`;
       throw new ZkdError('usage', message, { suggestions: ['--cluster NAME', cmd`zkd cluster ls`] });
     }
     const chroot = selected === undefined ? (flags.connect as ConnectTarget).chroot : null;

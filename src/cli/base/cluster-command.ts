@@ -65,7 +65,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     const finding = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
     const command = cmd`zkd cluster up ${member.cluster}`;
     this.printWarning(
-      advice`${finding}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`,
+      advice`${finding}, but this command treats it as the name of a separate ensemble. For the member's ensemble, run: ${command}`,
     );
   }
 

@@ -109,7 +109,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (otherOwner)
       this.printWarning(
-        `This command uses ZKD_CLUSTER, which is "${cluster}", but most others use ZKD_CONNECT, which points to "${otherOwner.name}"`,
+        `This command uses ZKD_CLUSTER, which is "${cluster}", but most other commands use ZKD_CONNECT, which points to "${otherOwner.name}"`,
       );
     return { ...flags, connect: undefined };
   }

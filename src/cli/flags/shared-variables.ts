@@ -42,6 +42,6 @@ export function findSharedVariables(
 
 export function describeSharedVariable({ name, value, flag }: SharedVariable, topic: string): string {
   const topicVariable = topicVariableOf(name, topic);
-  const remedy = topicVariable === name ? '' : ` Only ${topic} commands read ${topicVariable}.`;
+  const remedy = topicVariable === name ? '' : ` To affect only ${topic} commands, set ${topicVariable} instead.`;
   return `Using --${flag} from ${name}=${value}, which other commands read too.${remedy}`;
 }

@@ -17,7 +17,9 @@ export function counterWarnings(report: CounterReport): string[] {
   };
   const warnings: string[] = [];
   const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
-  const access = isRestricted ? ', and use either credentials that may create children there, or a new target' : '';
+  const access = isRestricted
+    ? ', and either use credentials that may create children of these znodes, or choose a new target path'
+    : '';
   if (report.skipped > 0)
     warnings.push(`${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}`);
   if (report.overLimit > 0) {

@@ -17,15 +17,15 @@ export function renderUndo(choice: UndoChoice, path: string): UndoAdvice {
   const summary = describeDeletion(deletion);
   const restore = restoreCommand(path, first);
   if (!first.isRestorable)
-    return { notes: [summary, 'No snapshot is old enough to undo this deletion; a backup may be.'] };
+    return { notes: [summary, 'No snapshot is old enough to undo this deletion; try an older backup.'] };
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
   const newerCount = count - first.restoredCount;
   const notes = [summary];
   if (newerCount > 0)
-    notes.push(`Not restored, because they were created after that point: ${formatNodeCount(newerCount)} of these.`);
+    notes.push(`The restore omits ${formatNodeCount(newerCount)} created after this deletion started.`);
   if (deletion.isFollowedByWrites)
     notes.push(
-      'The tree has been written to since. The restore lists the values that it would revert, and asks for confirmation.',
+      'The tree has been written to since the deletion started. The restore lists the values that it would revert, and asks for confirmation.',
     );
   return { notes, next: restore };
 }
@@ -40,14 +40,14 @@ function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, path:
       ? advice`    to restore ${point.restoredCount} of them: ${restoreCommand(path, point)}`
       : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
   const lines: Suggestion[] = [
-    'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:',
+    'zkd cannot tell which deletion you want to undo. Each command also undoes all later deletions:',
   ];
   const deletions = [...alternatives, deletion].sort((a, b) => Number(b.first.zxid - a.first.zxid));
   for (const candidate of deletions) {
     const points = new Set([candidate.best, candidate.first]);
     lines.push(`  ${describeDeletion(candidate)}`, ...Array.from(points, describeOption));
   }
-  if (omitted > 0) lines.push(`  Deletions between these that are not listed: ${omitted}`);
+  if (omitted > 0) lines.push(`  Further deletions in this period, not listed: ${omitted}`);
   return lines;
 }
 

@@ -93,7 +93,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     if (keys.size === 0) return;
     const [first] = keys.keys();
     this.printWarning(
-      `zkd did not remove ${formatKeyCount(keys.size)} that appeared in the meantime, such as "${first}"`,
+      `zkd did not remove ${formatKeyCount(keys.size)} that appeared while this command was running, such as "${first}"`,
     );
   }
 

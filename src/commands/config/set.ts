@@ -94,7 +94,8 @@ function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): 
 }
 
 function exposedSecretError(key: string, repeatedFlags: readonly string[]): ZkdError {
-  const risk = 'Other users can read the arguments of a command, and your shell may store them: choose a new value';
+  const risk =
+    'Other users can read the arguments of a command, and your shell may store them: treat this value as exposed, and choose a new one';
   return new ZkdError('refused', `"${key}" is secret, but its value was passed as an argument. ${risk}`, {
     suggestions: [
       advice`${cmd`zkd config set ${key} - ${repeatedFlags}`} <FILE`,

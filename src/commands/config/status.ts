@@ -76,7 +76,7 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
       return { ...status, forgotten: names };
     });
     for (const target of denied)
-      this.printWarning(`No permission to read the record of "${target}", so it is not shown`);
+      this.printWarning(`No permission to read the delivery record of "${target}", so it is not shown`);
     for (const message of newer) this.printWarning(message);
     if (denied.length + newer.length > 0) this.setExitCode('partial');
     if (targets.some(({ inStep }) => !inStep)) this.setExitCode('negative');

@@ -38,7 +38,8 @@ The exit code is 9 if you may not read some of the records.`;
     const style = this.style.stdout;
     await this.printList(registrations, result, registrationList(style, new Date()), flags.output);
     this.explainIfEmpty(registrations, {
-      explanation: 'Nothing is registered here. Check that an agent is running, and that it uses the same --root',
+      explanation:
+        'No registered containers were found. Check that an agent is running, and that it uses the same --root',
       next: cmd`zkd containers agent`,
     });
     return result;

@@ -158,7 +158,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const { networksToJoin, ...result } = outcome;
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
-      this.printWarning(`The balancer keeps its ${balancer.slots} slots, because their number can only grow`);
+      this.printWarning(`The balancer keeps its ${balancer.slots} slots, because --slots can only be increased`);
     this.#warnAboutIneffectiveFlags(explicitFlags, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin) this.#warnAboutNetwork(other);

@@ -113,7 +113,9 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const count = changeCount + parents.length + lowCounterCount;
     const newerCount = prune ? 0 : differentCount - changeCount;
     if (newerCount > 0)
-      this.printInfo(`Created later, and kept unless you use --prune: ${formatNodeCount(newerCount)}`);
+      this.printInfo(
+        `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
+      );
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);

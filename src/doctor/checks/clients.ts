@@ -74,7 +74,7 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
   // Only a leader expires sessions.
   const expired = Math.max(...servers.map((member) => metricOf(member, 'stale_sessions_expired') ?? 0));
   const effect = expired > 0 ? `; ${formatCount(expired, 'session')} expired since the server started` : '';
-  return warn(`${sessions} got ${longest}, and may have requested more${effect}`, fix);
+  return warn(`${sessions} got ${longest}, and may have requested a longer one${effect}`, fix);
 });
 
 /** Checks the total size of each session's ephemeral paths, which must fit into the one transaction that closes it. */

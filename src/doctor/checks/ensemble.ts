@@ -116,7 +116,7 @@ export const checkNonMembers: Check = ({ servers, nonMembers }) => {
   if (nonMembers && nonMembers.count > 0) return warn(describeNonMembers(nonMembers), nonMembers.fix);
   const leader = servers.find(isLeader);
   if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
-  if (nonMembers) return pass('the leader has no followers or observers other than its members');
+  if (nonMembers) return pass('all followers and observers of the leader are members of the ensemble');
   if (!servers.some(({ status }) => status)) return NO_RESPONSE;
   if (!leader) return NEEDS_LEADER_METRICS;
   return leader.metrics

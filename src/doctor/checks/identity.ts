@@ -87,7 +87,7 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
     );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');
   return orphans
-    ? pass('no member differs, and each ephemeral znode has its session')
+    ? pass("no member's data differs, and each ephemeral znode belongs to a live session")
     : combineFindings(servers.map((server) => unknownWithoutWord(server, 'dump')));
 };
 

@@ -27,7 +27,7 @@ export const checkLog = checkEachServer((server, facts) => {
   if (!server.log)
     return unknown(
       "requires the server's log",
-      'Pass the engine of its container to --docker-host, or save the log to a file and pass it with --log',
+      'Set --docker-host to the engine that runs its container, or save the log to a file and pass it with --log',
     );
   const findings = server.log.findings.map((logFinding) =>
     evaluate(logFinding, suggestFixes(logFinding, server, facts)),

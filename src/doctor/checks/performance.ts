@@ -76,7 +76,7 @@ export const checkLoad = checkEachServer((server) => {
   if (overload !== undefined)
     return warn(
       `${overload}${client}`,
-      'Unless "slow-disk" warns, give the server more CPU, or slow down its busiest clients:',
+      'If the check "slow-disk" has no warning, give the server more CPU, or slow down its busiest clients:',
       cmd`zkd cluster top`,
     );
   const pauseMs = findRecentPeak(server, 'jvm_pause_time_ms') ?? 0;

@@ -59,13 +59,13 @@ export const checkLargeZnodes: Check = (facts) => {
   ].filter(({ value }) => value > 0.8 * limit);
   if (nearLimit.length === 0)
     return tree.isComplete
-      ? pass('no data and no list of children is near jute.maxbuffer')
+      ? pass("no znode's data or list of children is near the size limit jute.maxbuffer")
       : unknownWithoutTree(facts, 'no large znode was found');
   const findings = nearLimit.map(({ part, path, value }) => {
     const report = value > limit ? fail : warn;
     return report(
       `the ${part} of ${path} has ${describeSize(value)}`,
-      'Split or clean up the znode, or raise the limit, also in Java clients:',
+      'Split or clean up the znode, or raise jute.maxbuffer on the servers and in Java clients:',
       ...suggestLargerBuffer(facts, value),
     );
   });

@@ -163,9 +163,9 @@ describe('cluster top', () => {
   });
 
   it.each([
-    ['127.0.0.1:2181', [], 'The sessions and reads of members 2, 3 are missing'],
-    ['127.0.0.1:2181,127.0.0.1:2183', [], 'The sessions and reads of member 2 are missing'],
-    ['127.0.0.1:2181', ['conf'], "of the ensemble's other members are missing"],
+    ['127.0.0.1:2181', [], 'Sessions and reads on members 2, 3 are not shown'],
+    ['127.0.0.1:2181,127.0.0.1:2183', [], 'Sessions and reads on member 2 are not shown'],
+    ['127.0.0.1:2181', ['conf'], "on the ensemble's other members are not shown"],
     ['127.0.0.1:2183', ['conf'], 'cannot determine whether there are other members'],
   ])('reports missing members with --connect %s and without %j', async (connect, forbids, note) => {
     for (const server of servers) server.forbids = forbids;

@@ -48,7 +48,7 @@ describe('config rm --recursive', () => {
     const { exitCode, stdout, stderr } = await world.run('rm', ['shop', '-r'], options);
     expect(exitCode).toBe(0);
     expect(stdout).toContain(`Removed 2 keys below "shop" (on ${CONNECT})`);
-    expect(stderr).toContain('did not remove 1 key that appeared in the meantime, such as "shop/late"');
+    expect(stderr).toContain('did not remove 1 key that appeared while this command was running, such as "shop/late"');
     expect(world.znodes.text('/config/shop/late')).toBe('theirs');
   });
 

@@ -220,7 +220,7 @@ describe('config sync', () => {
     expect(await targetsNow(alice)).toMatchObject({ exitCode: 0, targets: [{ inStep: true }] });
     const others = await runCommand('config:status', [], worldOf(), env());
     expect(others.exitCode).toBe(9);
-    expect(others.stderr).toContain(`No permission to read the record of "web-1:${PATH}"`);
+    expect(others.stderr).toContain(`No permission to read the delivery record of "web-1:${PATH}"`);
     // Without credentials, the record cannot be protected and the keys cannot be read.
     expect((await sync(['app', '--target', `web-1:${PATH}`])).exitCode).toBe(11);
   });

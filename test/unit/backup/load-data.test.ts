@@ -80,7 +80,7 @@ describe('incomplete data', () => {
     [{ ...FILES, 'log.5': flipped(FILES['log.5'], 8 * (40 + 3 * RECORD_BYTES)) }, 'log.5 is damaged at byte 202', '7'],
     [without('log.1', 'snapshot.4'), 'between 0x0 and 0x5 (in log.5) are missing', '0'],
     [without('log.5'), 'the logs end at 0x4, but the server had reached 0x6', '4'],
-    [without('log.5', 'log.1'), 'the snapshot contains parts of later ones', '6'],
+    [without('log.5', 'log.1'), 'the snapshot contains parts of later changes', '6'],
     [{ ...FILES, 'log.100000002': logOf(0x1_0000_0002n, 1) }, 'between 0x9 and 0x100000002', '9'],
     [{ ...FILES, 'snapshot.c': Buffer.of(1), 'log.100000001': logOf(0x1_0000_0001n, 1) }, 'between 0x9 and', '9'],
   ])('is rejected, or loaded as far as it is intact: $1', async (files, message, value) => {
