@@ -62,10 +62,11 @@ async function findInProc(port: number): Promise<ListeningProcess | undefined> {
 
 /** Whether a process has one of these sockets open. */
 async function hasSocket(pid: string, inodes: ReadonlySet<string>): Promise<boolean> {
-  const descriptors = await readdir(`/proc/${pid}/fd`).catch(ignoreError(UNREADABLE_PROCESS, { fallback: [] }));
+  // These errors are not logged: most processes belong to other users, and descriptors are closed all the time.
+  const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => []);
   for (const descriptor of descriptors) {
     const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(
-      ignoreError('The file descriptor may have been closed', { fallback: '' }),
+      () => '',
     );
     const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1];
     if (inodes.has(inode ?? '')) return true;

@@ -62,9 +62,9 @@ function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');
   } catch (error) {
-    // Each listing reads the environment of every process. Logging the denied reads for other users' processes would
-    // flood the log.
-    if (!hasSystemCode(error, 'EACCES')) logIgnoredError('The process may have exited', error);
+    // Each listing reads every process. Kernel threads, other users' processes and exited ones would flood the log.
+    const isRoutine = hasSystemCode(error, 'EACCES', 'ESRCH', 'ENOENT');
+    if (!isRoutine) logIgnoredError('The process is left out of the listing', error);
     return undefined;
   }
 }
