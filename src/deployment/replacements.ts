@@ -1,5 +1,11 @@
 /** Plans the replacements of one rollout, and checks that its new containers keep working. */
-import { isUp, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
+import {
+  describeState,
+  isUp,
+  type ContainerDetails,
+  type ContainerSpec,
+  type ContainerSummary,
+} from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { readLogTail, readMarks, SERVICE_LABEL } from '../registry/index.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -127,7 +133,7 @@ export class Replacements {
     if (!current) return 'it has been removed';
     if (current.exitCode !== null)
       return `it has exited with code ${current.exitCode}${current.outOfMemory ? ' (out of memory)' : ''}`;
-    if (current.state !== 'running') return `it is ${current.state}`;
+    if (current.state !== 'running') return `it ${describeState(current.state)}`;
     if (current.restarts > restarts) return 'it has exited, and the engine has restarted it';
     if (current.health === 'unhealthy' && current.labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
     const instance = await findInstance(id, this.#context);

@@ -3,6 +3,7 @@ import type { Facts } from './facts.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
+import { describeState } from '../engine/index.js';
 
 /** The statuses of a check, the worst first. An unknown result never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
@@ -166,7 +167,7 @@ export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
 /** Returns the finding of a check that has no access to the server's container. */
 export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
   container && container.state !== 'running'
-    ? unknown(`its container is ${container.state}`)
+    ? unknown(`its container ${describeState(container.state)}`)
     : unknown(
         "requires access to the server's container",
         "If it runs in a container that has bash, set --docker-host to that container's engine",

@@ -8,6 +8,11 @@ import type { ContainerDetails, ContainerSummary } from './engine.js';
 export const isUp = ({ state }: Pick<ContainerSummary, 'state'>): boolean =>
   ['running', 'paused', 'restarting'].includes(state);
 
+/** Completes a sentence about a container with its state: "has exited", "is paused". */
+export function describeState(state: string): string {
+  return state === 'exited' ? 'has exited' : `is ${state}`;
+}
+
 /** Returns the aliases of a container on a network, without the short id that the engine adds. */
 export const explicitAliases = ({ id, networkAliases }: ContainerDetails, network: string): string[] =>
   (networkAliases[network] ?? []).filter((alias) => alias !== id.slice(0, 12));

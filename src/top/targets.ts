@@ -1,6 +1,6 @@
 /** Finds the servers to query: the members of an ensemble that zkd manages, or the servers behind addresses. */
 import type { Connection, DistinctServer } from '../connection/index.js';
-import type { Engine } from '../engine/index.js';
+import { describeState, type Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import {
   parseConnectString,
@@ -116,7 +116,7 @@ async function findMembers(engine: Engine, name: string): Promise<Target[]> {
     // Another server may have taken the port of a stopped member. A member on a lost swarm host (`unavailable`) may
     // still be running, so it is queried.
     const hasPort = state === 'running' || state === 'unavailable';
-    const unavailableReason = hasPort ? null : `its container is ${state}`;
+    const unavailableReason = hasPort ? null : `its container ${describeState(state)}`;
     return parseConnectString(address).servers.map((server) => ({ id, address, server, unavailableReason }));
   });
 }

@@ -1,6 +1,7 @@
 /** Formats backups for people. */
 import type { BackupManifest } from '../../backup/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /** Formats the contents of a backup, one field on each line. */
 export function renderBackup(backup: BackupManifest): string[] {
@@ -8,7 +9,7 @@ export function renderBackup(backup: BackupManifest): string[] {
   const verified =
     znodes === null ? 'not verified' : `${znodes} znodes, loaded by a server (digest ${digest ?? 'none'})`;
   return [
-    `ensemble:     ${cluster}, ${settings.size} voting members, ${settings.observers} observers`,
+    `ensemble:     ${cluster}, ${formatCount(settings.size, 'voting member')}, ${formatCount(settings.observers, 'observer')}`,
     `made:         ${createdAt}`,
     `last change:  ${lastChangeAt ?? 'unknown'}, zxid ${zxid}`,
     `ZooKeeper:    ${zookeeper ?? 'unknown version'}`,

@@ -22,6 +22,7 @@ import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtim
 import { rollBack } from '../../runtime/rollback.js';
 import { compare } from '../../runtime/compare.js';
 import type { ActionContext } from '../../action-context.js';
+import { describeState } from '../../engine/index.js';
 
 export interface ExportRequest {
   readonly name: string;
@@ -188,7 +189,8 @@ class Exporter {
     const { engine, probe, signal } = this.#context;
     const member = membersOf(this.#observed).find((other) => other.id === id);
     await this.#tryExport(file, async () => {
-      if (container.state !== 'running') throw new Error(`not queried: its container is ${container.state}`);
+      if (container.state !== 'running')
+        throw new Error(`not queried: its container ${describeState(container.state)}`);
       if (!member) throw new Error('not queried: the ensemble has no such member');
       const address = await addressOf(engine, this.#observed, member);
       if (!address)

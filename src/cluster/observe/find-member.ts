@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchEnsemble, type ObservedEnsemble, type ObservedMember } from './observe.js';
 import { membersOf } from './addresses.js';
+import { describeState } from '../../engine/index.js';
 
 /** Returns whether the ensemble has, or should have, this member. Its container may be missing. */
 const isKnown = (observed: ObservedEnsemble, id: number): boolean =>
@@ -37,7 +38,7 @@ export function requireRunningMember(observed: ObservedEnsemble, id: number): Ob
   const { state } = member.container;
   throw new ZkdError(
     'conflict',
-    `Member ${id} of ensemble "${observed.name}" is not running: its container is ${state}`,
+    `Member ${id} of ensemble "${observed.name}" is not running: its container ${describeState(state)}`,
     {
       suggestions: [
         state === 'paused' ? cmd`docker unpause ${member.container.name}` : cmd`zkd cluster start ${observed.name}`,

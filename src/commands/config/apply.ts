@@ -6,6 +6,7 @@ import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cl
 import { formatKeyCount } from '../../cli/render/configuration.js';
 import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export default class ConfigApply extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = [
@@ -55,7 +56,10 @@ Keys that are not in the file stay. With --prune they are removed from the appli
         );
       const applied = differences.filter((difference) => prune || !isExtra(difference));
       const keptCount = differences.length - applied.length;
-      if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; use --prune to remove them`);
+      if (keptCount > 0)
+        this.printInfo(
+          `${formatKeyCount(keptCount)} not in the file; use --prune to remove ${pluralize(keptCount, 'it', 'them')}`,
+        );
       // Omit the values for a large change. Nobody would read them, and finding out which are secret takes as long as
       // writing them all.
       const isBrief = changes.length > MAX_PRINTED_VALUES;

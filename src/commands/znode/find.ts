@@ -17,9 +17,8 @@ function parsePattern(input: string): RegExp {
   try {
     return new RegExp(input, 'u');
   } catch (error) {
-    throw new ZkdError('usage', `${JSON.stringify(input)} is not a valid regular expression: ${messageOf(error)}`, {
-      cause: error,
-    });
+    // The message of V8 already quotes the pattern and names the problem.
+    throw new ZkdError('usage', messageOf(error), { cause: error });
   }
 }
 

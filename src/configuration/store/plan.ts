@@ -189,7 +189,7 @@ export function checkExpected(
   if (expected === undefined) return;
   const version = current?.version ?? null;
   const conflict = (reason: string): ZkdError =>
-    new ZkdError('conflict', `Another client has changed the key "${key}": ${reason}`, {
+    new ZkdError('conflict', `Key "${key}" is not in the expected state: ${reason}`, {
       details: { reason: 'bad-version', key, expected, version },
     });
   if (expected !== version) {

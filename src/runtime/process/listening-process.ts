@@ -65,9 +65,7 @@ async function hasSocket(pid: string, inodes: ReadonlySet<string>): Promise<bool
   // These errors are not logged: most processes belong to other users, and descriptors are closed all the time.
   const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => []);
   for (const descriptor of descriptors) {
-    const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(
-      () => '',
-    );
+    const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(() => '');
     const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1];
     if (inodes.has(inode ?? '')) return true;
   }

@@ -244,7 +244,7 @@ describe('a failure of zkd itself', () => {
     for (const [name, member, code, words] of [
       ['other', '1', 3, 'Ensemble "other" does not exist'],
       ['zk', '9', 3, 'has no member 9'],
-      ['zk', '2', 4, 'its container is exited'],
+      ['zk', '2', 4, 'its container has exited'],
     ] as const) {
       const { exitCode, stdout, stderr } = await failing([name, '--member', member, '--', 'ls']);
       expect({ exitCode, stdout }).toEqual({ exitCode: code, stdout: '' });

@@ -136,7 +136,7 @@ describe('cluster logs --export', () => {
     await world.engine.killContainer('zkd-zk-1', 'KILL');
     const { exitCode, stderr } = await runCommand('cluster:logs', ['zk', '--export', join(folder, 'bundle')], world);
     expect(exitCode).toBe(0);
-    expect(stderr).toContain('member-1/srvr.txt is missing: not queried: its container is exited');
+    expect(stderr).toContain('member-1/srvr.txt is missing: not queried: its container has exited');
   });
 
   it('exits with 4 if the folder contains other files', async () => {

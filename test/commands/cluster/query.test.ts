@@ -32,7 +32,7 @@ describe('cluster query', () => {
     const { exitCode, document } = await world.json('cluster:query', ['srvr', 'zk']);
     expect(exitCode).toBe(9);
     expect(document['members']).toMatchObject([
-      { id: 1, status: 'unavailable', answer: null, error: 'its container is exited' },
+      { id: 1, status: 'unavailable', answer: null, error: 'its container has exited' },
       { id: 2, status: 'answered' },
       { id: 3, status: 'answered' },
     ]);

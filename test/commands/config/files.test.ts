@@ -129,7 +129,7 @@ describe('config apply', () => {
       exitCode: 0,
       stdout: containing('~ shop/color  "blue" -> "green"\n+ shop/size  "3"\n2 keys changed, revision '),
     });
-    expect(stderr).toContain('1 key not in the file; use --prune to remove them');
+    expect(stderr).toContain('1 key not in the file; use --prune to remove it');
     expect(await keysNow()).toMatchObject([
       { key: 'orders/color', value: 'red' },
       { key: 'shop/color', value: 'green' },

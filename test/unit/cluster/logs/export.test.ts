@@ -122,7 +122,7 @@ describe('an export of a damaged ensemble', () => {
     const words = ['cons', 'conf', 'dump', 'mntr', 'srvr'];
     expect(missing).toEqual([
       ...words
-        .map((word) => ({ file: `member-1/${word}.txt`, error: 'not queried: its container is exited' }))
+        .map((word) => ({ file: `member-1/${word}.txt`, error: 'not queried: its container has exited' }))
         .sort((a, b) => (a.file < b.file ? -1 : 1)),
       { file: 'member-2', error: 'its container is gone' },
     ]);
