@@ -15,12 +15,18 @@ const RULES: AgentRules = {
   onExit: 'deregister',
 };
 
+const MAX_CLOCK_JUMP_MS = 100;
+
 /** Starts an agent that runs until the end of the test. */
 export function startAgent({ engine, znodes }: RegistryWorld): void {
   const stop = new AbortController();
   const open = () => openFakeSession(znodes);
   const agent = runAgent(RULES, { engine, open, signal: stop.signal, log: () => undefined });
+  // The simulated clock jumps to the next timer while a command is between two calls of a fake. Without a near timer,
+  // one jump to the agent's resync or to a heartbeat would use up the time in which the command waits for the agent.
+  const ticker = setInterval(() => undefined, MAX_CLOCK_JUMP_MS);
   onTestFinished(async () => {
+    clearInterval(ticker);
     stop.abort(new ZkdError('terminated', 'stop'));
     await agent.catch(() => undefined);
   });
