@@ -42,6 +42,8 @@ it('an ensemble keeps its keys and users through a resize and a down, and expose
 });
 
 it('a lost host that comes back receives no data, and accepts no writes', async () => {
+  // The earlier tests leave emptied volumes on the host, whose names would match those that are mounted below.
+  await succeed('docker volume ls --quiet | xargs --no-run-if-empty docker volume rm', 'host3');
   await succeed(`${CREATE} --secure && zkd znode create /kept hello`);
   await succeed('zkd cluster user add leaver stayer --out /run/users --timeout 3m');
   const files = await succeed('tar -C /run -cz users | base64');
