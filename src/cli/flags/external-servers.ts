@@ -4,8 +4,9 @@ import { ZkdError } from '../../errors.js';
 import type { CommandContext } from '../command-context.js';
 import { sessionFlags, type SessionFlagValues } from './session.js';
 import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
+import { viaFlags } from './via.js';
 
-const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
+const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags, ...viaFlags };
 
 /**
  * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets

@@ -6,6 +6,7 @@ import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js
 import { repeatedValues } from './repeated.js';
 import { otherSideTlsFlags, tlsFlags, type TlsFlagValues } from './tls.js';
 import { durationFlag } from './duration.js';
+import { otherSideViaFlags, viaFlags, type ViaFlagValues } from './via.js';
 
 const GROUP = 'ZOOKEEPER';
 
@@ -51,10 +52,11 @@ export const sessionFlags = {
     helpGroup: GROUP,
   }),
   ...tlsFlags,
+  ...viaFlags,
 };
 
 /** Parsed values of {@link sessionFlags}. */
-export interface SessionFlagValues extends TlsFlagValues {
+export interface SessionFlagValues extends TlsFlagValues, ViaFlagValues {
   readonly connect?: ConnectTarget | undefined;
   readonly cluster?: string | undefined;
   readonly timeout: number;
@@ -88,6 +90,7 @@ export const otherSideFlags = {
     helpGroup: GROUP,
   }),
   ...otherSideTlsFlags,
+  ...otherSideViaFlags,
 };
 
 /** Parsed values of {@link otherSideFlags}. */
