@@ -70,7 +70,7 @@ describe('a rejected flag or argument', () => {
     ['znode ls / -server zoo:2181', '--connect HOST:PORT'],
     ['znode create /a -server zoo:2181', '--connect HOST:PORT'],
     ['doctor zoo', '--connect HOST:PORT'],
-    ['znode get -s /a', 'zkd znode stat PATH'],
+    ['znode ls -s /a', 'zkd znode stat PATH'],
     ['containers run --size 3 web', '--replicas N'],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);

@@ -74,7 +74,7 @@ export const versionFlag = (subject: string) => ({
 });
 
 export const recursiveFlag = (summary: string) => ({
-  recursive: boolean({ char: 'R', env: 'ZKD_RECURSIVE', summary }),
+  recursive: boolean({ char: 'R', aliases: ['r'], env: 'ZKD_RECURSIVE', summary }),
 });
 
 export const aclFlag = {

@@ -1,7 +1,14 @@
 import { boolean } from '@oclif/core/flags';
 import { pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
-import { dataDocument, renderHex, isPrintable, renderPretty, type DataDocument } from '../../cli/render/znode.js';
+import {
+  dataDocument,
+  renderHex,
+  isPrintable,
+  renderPretty,
+  renderStat,
+  type DataDocument,
+} from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -12,14 +19,20 @@ interface GetResult extends DataDocument {
   readonly stat: Stat;
 }
 
+interface DisplayFlags {
+  readonly pretty: boolean;
+  readonly stat: boolean;
+}
+
 export default class ZnodeGet extends SessionCommand<GetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = "Print a znode's data.";
-  static override description = `Writes the data to stdout byte for byte, with nothing added. On a terminal, data that is not text is shown in hex.
+  static override description = `Writes the data to stdout byte for byte, with nothing added unless you pass --stat. On a terminal, data that is not text is shown in hex.
 With --json, text is in the field "data" and binary data in "base64"; "stat" has the versions and times.`;
   static override examples = [
     { description: 'Save the data in a file', command: '<%= config.bin %> znode get /app/logo > logo.png' },
     { description: 'Print JSON with indentation', command: '<%= config.bin %> znode get /app/config --pretty' },
+    { description: 'With its version and times', command: '<%= config.bin %> znode get /app/config --stat' },
     {
       description: 'Read from any ZooKeeper server',
       command: '<%= config.bin %> znode get /app/config --connect 127.0.0.1:2181',
@@ -29,6 +42,7 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
   static override flags = {
     ...readOnlyFlag,
     pretty: boolean({ env: 'ZKD_PRETTY', summary: 'Indent JSON, and show binary data in hex.' }),
+    stat: boolean({ char: 's', summary: 'Also show the versions, times and owner, after the data.' }),
     ...superUserFlag,
   };
 
@@ -37,7 +51,8 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     const { data, stat } = await this.inSession(flags, (session) => session.get(args.path));
     if (!this.jsonEnabled()) {
       const content = flags.pretty ? await this.#decompress(args.path, data) : data;
-      await this.#printData(content, flags.pretty);
+      await this.#printData(content, flags);
+      if (flags.stat) this.print(renderStat(stat, this.style.stdout));
     }
     return { path: args.path, ...dataDocument(data), stat };
   }
@@ -52,14 +67,16 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     }
   }
 
-  async #printData(data: Buffer, pretty: boolean): Promise<void> {
+  async #printData(data: Buffer, { pretty, stat }: DisplayFlags): Promise<void> {
     const { stdout } = this.context;
     if (pretty || (stdout.isTTY === true && !isPrintable(data))) {
       this.print(pretty ? renderPretty(data) : renderHex(data));
       return;
     }
     await this.writeFile(data);
+    if (data.length === 0 || data.at(-1) === 0x0a) return;
+    if (stat) await this.writeFile('\n');
     // End the line for the shell's prompt, but on stderr, so that the data itself stays unchanged.
-    if (stdout.isTTY === true && data.length > 0 && data.at(-1) !== 0x0a) this.printInfo('');
+    else if (stdout.isTTY === true) this.printInfo('');
   }
 }

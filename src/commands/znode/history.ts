@@ -45,7 +45,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
   ];
   static override args = pathArgument;
   static override flags = {
-    recursive: boolean({ char: 'r', summary: 'Also list the changes of all znodes below it.' }),
+    recursive: boolean({ char: 'r', aliases: ['R'], summary: 'Also list the changes of all znodes below it.' }),
     since: logPointFlag({ summary: 'Only changes from this moment on.' }),
     until: logPointFlag({ summary: 'Only changes up to this moment.' }),
     data: boolean({ summary: 'Show the values and ACLs. In JSON, "isNull" tells null data from empty data.' }),
