@@ -5,6 +5,7 @@
 import type { EndpointOptions, Engine } from '../engine/index.js';
 import type { FourLetterProbe, OpenSession, ServerProbe } from '../zookeeper/index.js';
 import type { Watchdog } from '../runtime/watchdog/watchdog-client.js';
+import type { ShellContext } from './shell/shell-context.js';
 import type { TerminalInputs } from './terminal/terminal.js';
 
 /** An output stream, with the properties that matter if it is a terminal. */
@@ -17,6 +18,10 @@ export type Input = TerminalInputs['stdin'] &
   Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>>;
 
 export interface CommandContext {
+  /** Present if the command is a line of `znode shell`. */
+  readonly shell?: ShellContext;
+  /** Loads the class of a command for `znode shell`. By default, oclif loads it from the build. */
+  readonly loadCommand?: (id: string) => Promise<unknown>;
   readonly env: NodeJS.ProcessEnv;
   readonly platform: NodeJS.Platform;
   readonly stdin: Input;

@@ -1,5 +1,11 @@
 /** Adds the known cause of a denied request to its error, and suggests how to get access. */
-import { checkPasswords, passwordsIn, type ConnectedSession, type Denial } from '../connection/index.js';
+import {
+  checkPasswords,
+  passwordsIn,
+  type ConnectedSession,
+  type Credentials,
+  type Denial,
+} from '../connection/index.js';
 import { ZkdError } from '../errors.js';
 import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath, RequestError, type Permission } from '../zookeeper/index.js';
@@ -10,9 +16,13 @@ export interface DeniedCommand extends ConnectedSession {
   readonly hasSuperUserFlag: boolean;
   /** Whether the command uses two ensembles. If so, zkd cannot tell which of them denied the request. */
   readonly hasTwoSides: boolean;
+  /** The credentials of the session if the command runs in `znode shell`. */
+  readonly shellCredentials?: Credentials | undefined;
 }
 
 export const USE_SUPER_USER = 'Run the same command with --super-user, which ignores all ACLs';
+export const SHELL_AS_SUPER_USER = 'Start the shell with --super-user, which ignores all ACLs';
+const USE_ADDAUTH = 'addauth digest USER:PASSWORD';
 const CHECK_PASSWORD = 'Check the password in ZKD_AUTH or --auth-file: ZooKeeper accepts a wrong one without an error';
 const CORRECT_PASSWORD = 'Correct the password in ZKD_AUTH or --auth-file';
 
@@ -51,11 +61,15 @@ export async function explainDenial(error: ZkdError, denied: ZkdError, command: 
   }
   const denial = locateDenial(denied);
   const explained = command.hasTwoSides ? error : await explainPassword(error, denial, command);
+  if (command.shellCredentials && !command.hasTwoSides) {
+    const others = explained.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
+    return explained.suggesting([USE_ADDAUTH, ...others, ...(command.isOwn ? [SHELL_AS_SUPER_USER] : [])]);
+  }
   return explained.suggesting([...explained.suggestions, ...suggestSuperUser(denial, command)]);
 }
 
 async function explainPassword(error: ZkdError, denial: Denial | undefined, command: DeniedCommand): Promise<ZkdError> {
-  const passwords = passwordsIn(command.connection.credentials);
+  const passwords = passwordsIn(command.shellCredentials ?? command.connection.credentials);
   if (passwords.length === 0) return error;
   const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
   const wrongPasswordError = (reason: string, user: string): ZkdError =>

@@ -161,6 +161,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
   const opened: ZooKeeperSession[] = [];
   const context: Partial<CommandContext> = {
     env: process.env,
+    loadCommand,
     platform: options.platform ?? process.platform,
     stdin: inputOf(options),
     stdout: stdout.stream,

@@ -26,13 +26,14 @@ import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
 import { dropExcludedVariables } from '../flags/exclusive.js';
 import { hasJsonFlag } from '../flags/output.js';
 import { describeSharedVariable, findSharedVariables, type SharedVariable } from '../flags/shared-variables.js';
-import { readTarget } from '../flags/target.js';
+import { readTarget, type CommandTarget } from '../flags/target.js';
 import type { FailedCommand } from '../hints/table.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns, withTopicVariables } from '../flags/topic-variables.js';
-import { contextOf } from '../command-context.js';
+import type { CommandContext } from '../command-context.js';
+import type { ShellContext } from '../shell/shell-context.js';
 import { asMessage } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
 import { TargetCommand } from './target-command.js';
@@ -71,17 +72,25 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   abstract override run(): Promise<Result>;
 
+  /** Runs the command as a line of `znode shell`, and returns its exit code. */
+  async runInShell(context: CommandContext): Promise<number> {
+    this.context = context;
+    await this._run();
+    const exitCode = Number(process.exitCode ?? 0);
+    process.exitCode = undefined;
+    return exitCode;
+  }
+
   override async init(): Promise<void> {
     restoreAccountVariables();
-    this.context = contextOf(this.config);
     const separatorIndex = this.argv.indexOf('--');
     this.hasChildSeparator = separatorIndex !== -1;
     if (this.hasChildSeparator) {
       this.childArgv = this.argv.slice(separatorIndex + 1);
       this.argv = this.argv.slice(0, separatorIndex);
     }
-    const { env } = this.context;
-    removeCarriageReturns(env);
+    const { env, shell } = this.context;
+    if (!shell) removeCarriageReturns(env);
     await this.openOutput();
     normalizeBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
     if (separatorIndex !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
@@ -101,14 +110,21 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     // they are copied explicitly.
     const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
     const ownFlags = flags && dropExcludedVariables(this.#withVariables(flags), argv);
-    const parsed = await this.#parseInput<F, B, A>(
-      { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) },
-      argv,
-    );
-    this.setTarget(readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, this.context.env));
+    const input: Input<F, B, A> = { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) };
+    const { shell, env } = this.context;
+    const parsed = await this.#parseInput(shell ? adaptToShell(input, shell) : input, argv);
+    if (shell) {
+      Object.assign(parsed.flags, shell.target.flags);
+      this.setTarget(
+        mergeTargets(shell.target.forSuggestions, readTarget(this.#topic, parsed.raw, { ...ownFlags }, env)),
+      );
+      this.setTargetName(shell.target.name);
+    } else {
+      this.setTarget(readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, env));
+    }
     this.#input = { ...parsed.args, ...parsed.flags };
-    this.#sharedVariables = findSharedVariables({ ...ownFlags }, parsed, this.context.env);
-    this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
+    this.#sharedVariables = findSharedVariables({ ...ownFlags }, parsed, env);
+    if (!shell) this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
     if (this.isChanging) await this.#checkVariables();
     for (const { text, isWarning } of explainFlags({ ...ownFlags }, parsed.flags)) {
       if (isWarning) this.printWarning(text);
@@ -244,8 +260,9 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     const exitCodeBase = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
     const exitCode = exitCodeBase + unrendered.exitCode;
     if (this.isDryRun) this.keepDryRunInSuggestions();
-    const failure: Failure = { ...unrendered, exitCode, suggestions: this.renderSuggestions(unrendered.suggestions) };
-    const { stderr } = this.context;
+    const rendered: Failure = { ...unrendered, exitCode, suggestions: this.renderSuggestions(unrendered.suggestions) };
+    const { stderr, shell } = this.context;
+    const failure = shell?.adaptFailure(rendered) ?? rendered;
     if (this.jsonEnabled()) this.logJson({ error: failure });
     else if (!this.isNormalInterruption(error))
       stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
@@ -288,4 +305,18 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     await engine?.close();
     this.abandonUnreadOutput();
   }
+}
+
+/** Returns the input of a command in `znode shell`, which has relative paths, and no flags for the target. */
+function adaptToShell<F extends Values, B extends Values, A extends Values>(
+  input: Input<F, B, A>,
+  shell: ShellContext,
+): Input<F, B, A> {
+  const args = shell.adaptArguments({ ...input.args });
+  return { ...input, args, baseFlags: ZkdCommand.baseFlags } as unknown as Input<F, B, A>;
+}
+
+function mergeTargets(first: CommandTarget, second: CommandTarget): CommandTarget {
+  const explicit = { ...first.explicit, ...second.explicit };
+  return { ...first, explicit, implied: { ...first.implied, ...second.implied } };
 }

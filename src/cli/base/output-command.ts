@@ -11,7 +11,7 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { OutputFormat } from '../flags/output.js';
 import { isExplicit } from '../flags/explicit.js';
 import { writeAndWait } from '../terminal/write-and-wait.js';
-import type { CommandContext } from '../command-context.js';
+import { contextOf, type CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
 import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
 import type { ListView } from '../render/list.js';
@@ -29,7 +29,7 @@ const UNREAD_OUTPUT_TIMEOUT_MS = 500;
 export abstract class OutputCommand extends Command {
   protected terminal!: Terminal;
   protected style: { stdout: Style; stderr: Style } = { stdout: PLAIN_STYLE, stderr: PLAIN_STYLE };
-  protected context!: CommandContext;
+  protected context: CommandContext = contextOf(this.config);
   /**
    * Whether the command writes its JSON documents itself, one per line. Then the return value of `run()` is not
    * printed, and a failure is also one line.
@@ -69,7 +69,7 @@ export abstract class OutputCommand extends Command {
 
   /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
   protected isExplicit(flag: string, shortName?: string): boolean {
-    return isExplicit(this.argv, flag, shortName);
+    return isExplicit(this.argv, flag, shortName) || this.context.shell?.target.explicitFlags.has(flag) === true;
   }
 
   /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */
@@ -85,7 +85,8 @@ export abstract class OutputCommand extends Command {
 
   override logJson(document: object | undefined): void {
     if (document === undefined) return;
-    this.context.stdout.write(`${formatJson(document, this.isStream ? undefined : 2)}\n`);
+    const isOneLine = this.isStream || this.context.shell !== undefined;
+    this.context.stdout.write(`${formatJson(document, isOneLine ? undefined : 2)}\n`);
   }
 
   override toSuccessJson(result: unknown): unknown {
@@ -101,7 +102,11 @@ export abstract class OutputCommand extends Command {
     this.closeProgress();
     this.#hasWrittenResult = true;
     const { jsonParts } = await import('../render/json-parts.js');
-    for await (const part of jsonParts(result)) if (!(await this.#write(part))) return;
+    for await (const part of jsonParts(result)) {
+      // The shell prints each document on one line, and ends that line itself.
+      const text = this.context.shell ? part.replace(/\n */g, '') : part;
+      if (!(await this.#write(text))) return;
+    }
   }
 
   /**
@@ -221,16 +226,19 @@ export abstract class OutputCommand extends Command {
    * exits at once.
    */
   protected interruption(): AbortSignal {
-    this.#interruption ??= listenForInterruption();
-    return this.#interruption.signal;
+    return this.#listenForInterruption().signal;
   }
 
   /**
    * Ignores SIGINT while `work` runs a program in the foreground of the terminal. That program handles SIGINT itself.
    */
   protected withForegroundProgram<T>(work: () => Promise<T>): Promise<T> {
-    this.#interruption ??= listenForInterruption();
-    return this.#interruption.ignoreTerminalSignals(work);
+    return this.#listenForInterruption().ignoreTerminalSignals(work);
+  }
+
+  #listenForInterruption(): Interruption {
+    this.#interruption ??= this.context.shell?.interruption ?? listenForInterruption();
+    return this.#interruption;
   }
 
   /** Stops handling signals in this command, because the caller handles them from now on. */
@@ -267,7 +275,7 @@ export abstract class OutputCommand extends Command {
   /** After a signal, exits the process soon even if the reader has not read the remaining output. */
   protected abandonUnreadOutput(): void {
     const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
-    if (this.#interruption?.signal.aborted && isUnread)
+    if (this.#interruption?.signal.aborted && isUnread && !this.context.shell)
       setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 }

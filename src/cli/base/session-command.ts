@@ -16,13 +16,16 @@ import {
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { LookupContext } from '../../sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../ensemble-variables.js';
-import { explainDenial, findDenial, USE_SUPER_USER } from '../explain-denial.js';
+import { explainDenial, findDenial, SHELL_AS_SUPER_USER, USE_SUPER_USER } from '../explain-denial.js';
 import { OTHER_SIDE_FLAGS } from '../flags/target.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import { adminUrlsOf, rewordForOtherSide, type OtherSideFlagValues } from '../flags/session.js';
+import type { ShellContext } from '../shell/shell-context.js';
+import { suggestInShell } from '../shell/suggestions.js';
 import { AccessingCommand } from './accessing-command.js';
 import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -115,9 +118,20 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   /** Opens a session with the ensemble that the flags select. It is closed at the end of the command. */
   protected async connect(flags: Flags): Promise<ConnectedSession> {
     if (this.isFromSharedVariable('ephemeral')) await this.#rejectEnsembleVariable(flags);
-    const connected = await this.#open(flags, firstSide(flags), await this.#credentials(flags));
+    const { shell } = this.context;
+    // `znode restore` works as the super user even if the shell does not.
+    const canBorrow = shell !== undefined && (!flags['super-user'] || shell.target.flags['super-user'] === true);
+    const connected = canBorrow
+      ? await this.#borrow(shell)
+      : await this.#open(flags, firstSide(flags), await this.#credentials(flags));
     this.#firstSide = { ...connected, flags };
     return connected;
+  }
+
+  async #borrow(shell: ShellContext): Promise<ConnectedSession> {
+    // From now on, a signal also interrupts output, as it does for a command that opens a session.
+    this.interruption();
+    return shell.connect();
   }
 
   /** Returns the connection to the selected ensemble without opening a session. */
@@ -238,10 +252,20 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   protected async reportPartialAccess(): Promise<void> {
     this.setExitCode('partial');
     const first = this.#firstSide;
-    if (first && !first.session.isSuperUser && (await this.#isManaged(first.flags))) this.suggestNext(USE_SUPER_USER);
+    if (!first || first.session.isSuperUser || !(await this.#isManaged(first.flags))) return;
+    this.suggestNext(this.context.shell ? SHELL_AS_SUPER_USER : USE_SUPER_USER);
+  }
+
+  protected override renderSuggestions(suggestions: readonly Suggestion[]): string[] {
+    if (!this.context.shell || this.hasOtherSide) return super.renderSuggestions(suggestions);
+    return suggestions.flatMap(
+      (suggestion) => suggestInShell(suggestion, this.isDryRun) ?? super.renderSuggestions([suggestion]),
+    );
   }
 
   async #isManaged(flags: Flags): Promise<boolean> {
+    // The shell does not query the engine again.
+    if (this.context.shell) return flags.connect === undefined;
     return (await this.findClusterForSuperUser(flags)) !== undefined;
   }
 
@@ -261,6 +285,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       isOwn: await this.#isManaged(flags),
       hasSuperUserFlag: 'super-user' in { ...this.ctor.flags },
       hasTwoSides: this.hasOtherSide,
+      shellCredentials: this.context.shell?.credentials,
     });
   }
 

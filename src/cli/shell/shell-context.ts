@@ -1,0 +1,32 @@
+/** What a command gets from `znode shell` when it runs as one of its lines. */
+import type { ArgInput } from '@oclif/core/interfaces';
+import type { ConnectedSession, Credentials } from '../../connection/index.js';
+import type { Interruption } from '../../runtime/process/interruption.js';
+import type { Failure } from '../failure.js';
+import type { CommandTarget } from '../flags/target.js';
+
+/** The ZooKeeper that the shell has selected at its start. */
+export interface ShellTarget {
+  /** The parsed flags that select and access it. They replace those of each command. */
+  readonly flags: Readonly<Record<string, unknown>>;
+  /** Those of these flags that are on the shell's command line. */
+  readonly explicitFlags: ReadonlySet<string>;
+  /** The flags that suggested commands need outside the shell. */
+  readonly forSuggestions: CommandTarget;
+  /** Its name in prompts and summaries. */
+  readonly name: string;
+}
+
+export interface ShellContext {
+  readonly target: ShellTarget;
+  /** Replaces the command's own handling of signals. */
+  readonly interruption: Interruption;
+  /** The credentials of the session, including those from `addauth`. */
+  readonly credentials: Credentials;
+  /** Returns the shell's session. Closing it leaves it open for the next command. */
+  connect(): Promise<ConnectedSession>;
+  /** Returns the definitions of the command's arguments, changed to accept relative paths. */
+  adaptArguments(args: ArgInput): ArgInput;
+  /** Removes the line's credentials from a failure, and adds the number of the line in a script. */
+  adaptFailure(failure: Failure): Failure;
+}
