@@ -1,6 +1,6 @@
 /** Enforces the import rules of docs/architecture.md, forbids cycles, and limits which files may import a library. */
 const anyModule =
-  '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|images|recipes|sessions|top|znodes)/';
+  '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|images|recipes|remotes|sessions|top|znodes)/';
 const only = (library, file) => ({
   name: `only-${library}`,
   comment: `${library} has one importer, so that it can be replaced and loads late`,
@@ -85,7 +85,7 @@ module.exports = {
       // An index would bring Node's modules into the browser.
       from: { path: '^src/([^/]+)/', pathNot: '^src/ui/page/' },
       to: {
-        path: '^src/(backup|cluster|connection|deployment|doctor|engine|zookeeper|registry|balancer|configuration|images|recipes|sessions|top|znodes)/',
+        path: '^src/(backup|cluster|connection|deployment|doctor|engine|zookeeper|registry|balancer|configuration|images|recipes|remotes|sessions|top|znodes)/',
         pathNot: ['^src/$1/', '/index\\.ts$'],
       },
     },

@@ -19,8 +19,11 @@ const testFilesWith = (text: string): string[] =>
 
 /** The usual temporary folder of macOS is behind a symbolic link, and too long for the paths of sockets. */
 const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp' } : {};
-/** An import without credentials stores a key in the state folder. Tests must not write into the user's home. */
-const stateFolder = { XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state` };
+/** Tests must not see the user's remotes, nor write keys and histories into the user's home. */
+const userFolders = {
+  XDG_CONFIG_HOME: `${root}node_modules/.cache/zkd-config`,
+  XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state`,
+};
 /** Tests with their own home folder or docker configuration would not find the engine of a context. */
 const { host } = selectEndpoint();
 const engineVariable = host === `unix://${DEFAULT_SOCKET}` ? {} : { DOCKER_HOST: host };
@@ -36,7 +39,7 @@ const shared = {
   exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   pool: 'forks' as const,
   disableConsoleIntercept: true,
-  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...stateFolder },
+  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...userFolders },
 };
 
 const setupFiles = (...names: string[]): string[] =>

@@ -14,6 +14,8 @@ export interface RestoreRequest {
   readonly yes: boolean;
   /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
+  /** Throws if the ensemble must not have this name, which may be the one in the backup. */
+  readonly checkName?: (name: string) => void;
   /** Whether to replace the data of an existing ensemble. */
   readonly replace: boolean;
   /** Whether to accept incomplete data, and to replace the current data even if it cannot be backed up first. */

@@ -62,6 +62,7 @@ async function prepareRestore(request: RestoreRequest, context: UpContext, defer
   const file = 'file' in from ? await openData(from, FOLDERS, sourceContext) : undefined;
 
   const name = request.name ?? file?.backup?.cluster ?? defaultName;
+  request.checkName?.(name);
   const target = await findRestoreTarget(engine, name);
   const id = restoreIdOf(file?.backup ?? from, request.before);
   const earlier = target.earlier?.backup === id ? target.earlier : undefined;

@@ -31,8 +31,11 @@ export interface CommandContext {
   readonly queryServer: ServerProbe;
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
-  /** Prompts the user for a confirmation. Call this only if the terminal is interactive. */
-  promptConsent(question: string): Promise<boolean>;
+  /**
+   * Prompts the user for a confirmation, which is a "yes", or else `requiredAnswer`. Call this only if the terminal is
+   * interactive.
+   */
+  promptConsent(question: string, requiredAnswer?: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
@@ -60,7 +63,7 @@ export function contextOf(config: object): CommandContext {
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
-    promptConsent: async (question) => (await import('./terminal/prompt.js')).promptConsent(question),
+    promptConsent: async (...prompt) => (await import('./terminal/prompt.js')).promptConsent(...prompt),
     ...replacements,
   };
 }

@@ -2,7 +2,7 @@
  * Checks environment variables against the ensembles on the engine, for commands that do not otherwise need an engine.
  */
 import type { AddressOwner } from '../cluster/index.js';
-import type { EndpointOptions } from '../engine/index.js';
+import type { EndpointOptions, Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../zookeeper/index.js';
@@ -18,17 +18,24 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
+  const loading = import('../cluster/index.js');
+  const search = async (engine: Engine): Promise<AddressOwner[]> => (await loading).findAddressOwners(engine, servers);
+  return (await queryOptionalEngine(choice, context, search)) ?? [];
+}
+
+/** Returns the result of `query`, or undefined if no engine responds in time. */
+export async function queryOptionalEngine<T>(
+  choice: EndpointOptions,
+  context: CommandContext,
+  query: (engine: Engine) => Promise<T>,
+): Promise<T | undefined> {
   const opening = context.openEngine({ ...choice, managerTimeoutMs: ENGINE_TIMEOUT_MS });
-  const search = async (): Promise<AddressOwner[]> => {
-    const [engine, { findAddressOwners }] = await Promise.all([opening, import('../cluster/index.js')]);
-    return findAddressOwners(engine, servers);
-  };
   try {
-    return (await waitAtMost(ENGINE_TIMEOUT_MS, search())) ?? [];
+    return await waitAtMost(ENGINE_TIMEOUT_MS, opening.then(query));
   } catch (error) {
     if (!(error instanceof ZkdError)) throw error;
     logIgnoredError('The command works without an engine', error);
-    return [];
+    return undefined;
   } finally {
     // Closing aborts the pending requests. The engine may still be opening, so this is not awaited.
     opening.then((engine) => engine.close()).catch(ignoreError('The engine is no longer needed'));

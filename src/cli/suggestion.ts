@@ -16,7 +16,8 @@ import {
 const VERBS_FOR_ANY_SERVERS = ['status', 'wait'];
 /** The `cluster` commands that select their target with the same flags as the commands of other topics. */
 const VERBS_WITH_SESSION_FLAGS = ['query', 'top'];
-const TLS_FLAGS = ACCESS_FLAGS.filter((name) => name.startsWith('tls'));
+/** The flags of those commands, besides the addresses. */
+const SERVER_FLAGS = ACCESS_FLAGS.filter((name) => name !== 'auth-file');
 const READ_ONLY_VERBS = [
   'diff',
   'env',
@@ -91,13 +92,13 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   if (!command) return words;
   const targetFlags = flagsFor(command, target);
   const sides = takesTwoSides(command) ? [targetFlags] : sidesOf(targetFlags);
-  const flags = sides[side] ?? sides[0] ?? targetFlags;
+  const flags = adaptToRemote(command, sides[side] ?? sides[0] ?? targetFlags, target);
   const { topic, verb, args, child } = command;
   const start = verb === undefined ? ['zkd', topic] : ['zkd', topic, verb];
   const formatFlags = (groups: readonly (readonly string[])[]): string[] =>
     groups.flatMap((names) => formatFirstFlag(names, flags, args));
   if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
-    return [...start, ...formatFlags([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
+    return [...start, ...formatFlags([['connect'], ...SERVER_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
   // A suggestion to repeat a dry run must not make the real change when it is pasted.
   const dryRun =
     repeatsDryRun([...start.slice(1), ...args], target) && !args.includes('--dry-run') ? ['--dry-run'] : [];
@@ -109,6 +110,17 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
     ...dryRun,
     ...child,
   ];
+}
+
+/** Adapts the flags of a remote for a command that has addresses of its own, or that accepts no remote. */
+function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: CommandTarget): TargetFlags {
+  const name = flags['cluster'] ?? target.implied['cluster'];
+  const remote = target.remotes?.find((candidate) => candidate.name === name);
+  if (!remote) return flags;
+  const { topic, verb = '', args } = command;
+  if (args.includes('--connect')) return { ...remote.access, ...flags };
+  const acceptsRemote = topic !== 'cluster' || [...VERBS_FOR_ANY_SERVERS, ...VERBS_WITH_SESSION_FLAGS].includes(verb);
+  return acceptsRemote ? flags : { ...flags, cluster: undefined, connect: remote.connect };
 }
 
 /** Whether the words after `zkd` name the command whose dry run has failed. */
@@ -145,7 +157,8 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
   if (!(flags['to-connect'] ?? flags['to-cluster'])) return [first];
   const sharesTls = flags['to-connect'] && !(flags['to-tls-ca'] ?? flags['to-plain']);
-  const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...(sharesTls ? ['auth-file'] : ACCESS_FLAGS)];
+  const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !name.startsWith('tls')) : ACCESS_FLAGS;
+  const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...accessFlags];
   const overrides = Object.fromEntries(separateFlags.map((name) => [name, flags[`to-${name}`]]));
   return [first, { ...first, ...overrides }];
 }
@@ -172,7 +185,9 @@ function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect 
 }
 
 /** Returns the names of the target flags that the command accepts. Flags in the same group are alternatives. */
-function flagGroupsOf({ topic, verb = '' }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+function flagGroupsOf({ topic, verb = '', args }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+  if (topic === 'cluster' && VERBS_FOR_ANY_SERVERS.includes(verb) && args.includes('--connect'))
+    return [...SERVER_FLAGS.map((name) => [name]), ENGINE_FLAGS];
   if (topic === 'cluster' && !VERBS_WITH_SESSION_FLAGS.includes(verb)) return [ENGINE_FLAGS];
   if (topic === 'lb' && ['ls', 'rm'].includes(verb)) return [ENGINE_FLAGS];
   const usesRegistry = (candidate: string): boolean => candidate === 'containers' || candidate === 'lb';

@@ -17,7 +17,7 @@ export {
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { findExecTarget, findServingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
-export { listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
+export { listClusterNames, listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
 export { listMembers } from './health/status/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
@@ -29,6 +29,7 @@ export {
   parseContainerName,
   TEMPORARY_LABEL,
   type NamedMember,
+  parseClusterName,
 } from './model/names.js';
 export {
   findRestoreTarget,

@@ -1,6 +1,6 @@
 import { boolean, custom } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
-import { dryRunFlag } from '../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../cli/flags/confirm.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
 import { withoutVariable } from '../cli/flags/without-variable.js';
@@ -32,6 +32,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     'no-open': boolean({ summary: 'Do not open the browser.' }),
     write: boolean({ summary: 'Allow creating, editing and removing znodes.' }),
     ...dryRunFlag,
+    ...protectionYesFlag,
     ...showSecretsFlag,
     registry: withoutVariable(registryFlag.registry),
   };

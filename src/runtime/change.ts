@@ -22,17 +22,20 @@ export interface ChangePlan<Result> {
 export interface ChangeOptions extends Consent {
   readonly dryRun: boolean;
   readonly show?: ((steps: readonly string[]) => void) | undefined;
+  /** Set for a protected target, where every change needs a confirmation. Rejects unless the user gives it. */
+  readonly authorize?: (() => Promise<void>) | undefined;
 }
 
 /** Shows, confirms, applies and verifies a plan. In a dry run, only shows the plan and returns its preview. */
 export async function executeChange<Result>(plan: ChangePlan<Result>, options: ChangeOptions): Promise<Result> {
   const { steps = [], questions = [] } = plan;
-  if (options.dryRun || questions.length > 0) {
+  if (options.dryRun || options.authorize || questions.length > 0) {
     if (plan.showSteps) await plan.showSteps();
     else options.show?.(steps);
   }
   if (options.dryRun) return plan.preview();
   for (const question of questions) await requireConsent(options, question);
+  await options.authorize?.();
   const result = await plan.apply();
   await plan.verify?.(result);
   return result;

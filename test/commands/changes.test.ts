@@ -3,7 +3,7 @@
  * test/e2e/changes.test.ts checks the same promises on real servers.
  */
 import { readFile } from 'node:fs/promises';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { setLastZxid, loseData } from '../support/scenarios/lost-members.js';
 import { createChangeWorld, type ChangeWorld } from '../support/worlds/change-world.js';
@@ -18,6 +18,7 @@ const READING = [
   'help lb:ls leader:inspect leader:ls leader:watch lock:graph lock:inspect lock:ls lock:watch session:inspect',
   'session:ls znode:acl:get znode:diff znode:du znode:find znode:get znode:history znode:ls znode:stat znode:tree',
   'znode:watch',
+  'remote:ls',
 ].flatMap((line) => line.split(' '));
 
 /** These commands add, start or stop something, or run the user's own command. The arguments only have to parse. */
@@ -170,9 +171,9 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
 
 /**
  * Four-letter words do not count as mutations here (see cluster/query.test.ts). The UI needs a socket, so
- * test/e2e/ui.test.ts covers it.
+ * test/e2e/ui.test.ts covers it. The `remote` commands have no ensemble as their target (see remote/add-ls-rm.test.ts).
  */
-const TESTED_ELSEWHERE = ['cluster:query', 'ui'];
+const TESTED_ELSEWHERE = ['cluster:query', 'remote:add', 'remote:rm', 'ui'];
 
 interface ManifestCommand {
   readonly changes: boolean | readonly string[];
@@ -261,21 +262,21 @@ async function expectRejection(id: string, line: string): Promise<void> {
   expect(mutations).toEqual([]);
 }
 
-describe('if ZKD_CONNECT and ZKD_CLUSTER point to different ensembles', () => {
-  const readsBoth = idsWhere(({ changes, flags }) => Boolean(changes) && flags['connect']?.env !== undefined);
-  /** Without --network, these commands take the ensemble from ZKD_CLUSTER, because they need its network. */
-  const network = '--network zkd-zk';
-  const lines: Readonly<Record<string, string>> = {
-    'cluster:query': 'srst',
-    'containers:run': `${WEB} ${network} web:1`,
-    'lb:up': `web ${network}`,
-    'leader:run': '/leaders/new --once -- true',
-    'lock:hold': '/locks/new',
-    'lock:run': '/locks/new -- true',
-    'znode:create': '/new',
-    ui: '--write',
-  };
+const CHANGING_WITH_SESSION = idsWhere(({ changes, flags }) => Boolean(changes) && flags['connect']?.env !== undefined);
+/** Without --network, these commands take the ensemble from ZKD_CLUSTER, because they need its network. */
+const NETWORK = '--network zkd-zk';
+const SESSION_LINES: Readonly<Record<string, string>> = {
+  'cluster:query': 'srst',
+  'containers:run': `${WEB} ${NETWORK} web:1`,
+  'lb:up': `web ${NETWORK}`,
+  'leader:run': '/leaders/new --once -- true',
+  'lock:hold': '/locks/new',
+  'lock:run': '/locks/new -- true',
+  'znode:create': '/new',
+  ui: '--write',
+};
 
+describe('if ZKD_CONNECT and ZKD_CLUSTER point to different ensembles', () => {
   it.each([
     ['containers:run', `${WEB} web:1`],
     ['lb:up', 'web'],
@@ -287,14 +288,55 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER point to different ensembles', () => {
     expect(stderr).toContain('ZKD_CONNECT, which points to "staging"');
   });
 
-  it.each(readsBoth)('%s fails', async (id) => {
+  it.each(CHANGING_WITH_SESSION)('%s fails', async (id) => {
     const world = await worldFor(id);
     const scenario = WITH_DRY_RUN[id];
     const env = { ...scenario?.env, ZKD_CONNECT: '127.0.0.1:2181', ZKD_CLUSTER: 'staging' };
-    const line = lines[id] ?? scenario?.line ?? '';
+    const line = SESSION_LINES[id] ?? scenario?.line ?? '';
     const { exitCode, stderr, mutations } = await world.run(id, line, { env, tty: true, answer: () => true });
     expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
     expect(stderr).toContain('ZKD_CONNECT points to ensemble "zk"');
+  });
+});
+
+describe('on a protected remote', () => {
+  const changingOnlyFiles = ['config:render', 'znode:export'];
+  const changingData = CHANGING_WITH_SESSION.filter((id) => !changingOnlyFiles.includes(id));
+  const lineOf = (id: string) => SESSION_LINES[id] ?? WITH_DRY_RUN[id]?.line ?? '';
+  const envOf = (id: string) => ({ ...WITH_DRY_RUN[id]?.env, ZKD_CLUSTER: 'prod' });
+  async function protectedWorld(id: string) {
+    const world = await worldFor(id);
+    await world.prepare('remote:add', 'prod --connect 127.0.0.1:2181 --protect');
+    return world;
+  }
+
+  it.each(changingData)('%s changes nothing without a confirmation, and has --yes', async (id) => {
+    expect(manifest.commands[id]?.flags).toHaveProperty('yes');
+    const world = await protectedWorld(id);
+    const unasked = await world.run(id, lineOf(id), { env: envOf(id) });
+    expect(unasked).toMatchObject({ exitCode: 2, mutations: [], stderr: expect.stringContaining('is protected') });
+
+    const answer = vi.fn(() => false);
+    const declined = await world.run(id, lineOf(id), { env: envOf(id), tty: true, answer });
+    expect(declined, declined.stderr).toMatchObject({ exitCode: 12, mutations: [] });
+    expect(answer.mock.calls).toEqual([[expect.stringContaining('protected remote "prod"')]]);
+  });
+
+  it.each([
+    ['containers:agent', ''],
+    ['lb:sync', '--watch'],
+    ['config:sync', 'shop --target web-1:/app.env --watch'],
+    ['config:apply', '~/keys.yaml --prune'],
+  ])('%s %s asks, too', async (id, line) => {
+    const world = await protectedWorld(id);
+    const declined = await world.run(id, line, { env: envOf(id), tty: true, answer: () => false });
+    expect(declined, declined.stderr).toMatchObject({ exitCode: 12, mutations: [] });
+  });
+
+  it.each(changingOnlyFiles)('%s needs no confirmation', async (id) => {
+    const world = await protectedWorld(id);
+    const { exitCode, stderr } = await world.run(id, lineOf(id), { env: envOf(id) });
+    expect(exitCode, stderr).toBe(0);
   });
 });
 

@@ -1,6 +1,6 @@
 /**
  * Runs every example of the help as written, on a fake engine that has everything it refers to. The examples of
- * `znode`, `config`, `containers`, `lb`, `lock`, `leader`, `session` and faults are tested elsewhere.
+ * `znode`, `config`, `containers`, `lb`, `lock`, `leader`, `remote`, `session` and faults are tested elsewhere.
  */
 import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -32,7 +32,7 @@ afterAll(() => {
 });
 
 const examples = [...(await loadCommands())]
-  .filter(([id]) => !/^(znode|config|containers|lb|lock|leader|session):|^cluster:(fault|drill)|^ui/.test(id))
+  .filter(([id]) => !/^(znode|config|containers|lb|lock|leader|remote|session):|^cluster:(fault|drill)|^ui/.test(id))
   .flatMap(([id, { examples: list = [] }]) =>
     list.map((example) => [id, (example as { command: string }).command] as const),
   );

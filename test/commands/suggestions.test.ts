@@ -12,7 +12,7 @@ import { flagsOf, loadCommands } from '../support/commands.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
 import { runCommand } from '../support/run-command.js';
 
-const commands = [...(await loadCommands())].filter(([id]) => id.includes(':') && !id.startsWith('completion'));
+const commands = [...(await loadCommands())].filter(([id]) => id.includes(':') && !/^(completion|remote):/.test(id));
 const PLACE = {
   connect: 'staging:2181/a',
   'docker-host': 'tcp://staging:2375',
@@ -23,6 +23,7 @@ const PLACE = {
   'tls-key': 'key',
   'tls-passphrase-file': 'words',
   'tls-server-name': 'name',
+  via: 'ssh://bastion',
 };
 
 describe.each(commands)('%s', (id, command) => {

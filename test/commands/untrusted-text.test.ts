@@ -112,6 +112,8 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
   const backup = join(folder, 'zk.tar.gz');
   const fileIn = (container: string, path: string): unknown => engine.container(container).files.get(path)?.content;
   const name = nodeNameOf(text);
+  const credentials = join(folder, `auth ${text.replaceAll(/[/\0]/g, '').slice(0, 50)}`);
+  await writeFile(credentials, 'digest:alice:secret');
   await writeFile(yaml, JSON.stringify({ app: { plain: 'other', more: text } }));
   await writeFile(
     template,
@@ -128,6 +130,9 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'completion:candidates': { argv: ['--', 'cluster', 'up', ''] },
     help: { argv: ['cluster', 'up'] },
     doctor: { argv: ['--deep'] },
+    'remote:add': { argv: ['far', '--connect', 'zk:2181', '--replace', '--auth-file', credentials] },
+    'remote:ls': { argv: ['-o', 'wide'] },
+    'remote:rm': { argv: ['far'] },
     'cluster:ls': { argv: [] },
     'cluster:ps': { argv: ['zk'] },
     'cluster:status': { argv: ['zk'] },
@@ -247,7 +252,7 @@ it('every command escapes the text that others have written', { timeout: 60_000 
       const steps = changes ? stepByStep(...changes, () => send('SIGINT')) : {};
       const { stdout, stderr, exitCode } = await world.run(id, argv, {
         tty: true,
-        env: { ZKD_YES: '1', EDITOR: 'true' },
+        env: { ZKD_YES: '1', EDITOR: 'true', XDG_CONFIG_HOME: folder },
         ...steps,
       });
       expect(exitCode, `${id}: ${stderr}`).not.toBe(2);

@@ -3,7 +3,7 @@ import { findMemberByContainer, parseContainerName, explicitName, selectCluster 
 import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
-import { ZkdCommand } from './base-command.js';
+import { RemoteCommand } from './remote-command.js';
 import { clusterFlag } from '../flags/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { rejectOnWindows } from '../native-windows.js';
@@ -19,8 +19,8 @@ interface ClusterInput {
   };
 }
 
-export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {
-  static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
+export abstract class ClusterCommand<Result extends object> extends RemoteCommand<Result> {
+  static override baseFlags = { ...RemoteCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   /**
    * Returns the ensemble that the NAME argument, `--cluster` or ZKD_CLUSTER names, or else the only existing ensemble.
@@ -36,7 +36,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
       prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
       requiresExplicitName: options.requiresExplicitName ?? false,
     });
-    this.setTargetName(`ensemble "${name}"`);
+    this.useEnsemble(name);
     return name;
   }
 
@@ -50,8 +50,14 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
         suggestions: ['--cluster NAME'],
       });
     }
-    this.setTargetName(`ensemble "${name}"`);
+    this.useEnsemble(name);
     return name;
+  }
+
+  /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
+  protected useEnsemble(name: string): void {
+    this.rejectRemote(name);
+    this.setTargetName(`ensemble "${name}"`);
   }
 
   /**

@@ -6,13 +6,16 @@ import type { AddressOwner } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatServer, sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
 import { findOwners, variableConflictError } from '../ensemble-variables.js';
-import { ZkdCommand } from './base-command.js';
+import { RemoteCommand } from './remote-command.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { sessionFlags, type SessionFlagValues } from '../flags/session.js';
 import { promptChoice } from '../terminal/prompt.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import type { RemoteFlagValues } from '../flags/remote.js';
+import { parseVia } from '../flags/via.js';
 
 export type Flags = SessionFlagValues &
+  RemoteFlagValues &
   EngineFlagValues & { readonly 'read-only'?: boolean; readonly 'super-user'?: boolean };
 
 /**
@@ -32,8 +35,11 @@ export const firstSide = ({ connect, cluster }: Flags): TargetSelection => ({
   names: ['connect', 'cluster'],
 });
 
-export abstract class SelectingCommand<Result extends object> extends ZkdCommand<Result> {
-  static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
+/** Whether the servers cannot be an ensemble on the engine, even if one has the same addresses. */
+const isElsewhere = (flags: Flags): boolean => flags.remote !== undefined || parseVia(flags) !== undefined;
+
+export abstract class SelectingCommand<Result extends object> extends RemoteCommand<Result> {
+  static override baseFlags = { ...RemoteCommand.baseFlags, ...sessionFlags, ...engineFlags };
 
   protected hasOtherSide = false;
   /** The results of {@link #compareVariables}, keyed by flag name: `connect` or `to-connect`. */
@@ -47,7 +53,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    */
   protected async selectTarget(flags: Flags, selection: TargetSelection): Promise<string | undefined> {
     const name = await this.#clusterOf(flags, selection);
-    const description = name === undefined ? await this.#describeServers(selection) : `ensemble "${name}"`;
+    const description = name === undefined ? await this.#describeServers(flags, selection) : `ensemble "${name}"`;
     this.#nameSide(selection, description);
     return name;
   }
@@ -57,7 +63,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return this.#chosenClusters.get(names[1]);
   }
 
-  async #describeServers({ connect, cluster, names }: TargetSelection): Promise<string> {
+  async #describeServers(flags: Flags, { connect, cluster, names }: TargetSelection): Promise<string> {
+    const remote = names[0] === 'connect' ? flags.remote : flags['to-remote'];
+    if (remote) return `remote "${remote.name}"`;
     const { servers, chroot } = connect as ConnectTarget;
     const isOwn = chroot === null && (await this.#comparisons.get(names[0])) === true;
     return isOwn ? `ensemble "${cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`;
@@ -91,7 +99,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return false;
   }
 
-  protected ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
+  /** Returns the ensembles on the engine that have one of these servers. */
+  protected async ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
+    if (isElsewhere(flags)) return [];
     return findOwners(servers, engineChoice(flags, this.argv), this.context);
   }
 
@@ -132,7 +142,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   /** Returns the ensemble that the flags select by name or by address, or undefined if it is not on this engine. */
   protected async identifyCluster(flags: Flags): Promise<string | undefined> {
     const selected = await this.selectedCluster(flags);
-    if (selected !== undefined || !flags.connect) return selected;
+    if (selected !== undefined || !flags.connect || isElsewhere(flags)) return selected;
     const { findAddressOwners } = await import('../../cluster/index.js');
     const owners = await findAddressOwners(await this.engine(flags), flags.connect.servers);
     return owners.length === 1 ? owners[0]?.name : undefined;
@@ -164,6 +174,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     }
     // Remember the choice, so that the user is not prompted again when the session is reopened.
     const name = this.#chosenClusters.get(clusterFlag) ?? (await this.#chooseCluster(flags, selection));
+    this.rejectRemote(name);
     this.#chosenClusters.set(clusterFlag, name);
     this.setImpliedTarget(clusterFlag, name);
     return name;
@@ -183,7 +194,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     } catch (error) {
       if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
       // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
-      throw error.suggesting([...error.suggestions, `--${connectFlag} HOST:PORT`]);
+      const remotes = this.remoteNames().map((name) => `--${clusterFlag} ${name}`);
+      throw error.suggesting([...remotes, ...error.suggestions, `--${connectFlag} HOST:PORT`]);
     }
   }
 }

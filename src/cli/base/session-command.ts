@@ -29,6 +29,7 @@ import { suggestInShell } from '../shell/suggestions.js';
 import { AccessingCommand } from './accessing-command.js';
 import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { parseVia } from '../flags/via.js';
 
 export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
   protected readonly sessions = new OpenSessions();
@@ -86,7 +87,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         if (!reported.has(text)) this.printWarning(text);
         reported.add(text);
       },
-      queryEngine: (query) => this.queryEngine(flags, consequence, query),
+      // Behind a tunnel, the addresses of servers and clients say nothing about the containers of this engine.
+      queryEngine: async (query) => (parseVia(flags) ? undefined : this.queryEngine(flags, consequence, query)),
     };
   }
 
@@ -139,10 +141,9 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return this.#connection(flags, firstSide(flags), await this.#credentials(flags), false);
   }
 
-  async #credentials({ 'auth-file': file }: Flags): Promise<Credentials> {
-    return file === undefined
-      ? parseCredentials(this.context.env['ZKD_AUTH'] ?? '', 'ZKD_AUTH')
-      : readCredentials(file);
+  async #credentials({ 'auth-file': file, remote }: Flags): Promise<Credentials> {
+    if (file !== undefined) return readCredentials(file);
+    return remote ? [] : parseCredentials(this.context.env['ZKD_AUTH'] ?? '', 'ZKD_AUTH');
   }
 
   /**

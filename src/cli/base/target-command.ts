@@ -4,7 +4,9 @@
  */
 import type { Consent } from '../../runtime/consent.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { CommandTarget } from '../flags/target.js';
+import type { Remote } from '../../remotes/index.js';
+import type { Side } from '../flags/remote.js';
+import { withRemote, type CommandTarget } from '../flags/target.js';
 import type { EmptyList } from '../render/empty-list.js';
 import { renderSuggestion } from '../suggestion.js';
 import { OutputCommand } from './output-command.js';
@@ -29,6 +31,11 @@ export abstract class TargetCommand extends OutputCommand {
    */
   protected setImpliedTarget(flag: string, value: string): void {
     this.#target = { ...this.#target, implied: { ...this.#target.implied, [flag]: value } };
+  }
+
+  /** Records that one side is a remote, so that suggested commands name it, and use only its own credentials. */
+  protected setRemoteTarget(side: Side, remote: Remote): void {
+    this.#target = withRemote(this.#target, side, remote);
   }
 
   /** Sets the name of the target in prompts and summaries, such as `ensemble "zk"`. */

@@ -113,8 +113,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
         throw new ZkdError('usage', `--${flag} requires an existing ensemble: use it with "cluster up"`);
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
+    this.useEnsemble(name);
     this.setImpliedTarget('cluster', name);
-    this.setTargetName(`ensemble "${name}"`);
     const explicitSettings = mergeExplicitSettings(flags, file.settings);
     await this.warnIfContainerName(name, flags);
     return {

@@ -10,6 +10,9 @@ export const yesFlag = { yes: boolean({ char: 'y', summary: 'Confirm in advance,
  */
 export const ignoredYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect: this command does not ask.' }) };
 
+/** The `--yes` flag of commands that ask only before they change a protected remote. */
+export const protectionYesFlag = { yes: boolean({ char: 'y', summary: 'Confirm a change on a protected remote.' }) };
+
 /** Every command that removes or overwrites something has this flag. */
 export const dryRunFlag = {
   'dry-run': boolean({ env: 'ZKD_DRY_RUN', default: false, summary: 'Only show what would be done.' }),

@@ -2,10 +2,12 @@
  * The flags that select a command's target, such as its ensemble and engine. Suggested commands get the same flags, so
  * that they work on the same target. Pure.
  */
+import { ACCESS_SETTINGS, type Remote } from '../../remotes/index.js';
+import type { Side } from './remote.js';
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
 export const ENSEMBLE_FLAGS = ['connect', 'cluster'];
-export const ACCESS_FLAGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls-passphrase-file', 'tls-server-name'];
+export const ACCESS_FLAGS: readonly string[] = ACCESS_SETTINGS;
 export const OTHER_SIDE_FLAGS = ['to-connect', 'to-cluster', 'to-plain', ...ACCESS_FLAGS.map((name) => `to-${name}`)];
 
 /** The unparsed values of flags, keyed by the flag's name. */
@@ -17,6 +19,8 @@ export interface CommandTarget {
   readonly explicit: TargetFlags;
   /** The values that come from variables, or that zkd has chosen. */
   readonly implied: TargetFlags;
+  /** The remotes that the flags or variables name. */
+  readonly remotes?: readonly Remote[];
   /** The name of the command, such as `cluster down`. It is set only if the command failed during a dry run. */
   readonly dryRunOf?: string;
 }
@@ -38,5 +42,19 @@ export function readTarget(
     topic,
     explicit: collect((name) => tokens.findLast(({ flag }) => flag === name)?.input),
     implied: collect((name) => env[definitions[name]?.env ?? '']),
+  };
+}
+
+/** Returns the target with a remote on one side. The variables for that side no longer count. */
+export function withRemote(target: CommandTarget, side: Side, remote: Remote): CommandTarget {
+  const ignored = ['connect', ...ACCESS_FLAGS].map((name) => `${side}${name}`);
+  const implied = Object.fromEntries(Object.entries(target.implied).filter(([name]) => !ignored.includes(name)));
+  const clusterFlag = `${side}cluster`;
+  const isFromVariable = target.explicit[clusterFlag] === undefined && implied[clusterFlag] === remote.name;
+  return {
+    ...target,
+    implied,
+    explicit: isFromVariable ? target.explicit : { ...target.explicit, [clusterFlag]: remote.name },
+    remotes: [...(target.remotes ?? []), remote],
   };
 }

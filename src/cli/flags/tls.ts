@@ -5,6 +5,7 @@ import { ZkdError } from '../../errors.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { decodeLines } from '../../runtime/text/decode-text.js';
 import type { TlsOptions } from '../../zookeeper/index.js';
+import type { RemoteFlagValues } from './remote.js';
 
 const SUMMARIES = {
   ca: 'Connect with TLS, and trust the certificate authorities in this file: PEM, DER or PKCS12.',
@@ -57,7 +58,7 @@ const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/s
 
 /** Reads the files that the TLS flags name. Returns undefined for a connection without TLS. */
 export async function readTls(
-  flags: TlsFlagValues,
+  flags: TlsFlagValues & RemoteFlagValues,
   env: NodeJS.ProcessEnv,
   prefix: Prefix,
 ): Promise<TlsOptions | undefined> {
@@ -69,9 +70,11 @@ export async function readTls(
     });
   }
   if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);
+  const remote = prefix === 'tls' ? flags.remote : flags['to-remote'];
+  const variable = remote ? undefined : env[variableOf(`${prefix}-passphrase`)];
   const bytes =
     file === undefined
-      ? Buffer.from(env[variableOf(`${prefix}-passphrase`)] ?? '')
+      ? Buffer.from(variable ?? '')
       : await readFileAtMost(file, { label: 'The passphrase', maxKilobytes: 64 });
   const passphrases = decodeLines(bytes, `File ${JSON.stringify(file)}`).filter(Boolean);
   const { readTlsFiles } = await loadTlsFiles();

@@ -18,11 +18,16 @@ export function promptChoice(message: string, choices: readonly string[]): Promi
 }
 
 /**
- * Asks the user for a confirmation; Enter means "no". Call this only if the terminal is interactive. Ctrl-C and Ctrl-D
- * reject with `interrupted`.
+ * Asks the user for a confirmation; Enter means "no". With `requiredAnswer`, the user has to type that text. Call this
+ * only if the terminal is interactive. Ctrl-C and Ctrl-D reject with `interrupted`.
  */
-export function promptConsent(message: string): Promise<boolean> {
-  return showPrompt<boolean>({ type: 'confirm', message, default: false });
+export async function promptConsent(message: string, requiredAnswer?: string): Promise<boolean> {
+  if (requiredAnswer === undefined) return showPrompt<boolean>({ type: 'confirm', message, default: false });
+  const answer = await showPrompt<string>({
+    type: 'input',
+    message: `${message} Type "${requiredAnswer}" to confirm:`,
+  });
+  return answer.trim() === requiredAnswer;
 }
 
 type Question =
@@ -31,6 +36,7 @@ type Question =
       readonly message: string;
       readonly choices: { readonly name: string; readonly value: string }[];
     }
+  | { readonly type: 'input'; readonly message: string }
   | { readonly type: 'confirm'; readonly message: string; readonly default: boolean };
 
 async function showPrompt<T>(question: Question): Promise<T> {

@@ -77,10 +77,10 @@ const CLUSTER_NAME = /^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/;
 export class InvalidClusterNameError extends InvalidValueError {}
 
 /** Returns the name if it is valid, and throws `usage` otherwise. Names are used as DNS labels. */
-export function parseClusterName(input: string): string {
+export function parseClusterName(input: string, subject = 'Ensemble name'): string {
   if (!CLUSTER_NAME.test(input)) {
     const expected = '1-32 lower-case letters, digits and dashes, no dash at either end';
-    throw new InvalidClusterNameError('Ensemble name', maskValue(input), `is not valid: use ${expected}`);
+    throw new InvalidClusterNameError(subject, maskValue(input), `is not valid: use ${expected}`);
   }
   return input;
 }

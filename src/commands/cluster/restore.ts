@@ -86,11 +86,14 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     const { args, flags } = await this.parse(ClusterRestore);
     const { from, argument } = this.#chooseOrigin(args, flags);
     const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
+    if ('cluster' in from) this.rejectRemote(from.cluster);
+    if (name !== undefined) this.rejectRemote(name);
 
     const result = await restore(
       {
         from,
         name,
+        checkName: (chosen) => this.rejectRemote(chosen),
         before: flags.before,
         dryRun: flags['dry-run'],
         yes: flags.yes,

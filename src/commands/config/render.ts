@@ -47,6 +47,7 @@ export default class ConfigRender extends SessionCommand<RenderResult> {
     'refused',
   ];
   static override changes = ['out'];
+  static override changesOnlyFiles = true;
   static override summary = 'Create a file from a template, keys and registered services.';
   static override description = `Templates use Handlebars, without escaping: {{get "shop/db.url"}}, {{#each (ls "shop")}}, {{#each (services "web")}}, {{env "HOME"}}. docs/configuration.md describes all functions. Something that is missing or cannot be read is an error, unless the template gives default= or min=0. Values are written byte for byte.
 Without --out the result goes to stdout. With --out the file is replaced in one step, and only if it differs. It keeps its permissions and owner unless you give others; only its owner can read a new file. If the template or --check fails, the old file stays (exit code 12 for --check). After a new file, zkd runs --exec or sends --signal; if that fails, the exit code is 9, and the next run tries it again.

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { keyArgument, valueArgument } from '../../cli/flags/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
@@ -31,7 +31,7 @@ With --version nothing is written if somebody else has changed the key in the me
     trim: boolean({ summary: 'Remove the line break at the end of a value from stdin or a file.' }),
     ...versionFlag('the key'),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<ChangeDocument> {

@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { targetFlag } from '../../cli/flags/delivery.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
@@ -57,7 +57,7 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
     }),
     ...outputFlag,
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<StatusResult> {

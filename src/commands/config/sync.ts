@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/delivery.js';
 import { prefixArgument } from '../../cli/flags/keys.js';
 import { registryFlag } from '../../cli/flags/registry.js';
@@ -87,7 +87,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     ...configurationRootFlag,
     ...registryFlag,
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   #delivering: Promise<unknown> | undefined;

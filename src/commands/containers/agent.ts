@@ -5,7 +5,7 @@ import { repeatedValues } from '../../cli/flags/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -83,6 +83,7 @@ With --json, each line of the log is a document.`;
     once: boolean({ env: 'ZKD_ONCE', summary: 'Check once, write records that stay, and end.' }),
     ...rootFlag,
     ...dryRunFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<AgentResult> {

@@ -1,5 +1,5 @@
 import { string as stringArg } from '@oclif/core/args';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
@@ -28,7 +28,7 @@ A "containers register" that keeps one of these records ends with exit code 3. A
   static override args = {
     instance: stringArg({ description: 'Container, or SERVICE/ID.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...rootFlag, ...dryRunFlag, ...ignoredYesFlag };
+  static override flags = { ...rootFlag, ...dryRunFlag, ...protectionYesFlag };
 
   async run(): Promise<DeregisterResult> {
     const { args, flags } = await this.parse(ContainersDeregister);

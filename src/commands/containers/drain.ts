@@ -1,5 +1,5 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { instanceArgument } from '../../cli/flags/registry.js';
 import { planDrain, type DrainResult } from '../../deployment/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -19,7 +19,7 @@ If connections are still open after --timeout, the exit code is 7.`;
     { description: 'With time for long requests', command: '<%= config.bin %> containers drain web-1 --timeout 10m' },
   ];
   static override args = instanceArgument;
-  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag };
+  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag, ...protectionYesFlag };
 
   async run(): Promise<ContainersDrainResult> {
     const { args, flags } = await this.parse(ContainersDrain);

@@ -8,7 +8,7 @@ import {
   serviceFlags,
 } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
@@ -67,6 +67,7 @@ An existing record of the same container is replaced. If the record belongs to a
     persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record when the command ends.' }),
     ...rootFlag,
     ...dryRunFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<RegisterResult> {

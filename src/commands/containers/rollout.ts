@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { changeFlags, settingChanges } from '../../cli/flags/app.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { replaceFlags } from '../../cli/flags/replace.js';
 import { withoutVariable } from '../../cli/flags/without-variable.js';
@@ -54,7 +54,7 @@ After an interruption, run the command again. A second rollout of the service wa
     ...dryRunFlag,
     pull: withoutVariable(pullFlag.pull),
     ...DeploymentCommand.flags,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<ContainersRolloutResult> {

@@ -10,7 +10,7 @@ import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -124,6 +124,7 @@ With --connect, you have to give --network, too.`;
     ...rootFlag,
     ...containerFlags,
     ...dryRunFlag,
+    ...protectionYesFlag,
     ...verboseFlag,
   };
 

@@ -1,5 +1,5 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { instanceArgument } from '../../cli/flags/registry.js';
 import { planUndrain, type DrainResult } from '../../deployment/index.js';
 
@@ -17,7 +17,7 @@ export default class ContainersUndrain extends DeploymentCommand<ContainersUndra
     { description: 'With time to warm up', command: '<%= config.bin %> containers undrain web-1 --timeout 10m' },
   ];
   static override args = instanceArgument;
-  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag };
+  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag, ...protectionYesFlag };
 
   async run(): Promise<ContainersUndrainResult> {
     const { args, flags } = await this.parse(ContainersUndrain);

@@ -10,7 +10,7 @@ import {
 } from '../../balancer/index.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { findRegistryId, identifyRegistry } from '../../registry/index.js';
@@ -54,6 +54,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
   static override flags = {
     watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }),
     ...dryRunFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<SyncResult> {

@@ -12,7 +12,7 @@ import {
   type UpResult,
 } from '../../balancer/index.js';
 import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
@@ -110,7 +110,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     ...rootFlag,
     ...timeoutFlag({ default: '30s' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
     ...verboseFlag,
   };
 

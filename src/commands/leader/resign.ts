@@ -1,5 +1,5 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
@@ -50,7 +50,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       summary: 'Longest time to wait for the leader to resign.',
     }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<ResignResult> {

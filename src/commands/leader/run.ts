@@ -7,6 +7,7 @@ import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runAsLeader } from '../../recipes/index.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -58,6 +59,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
       summary: 'Shell command to run at the start of each term.',
     }),
     'on-lost': string({ env: 'ZKD_ON_LOST', helpValue: 'LINE', summary: 'Shell command to run after each term.' }),
+    ...protectionYesFlag,
   };
 
   async run(): Promise<HoldResult> {

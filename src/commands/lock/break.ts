@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -49,7 +49,7 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
   static override flags = {
     force: boolean({ summary: 'Release the lock even if its holder may still be alive.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<BreakResult> {

@@ -9,6 +9,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';
 import type { Streamed } from '../../cli/base/output-command.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 
 export default class LockHold extends HoldCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = [
@@ -47,6 +48,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
       parse: async (input) => parseWholeNumber(input, 'Process id', 1, 2 ** 31 - 1),
       summary: 'Release the lock when this process has ended.',
     })(),
+    ...protectionYesFlag,
   };
 
   protected override isStream = true;

@@ -6,6 +6,7 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { createCommandWork, runWithLock } from '../../recipes/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -60,6 +61,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
       exclusive: ['mode', 'permits'],
     }),
     ...graceFlags,
+    ...protectionYesFlag,
   };
 
   async run(): Promise<HoldResult> {

@@ -9,6 +9,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
 import { holdNode, createNode } from '../../znodes/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 
 interface CreateResult {
   /** The path of the created node, including the number of a sequential one. */
@@ -97,6 +98,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
     }),
     ...aclFlag,
     ...superUserFlag,
+    ...protectionYesFlag,
   };
 
   override async init(): Promise<void> {

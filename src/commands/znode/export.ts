@@ -19,6 +19,7 @@ type ExportTo = (write: (text: string) => Promise<void>) => Promise<ExportResult
 export default class ZnodeExport extends SessionCommand<ExportCommandResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override changes = ['file'];
+  static override changesOnlyFiles = true;
   static override summary = 'Export a tree to a file.';
   static override description = `Writes JSON Lines: a header, one line for each node with its data (text or base64), ACL, kind and versions, and a last line with the number of nodes and the newest change. See docs/export-format.md.
 Without FILE, or with "-", the export goes to stdout. FILE appears only when the export is complete, and only you can read it. With --dry-run, the tree is read and FILE is not written.

@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -35,7 +35,7 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
     ...versionFlag('the data'),
     create: boolean({ env: 'ZKD_CREATE', summary: 'Create the node if it does not exist.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
     ...superUserFlag,
   };
 

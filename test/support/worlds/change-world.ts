@@ -49,7 +49,7 @@ export async function createChangeWorld(): Promise<ChangeWorld> {
     const argv = line.replaceAll('~', folder).split(' ').filter(Boolean);
     const firstRequest = znodes.requests.length;
     const filesBefore = await listFiles(folder);
-    const env = { ZKD_CLUSTER: 'zk', ...options.env };
+    const env = { ZKD_CLUSTER: 'zk', XDG_CONFIG_HOME: folder, ...options.env };
     const result = await runCommand(id, argv, { engine, zooKeeper: base.zooKeeper, znodes }, { ...options, env });
     const requests = znodes.requests.slice(firstRequest).filter(({ method }) => WRITING_REQUESTS.includes(method));
     const filesAfter = await listFiles(folder);

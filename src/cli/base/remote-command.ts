@@ -1,0 +1,142 @@
+/**
+ * The base class of commands that take the name of an ensemble or a remote. If a command has `--connect`, it sees a
+ * remote as the flags that the remote stands for. Other commands reject a remote. This class also enforces `--protect`.
+ */
+import type { Input, ParserOutput } from '@oclif/core/interfaces';
+import { ZkdError } from '../../errors.js';
+import { findRemote, listRemotes, type Remote } from '../../remotes/index.js';
+import type { ChangeOptions } from '../../runtime/change.js';
+import type { Consent } from '../../runtime/consent.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { selectRemote, type SelectedRemote, type Side } from '../flags/remote.js';
+import { hasTls } from '../flags/tls.js';
+import { Protection } from '../protection.js';
+import { ZkdCommand } from './base-command.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { findSimilarWords } from '../../runtime/text/similar-words.js';
+
+type Values = Record<string, unknown>;
+
+export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Result> {
+  /** Whether the command changes only files on this machine, so that a protected remote needs no confirmation. */
+  static changesOnlyFiles = false;
+
+  /** The names of the flags that count as explicit, or as absent, because a remote has replaced them. */
+  readonly #replacedFlags = new Map<string, boolean>();
+  #protection: Protection | undefined;
+  /** The latest name that was checked not to be a remote. */
+  #ensembleName: string | undefined;
+
+  protected override async parse<F extends Values, B extends Values, A extends Values>(
+    options: Input<F, B, A>,
+    argv?: string[],
+  ): Promise<ParserOutput<F, B, A>> {
+    const parsed = await super.parse(options, argv);
+    if (!this.#hasFlag('connect')) return parsed;
+    const args: Values = parsed.args;
+    const flags: Values = parsed.flags;
+    const argument = this.commandName.startsWith('cluster ') ? (args['name'] as string | undefined) : undefined;
+    const first = this.#replaceRemote('', flags, argument);
+    const second = this.#replaceRemote('to-', flags, undefined);
+    if (first) this.#checkFirstSide(first.remote, flags);
+    if (first && argument !== undefined) args['name'] = undefined;
+    // A command between two ensembles changes only the second.
+    const hasSecondSide = flags['to-connect'] !== undefined || flags['to-cluster'] !== undefined;
+    const target = hasSecondSide ? second : first;
+    if (target) await this.#protect(target.remote, flags['yes'] === true);
+    return parsed;
+  }
+
+  #hasFlag(name: string): boolean {
+    return name in { ...this.ctor.baseFlags, ...this.ctor.flags };
+  }
+
+  #replaceRemote(side: Side, flags: Values, argument: string | undefined): SelectedRemote | undefined {
+    const isExplicit = (flag: string): boolean => this.isExplicit(flag);
+    const selected = selectRemote({ side, flags, argument, isExplicit, env: this.context.env });
+    if (!selected) return undefined;
+    Object.assign(flags, selected.flags);
+    this.#replacedFlags.set(`${side}connect`, selected.isExplicit);
+    this.#replacedFlags.set(`${side}cluster`, false);
+    this.setRemoteTarget(side, selected.remote);
+    return selected;
+  }
+
+  #checkFirstSide({ name }: Remote, flags: Values): void {
+    if (flags['super-user'] === true)
+      throw new ZkdError('usage', `--super-user requires an ensemble managed by zkd, but "${name}" is a remote`);
+    // The keys of a remote are never presented to other servers.
+    if (flags['to-connect'] !== undefined && !hasTls(flags, 'to-tls')) flags['to-plain'] = true;
+  }
+
+  protected override isExplicit(flag: string, shortName?: string): boolean {
+    return this.#replacedFlags.get(flag) ?? super.isExplicit(flag, shortName);
+  }
+
+  /** Returns the names of the remotes, for the suggestions of an error. */
+  protected remoteNames(): string[] {
+    try {
+      return listRemotes(this.context.env).map(({ name }) => name);
+    } catch (error) {
+      logIgnoredError('The original error is reported', error);
+      return [];
+    }
+  }
+
+  override catch(error: Error): Promise<void> {
+    return super.catch(error instanceof ZkdError ? this.#suggestRemote(error) : error);
+  }
+
+  /** Suggests a remote with a similar name if the ensemble that the user has named cannot be found. */
+  #suggestRemote(error: ZkdError): ZkdError {
+    const isNotFound = error.code === 'not-found' && 'cluster' in error.details;
+    if (this.#ensembleName === undefined || !(isNotFound || error.code === 'engine-unavailable')) return error;
+    const [similar] = findSimilarWords(this.#ensembleName, this.remoteNames());
+    if (similar === undefined) return error;
+    return error.suggesting([`Did you mean the remote "${similar}"?`, ...error.suggestions]);
+  }
+
+  /** Throws `usage` if this name, which has to be that of an ensemble on the engine, belongs to a remote. */
+  protected rejectRemote(name: string): void {
+    if (!findRemote(name, this.context.env)) {
+      this.#ensembleName = name;
+      return;
+    }
+    throw new ZkdError('usage', `"${name}" is a remote, and zkd does not manage the containers of remotes`, {
+      suggestions: [
+        'For an ensemble on this engine, use another name',
+        advice`To use this name for an ensemble, remove the remote: ${cmd`zkd remote rm ${name}`}`,
+      ],
+      details: { remote: name },
+    });
+  }
+
+  /**
+   * Requires a confirmation if the command changes a protected remote. A command with a plan asks after it has shown
+   * the plan. Other commands ask now.
+   */
+  async #protect(remote: Remote, yes: boolean): Promise<void> {
+    const { changesOnlyFiles } = this.ctor as typeof RemoteCommand;
+    if (!remote.isProtected || !this.isChanging || changesOnlyFiles || this.isDryRun || yes) return;
+    if (!this.terminal.interactive) throw Protection.noTerminalError(remote.name);
+    this.#protection = new Protection(remote.name, this.commandName, (question) => {
+      this.closeProgress();
+      return this.context.promptConsent(question, remote.name);
+    });
+    if (!this.#hasFlag('dry-run')) await this.#protection.authorize();
+  }
+
+  protected override get confirm(): Consent['confirm'] {
+    return this.#protection?.confirm ?? super.confirm;
+  }
+
+  protected override get changeOptions(): ChangeOptions {
+    return { ...super.changeOptions, authorize: this.#protection?.authorize };
+  }
+
+  /** Asks for the confirmation first, because a command that keeps running makes changes without a plan. */
+  protected override async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    await this.#protection?.authorize();
+    return super.stream(work);
+  }
+}

@@ -1,0 +1,48 @@
+/** Renders remotes. */
+import type { Remote } from '../../remotes/index.js';
+import type { ListView } from './list.js';
+
+export interface RemoteDocument {
+  readonly name: string;
+  readonly connect: string;
+  readonly protected: boolean;
+  readonly via: string | null;
+  readonly viaCommand: string | null;
+  readonly authFile: string | null;
+  readonly tlsCa: string | null;
+  readonly tlsCert: string | null;
+  readonly tlsKey: string | null;
+  readonly tlsPassphraseFile: string | null;
+  readonly tlsServerName: string | null;
+}
+
+export const remoteDocument = ({ name, connect, isProtected, access }: Remote): RemoteDocument => ({
+  name,
+  connect,
+  protected: isProtected,
+  via: access.via ?? null,
+  viaCommand: access['via-command'] ?? null,
+  authFile: access['auth-file'] ?? null,
+  tlsCa: access['tls-ca'] ?? null,
+  tlsCert: access['tls-cert'] ?? null,
+  tlsKey: access['tls-key'] ?? null,
+  tlsPassphraseFile: access['tls-passphrase-file'] ?? null,
+  tlsServerName: access['tls-server-name'] ?? null,
+});
+
+const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
+
+export const REMOTE_LIST: ListView<RemoteDocument> = {
+  name: ({ name }) => name,
+  columns: [
+    { title: 'NAME', cell: ({ name }) => name },
+    { title: 'CONNECT', cell: ({ connect }) => connect },
+    { title: 'PROTECTED', cell: (remote) => yesOrNo(remote.protected) },
+    { title: 'AUTH', dropOrder: 1, cell: ({ authFile }) => yesOrNo(authFile !== null) },
+    { title: 'TLS', dropOrder: 2, cell: ({ tlsCa }) => yesOrNo(tlsCa !== null) },
+    { title: 'VIA', dropOrder: 3, cell: ({ via, viaCommand }) => via ?? viaCommand ?? '-' },
+    { title: 'AUTH FILE', wide: true, cell: ({ authFile }) => authFile ?? '-' },
+    { title: 'TLS CA', wide: true, cell: ({ tlsCa }) => tlsCa ?? '-' },
+    { title: 'TLS CERT', wide: true, cell: ({ tlsCert }) => tlsCert ?? '-' },
+  ],
+};

@@ -1,0 +1,123 @@
+import { stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { string as stringArg } from '@oclif/core/args';
+import { boolean, string } from '@oclif/core/flags';
+import { ZkdCommand } from '../../cli/base/base-command.js';
+import { queryOptionalEngine } from '../../cli/ensemble-variables.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
+import { externalServerFlags } from '../../cli/flags/external-servers.js';
+import { readTls } from '../../cli/flags/tls.js';
+import { parseVia } from '../../cli/flags/via.js';
+import { remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
+import { listClusterNames, parseClusterName } from '../../cluster/index.js';
+import { readCredentials } from '../../connection/index.js';
+import { messageOf, ZkdError } from '../../errors.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import {
+  ACCESS_SETTINGS,
+  FILE_SETTINGS,
+  loadRemoteChanges,
+  remotesFile,
+  type AccessSettings,
+} from '../../remotes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { formatConnectString } from '../../zookeeper/index.js';
+
+interface AddResult {
+  readonly remote: RemoteDocument;
+  readonly changed: boolean;
+  readonly dryRun: boolean;
+}
+
+/** Returns the absolute path of a file that later commands can read again, unlike a pipe. */
+async function resolveFile(flag: string, path: string): Promise<string> {
+  const file = await stat(path).catch((error: unknown) => {
+    throw new ZkdError('usage', `Cannot read the file of --${flag}: ${messageOf(error)}`, { cause: error });
+  });
+  const absolutePath = resolve(path);
+  if (file.isFile() && !/^\/(dev\/(fd\/|stdin)|proc\/)/.test(absolutePath)) return absolutePath;
+  throw new ZkdError('usage', `--${flag} requires a regular file, because a remote stores only its path`);
+}
+
+/** Returns the settings to store. Rejects with `usage` if a later command could not use them. */
+async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings> {
+  const access: Record<string, string> = {};
+  for (const setting of ACCESS_SETTINGS) {
+    const value = flags[setting];
+    if (value === undefined) continue;
+    const isFile = FILE_SETTINGS.some((name) => name === setting);
+    access[setting] = isFile ? await resolveFile(setting, value) : value;
+  }
+  parseVia(flags);
+  if (/^\s*["']?\.\.?\//.test(flags['via-command'] ?? ''))
+    throw new ZkdError('usage', 'The program of --via-command depends on the working directory: use its absolute path');
+  if (flags['auth-file'] !== undefined) await readCredentials(flags['auth-file']);
+  await readTls(flags, {}, 'tls');
+  return access;
+}
+
+export default class RemoteAdd extends ZkdCommand<AddResult> {
+  static override exits: readonly ExitCodeName[] = ['conflict', 'refused'];
+  static override changes = true;
+  static override summary = 'Save the addresses and credentials of any ZooKeeper under a name.';
+  static override description = `Afterwards, --cluster NAME works wherever --connect does, without a container engine. A remote stores the paths of files with credentials, never their content, and ignores the credentials in environment variables.
+This command checks the files, but contacts no server.`;
+  static override examples = [
+    { description: 'A staging system', command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app' },
+    {
+      description: 'Production behind a jump host, where every change has to be confirmed',
+      command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect',
+    },
+  ];
+  static override args = {
+    name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
+  };
+  static override flags = {
+    ...externalServerFlags,
+    'auth-file': string({
+      helpValue: 'FILE',
+      summary: 'File with credentials, one scheme:credential per line.',
+      helpGroup: 'ZOOKEEPER',
+    }),
+    protect: boolean({ summary: "Require --yes, or the remote's name at a prompt, for every change." }),
+    replace: boolean({ summary: 'Replace all settings of a remote that exists.' }),
+    ...dryRunFlag,
+    ...ignoredYesFlag,
+    ...engineFlags,
+  };
+
+  async run(): Promise<AddResult> {
+    const { args, flags } = await this.parse(RemoteAdd);
+    const name = parseClusterName(args.name, 'Remote name');
+    if (!flags.connect)
+      throw new ZkdError('usage', 'No servers were specified: use --connect', { suggestions: ['--connect HOST:PORT'] });
+    const access = await readAccessSettings(flags);
+    const remote = { name, connect: formatConnectString(flags.connect), access, isProtected: flags.protect === true };
+    await this.#rejectEnsembleName(name, flags);
+    const { planAddition } = await loadRemoteChanges();
+    const file = remotesFile(this.context.env);
+    const action = await this.execute(planAddition({ file, remote, replace: flags.replace }));
+    const changed = action !== 'unchanged';
+    const outcome = changed ? `${this.isDryRun ? 'would be' : 'was'} ${action}` : 'already has these settings';
+    this.print(`Remote "${name}" ${outcome}: ${remote.connect}${remote.isProtected ? ', protected' : ''}`);
+    this.#warnAboutIgnoredCredentials(access);
+    if (!this.isDryRun) this.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
+    return { remote: remoteDocument(remote), changed, dryRun: this.isDryRun };
+  }
+
+  /** Rejects the name of an ensemble on the engine. A remote needs no engine, so an unavailable one is skipped. */
+  async #rejectEnsembleName(name: string, flags: EngineFlagValues): Promise<void> {
+    const names = await queryOptionalEngine(engineChoice(flags, this.argv), this.context, listClusterNames);
+    if (!names?.includes(name)) return;
+    throw new ZkdError('conflict', `"${name}" is the name of an ensemble on this engine`, {
+      suggestions: ['Use another name for the remote'],
+    });
+  }
+
+  #warnAboutIgnoredCredentials(access: AccessSettings): void {
+    const { ZKD_AUTH: credentials, ZKD_AUTH_FILE: file } = this.context.env;
+    if (access['auth-file'] !== undefined || !(credentials || file)) return;
+    this.printWarning(`The remote has no credentials, and ignores ${file ? 'ZKD_AUTH_FILE' : 'ZKD_AUTH'}`);
+  }
+}

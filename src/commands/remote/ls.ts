@@ -1,0 +1,35 @@
+import { ZkdCommand } from '../../cli/base/base-command.js';
+import { outputFlag } from '../../cli/flags/output.js';
+import { withoutVariable } from '../../cli/flags/without-variable.js';
+import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { listRemotes, remotesFile } from '../../remotes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+
+interface LsResult {
+  readonly remotes: readonly RemoteDocument[];
+  readonly file: string;
+}
+
+export default class RemoteLs extends ZkdCommand<LsResult> {
+  static override exits: readonly ExitCodeName[] = ['refused'];
+  static override summary = 'List the remotes.';
+  static override description = 'Reads only the remotes file, and contacts no server.';
+  static override examples = [
+    { description: 'Only their names, for scripts', command: '<%= config.bin %> remote ls --output name' },
+    { description: 'All remotes, with the paths of their files', command: '<%= config.bin %> remote ls --output wide' },
+  ];
+  static override flags = { output: withoutVariable(outputFlag.output) };
+
+  async run(): Promise<LsResult> {
+    const { flags } = await this.parse(RemoteLs);
+    const { env } = this.context;
+    const result = { remotes: listRemotes(env).map(remoteDocument), file: remotesFile(env) };
+    await this.printList(result.remotes, result, REMOTE_LIST, flags.output);
+    this.explainIfEmpty(result.remotes, {
+      explanation: 'There are no remotes',
+      next: cmd`zkd remote add NAME --connect HOST:PORT`,
+    });
+    return result;
+  }
+}

@@ -1,0 +1,33 @@
+import { string as stringArg } from '@oclif/core/args';
+import { ZkdCommand } from '../../cli/base/base-command.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { loadRemoteChanges, remotesFile } from '../../remotes/index.js';
+
+interface RmResult {
+  readonly name: string;
+  readonly dryRun: boolean;
+}
+
+export default class RemoteRm extends ZkdCommand<RmResult> {
+  static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
+  static override changes = true;
+  static override summary = 'Remove a remote.';
+  static override description = 'Removes only the name. The servers, their data and the files with credentials stay.';
+  static override examples = [
+    { description: 'Forget a remote', command: '<%= config.bin %> remote rm staging' },
+    { description: 'Only check that it exists', command: '<%= config.bin %> remote rm prod --dry-run' },
+  ];
+  static override args = {
+    remote: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
+  };
+  static override flags = { ...dryRunFlag, ...ignoredYesFlag };
+
+  async run(): Promise<RmResult> {
+    const { remote: name } = (await this.parse(RemoteRm)).args;
+    const { planRemoval } = await loadRemoteChanges();
+    await this.execute(planRemoval(remotesFile(this.context.env), name));
+    this.print(`Remote "${name}" ${this.isDryRun ? 'would be' : 'was'} removed`);
+    return { name, dryRun: this.isDryRun };
+  }
+}

@@ -1,0 +1,18 @@
+/** The settings of a remote. Each has the name of the flag that it stands for. */
+
+/** The settings that are absolute paths of files. A remote stores these paths, and never what the files contain. */
+export const FILE_SETTINGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls-passphrase-file'] as const;
+
+/** The settings that say how to reach the servers, and as whom. */
+export const ACCESS_SETTINGS = [...FILE_SETTINGS, 'tls-server-name', 'via', 'via-command'] as const;
+
+export type AccessSettings = { readonly [Name in (typeof ACCESS_SETTINGS)[number]]?: string | undefined };
+
+export interface Remote {
+  readonly name: string;
+  /** The connection string. */
+  readonly connect: string;
+  readonly access: AccessSettings;
+  /** Whether every change requires a confirmation. */
+  readonly isProtected: boolean;
+}

@@ -1,0 +1,167 @@
+import { mkdir, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { runCommand } from '../../support/run-command.js';
+import { examplesOf } from '../../support/scenarios/help-examples.js';
+import { createRemoteWorld } from '../../support/worlds/remote-world.js';
+
+useFakeHostPorts();
+
+/** A file as version 1 of the format has it. Never change this sample. */
+const VERSION_1 = `{
+  "version": 1,
+  "remotes": {
+    "prod": {
+      "connect": "zk1:2181,zk2:2181/app",
+      "auth-file": "/home/ops/.zk/prod",
+      "tls-ca": "/home/ops/.zk/ca.pem",
+      "via": "ssh://bastion",
+      "protect": true
+    }
+  }
+}
+`;
+
+describe('remote add', () => {
+  it('stores absolute paths in a private file, and no secret', async () => {
+    const { run, file, folder } = await createRemoteWorld();
+    const { exitCode, sessions } = await run(
+      'remote:add',
+      'prod --connect zk1,zk2:2281/app --auth-file auth --protect',
+    );
+    expect([exitCode, sessions]).toEqual([0, []]);
+    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({
+      version: 1,
+      remotes: { prod: { connect: 'zk1:2181,zk2:2281/app', 'auth-file': join(folder, 'auth'), protect: true } },
+    });
+    expect((await stat(file)).mode & 0o777).toBe(0o600);
+  });
+
+  it('takes nothing from variables, and warns about credentials that it ignores', async () => {
+    const { run, listed } = await createRemoteWorld();
+    const env = { ZKD_CONNECT: 'other:2181', ZKD_AUTH_FILE: 'auth', ZKD_TLS_CA: 'ca.pem' };
+    expect((await run('remote:add', 'prod', { env })).exitCode).toBe(2);
+    expect((await run('remote:add', 'prod --connect zk1', { env })).stderr).toContain('ignores ZKD_AUTH_FILE');
+    expect(await listed()).toMatchObject([{ connect: 'zk1:2181', authFile: null, tlsCa: null }]);
+  });
+
+  it('can be repeated, but changes a remote only with --replace', async () => {
+    const { run, prepare, listed } = await createRemoteWorld();
+    await prepare('remote:add', 'prod --connect zk1 --protect');
+    const again = await run('remote:add', 'prod --connect zk1:2181 --protect --json');
+    expect(JSON.parse(again.stdout)).toMatchObject({ changed: false });
+    expect((await run('remote:add', 'prod --connect zk2')).exitCode).toBe(4);
+    expect(await listed()).toMatchObject([{ connect: 'zk1:2181', protected: true }]);
+    await prepare('remote:add', 'prod --connect zk2 --replace');
+    expect(await listed()).toMatchObject([{ connect: 'zk2:2181', protected: false }]);
+  });
+
+  it.each([
+    ['an invalid name', 'Prod --connect zk1', 2],
+    ['the name of an ensemble', 'zk --connect zk1', 4],
+    ['a missing file', 'prod --connect zk1 --auth-file missing', 2],
+    ['a device', 'prod --connect zk1 --auth-file /dev/null', 2],
+    ['a file without credentials', 'prod --connect zk1 --auth-file keys.yaml', 2],
+    ['a certificate without a CA', 'prod --connect zk1 --tls-cert auth', 2],
+    ['two tunnels', 'prod --connect zk1 --via ssh://a --via-command tunnel', 2],
+    ['a program in the working directory', 'prod --connect zk1 --via-command ./tunnel', 2],
+  ])('rejects %s', async (_, line, exitCode) => {
+    const { run } = await createRemoteWorld();
+    expect(await run('remote:add', line)).toMatchObject({ exitCode, mutations: [] });
+  });
+
+  it('works without an engine', async () => {
+    const { folder, listed } = await createRemoteWorld();
+    const noEngine = new ZkdError('engine-unavailable', 'No engine');
+    const options = { env: { XDG_CONFIG_HOME: folder } };
+    expect((await runCommand('remote:add', ['prod', '--connect', 'zk1'], noEngine, options)).exitCode).toBe(0);
+    expect(await listed()).toHaveLength(1);
+  });
+
+  it('loses no remote if several commands run at once', async () => {
+    const { prepare, listed } = await createRemoteWorld();
+    const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+    await Promise.all(names.map((name) => prepare('remote:add', `${name} --connect ${name}`)));
+    expect((await listed()).map(({ name }) => name)).toEqual(names);
+  });
+
+  it('continues after a command that was killed while it wrote', async () => {
+    const { prepare, file, folder } = await createRemoteWorld();
+    await mkdir(`${file}.lock`, { recursive: true });
+    await utimes(`${file}.lock`, 0, 0);
+    await writeFile(`${file}.part`, '{"vers');
+    await prepare('remote:add', 'prod --connect zk1');
+    expect(await readdir(join(folder, 'zkd'))).toEqual(['remotes.json']);
+  });
+});
+
+it('a dry run of remote add or rm changes nothing', async () => {
+  const { run, prepare } = await createRemoteWorld();
+  const env = { ZKD_DRY_RUN: 'true' };
+  expect(await run('remote:add', 'prod --connect zk1', { env })).toMatchObject({ exitCode: 0, mutations: [] });
+  await prepare('remote:add', 'prod --connect zk1');
+  expect(await run('remote:rm', 'prod', { env })).toMatchObject({ exitCode: 0, mutations: [] });
+});
+
+it('remote rm removes only that remote, and exits with 3 for an unknown one', async () => {
+  const { run, prepare, listed } = await createRemoteWorld();
+  await prepare('remote:add', 'prod --connect zk1');
+  await prepare('remote:add', 'staging --connect zk2');
+  await prepare('remote:rm', 'prod');
+  expect(await listed()).toMatchObject([{ name: 'staging' }]);
+  expect((await run('remote:rm', 'prod')).exitCode).toBe(3);
+  expect((await run('remote:rm', 'constructor')).exitCode).toBe(3);
+});
+
+describe('the remotes file', () => {
+  it('opens in version 1, also with a byte order mark and CRLF', async () => {
+    const { store, listed } = await createRemoteWorld();
+    await store(`\uFEFF${VERSION_1.replaceAll('\n', '\r\n')}`);
+    expect(await listed()).toMatchObject([
+      {
+        name: 'prod',
+        connect: 'zk1:2181,zk2:2181/app',
+        authFile: '/home/ops/.zk/prod',
+        tlsCa: '/home/ops/.zk/ca.pem',
+        via: 'ssh://bastion',
+        protected: true,
+      },
+    ]);
+  });
+
+  it('keeps fields that this version does not know', async () => {
+    const { store, prepare, file } = await createRemoteWorld();
+    const stored = { version: 1, note: 'a', remotes: { prod: { connect: 'zk1', colour: 'red' } } };
+    await store(JSON.stringify(stored));
+    await prepare('remote:add', 'staging --connect zk2');
+    expect(JSON.parse(await readFile(file, 'utf8'))).toMatchObject(stored);
+  });
+
+  it.each([
+    ['is newer', '{"version":2,"remotes":{}}', 12],
+    ['is not JSON', '{"version":1,', 2],
+    ['has a relative path', '{"remotes":{"prod":{"connect":"zk1","auth-file":"auth"}}}', 2],
+    ['has text for the protection', '{"remotes":{"prod":{"connect":"zk1","protect":"yes"}}}', 2],
+  ])('is neither used nor overwritten if it %s', async (_, text, exitCode) => {
+    const { store, run } = await createRemoteWorld();
+    await store(text);
+    expect(await run('znode:ls', '--cluster prod')).toMatchObject({ exitCode, sessions: [] });
+    expect(await run('remote:add', 'prod --connect zk2')).toMatchObject({ exitCode, mutations: [] });
+  });
+
+  it('is not read from the working directory', async () => {
+    const { store, run } = await createRemoteWorld();
+    await store(VERSION_1);
+    const { stdout } = await run('remote:ls', '--json', { env: { XDG_CONFIG_HOME: '.', HOME: '/nonexistent' } });
+    expect(JSON.parse(stdout)).toEqual({ remotes: [], file: '/nonexistent/.config/zkd/remotes.json' });
+  });
+});
+
+it('the examples of the remote commands work as written', async () => {
+  const { prepare, listed } = await createRemoteWorld();
+  for (const id of ['remote:add', 'remote:ls', 'remote:rm'])
+    for (const example of examplesOf(id)) await prepare(id, example.split(' ').slice(3).join(' '));
+  expect(await listed()).toMatchObject([{ name: 'prod' }]);
+});
