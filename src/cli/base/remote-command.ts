@@ -8,7 +8,7 @@ import { findRemote, listRemotes, type Remote } from '../../remotes/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
 import type { Consent } from '../../runtime/consent.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { selectRemote, type SelectedRemote, type Side } from '../flags/remote.js';
+import { selectRemote, type RemoteFlagValues, type Side } from '../flags/remote.js';
 import { hasTls } from '../flags/tls.js';
 import { Protection } from '../protection.js';
 import { ZkdCommand } from './base-command.js';
@@ -36,14 +36,16 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     const args: Values = parsed.args;
     const flags: Values = parsed.flags;
     const argument = this.commandName.startsWith('cluster ') ? (args['name'] as string | undefined) : undefined;
-    const first = this.#replaceRemote('', flags, argument);
-    const second = this.#replaceRemote('to-', flags, undefined);
-    if (first) this.#checkFirstSide(first.remote, flags);
+    // A command in the shell has the flags of the shell, in which the remote is already replaced.
+    if (!this.context.shell) this.#replaceRemote('', flags, argument);
+    this.#replaceRemote('to-', flags, undefined);
+    const { remote: first, 'to-remote': second } = flags as RemoteFlagValues;
+    if (first) this.#checkFirstSide(first, flags);
     if (first && argument !== undefined) args['name'] = undefined;
     // A command between two ensembles changes only the second.
     const hasSecondSide = flags['to-connect'] !== undefined || flags['to-cluster'] !== undefined;
     const target = hasSecondSide ? second : first;
-    if (target) await this.#protect(target.remote, flags['yes'] === true);
+    if (target) await this.#protect(target, flags['yes'] === true);
     return parsed;
   }
 
@@ -51,15 +53,14 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     return name in { ...this.ctor.baseFlags, ...this.ctor.flags };
   }
 
-  #replaceRemote(side: Side, flags: Values, argument: string | undefined): SelectedRemote | undefined {
+  #replaceRemote(side: Side, flags: Values, argument: string | undefined): void {
     const isExplicit = (flag: string): boolean => this.isExplicit(flag);
     const selected = selectRemote({ side, flags, argument, isExplicit, env: this.context.env });
-    if (!selected) return undefined;
+    if (!selected) return;
     Object.assign(flags, selected.flags);
     this.#replacedFlags.set(`${side}connect`, selected.isExplicit);
     this.#replacedFlags.set(`${side}cluster`, false);
     this.setRemoteTarget(side, selected.remote);
-    return selected;
   }
 
   #checkFirstSide({ name }: Remote, flags: Values): void {

@@ -20,6 +20,11 @@ export abstract class TargetCommand extends OutputCommand {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 
+  /** The flags and the name of the target, as far as they are known. */
+  protected get target(): { readonly flags: CommandTarget; readonly name: string | undefined } {
+    return { flags: this.#target, name: this.#targetName };
+  }
+
   /** Sets the target that the flags and variables select. */
   protected setTarget(target: CommandTarget): void {
     this.#target = target;

@@ -12,7 +12,7 @@ export interface RemoteFlagValues {
 /** The prefix of the flags of one side. */
 export type Side = '' | 'to-';
 
-export interface SideInput {
+interface SideInput {
   readonly side: Side;
   readonly flags: Readonly<Record<string, unknown>>;
   /** The NAME argument of a `cluster` command. */
@@ -21,7 +21,7 @@ export interface SideInput {
   readonly env: NodeJS.ProcessEnv;
 }
 
-export interface SelectedRemote {
+interface SelectedRemote {
   readonly remote: Remote;
   /** Whether the name is on the command line, rather than in a variable. */
   readonly isExplicit: boolean;

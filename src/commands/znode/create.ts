@@ -102,7 +102,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
   };
 
   override async init(): Promise<void> {
-    this.isStream = this.isExplicit('ephemeral', 'e');
+    this.isStream = !this.context.shell && this.isExplicit('ephemeral', 'e');
     await super.init();
   }
 
@@ -128,7 +128,8 @@ The servers remove a node with --ttl when it has had no changes and no children 
       });
       this.print(path);
       if (!this.jsonEnabled()) this.printInfo(this.withTarget(`${path}: created`));
-      if (!flags.ephemeral) return { path };
+      // In the shell, the shell's own session keeps an ephemeral znode.
+      if (!flags.ephemeral || this.context.shell) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
       this.runsUntilInterrupted = true;
