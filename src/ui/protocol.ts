@@ -8,7 +8,10 @@ import type { Feed } from './feeds/feed.js';
 import { leaders, locks, sessions } from './feeds/holders.js';
 import { doctor, election, samples, status } from './feeds/overview.js';
 import { balancers, deliveries, instances } from './feeds/services.js';
-import { children, findData, findName, history, node, rows } from './feeds/znodes.js';
+import { history } from './feeds/history.js';
+import { node } from './feeds/node.js';
+import { findData, findName } from './feeds/search.js';
+import { children, rows } from './feeds/tree.js';
 
 export const FEEDS = {
   status,

@@ -1,0 +1,68 @@
+/** The feed for a single znode. */
+import { dataDocument, renderHex, renderPretty } from '../../cli/render/znode.js';
+import { messageOf } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { readDeclaration, readOwners, type LookupContext } from '../../sessions/index.js';
+import { decompress } from '../../znodes/index.js';
+import { checkPath, formatAclEntry, type AclEntry, type NodeData } from '../../zookeeper/index.js';
+import { ChangeCounter, poll, type FeedContext } from './feed.js';
+import { isHidden } from '../secret-filter.js';
+
+const MAX_HEX_BYTES = 65_536;
+
+/** Removes the hash from a digest entry, because the password could be guessed from it. */
+const withoutPasswordHash = (entry: AclEntry): AclEntry =>
+  entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':…') } : entry;
+
+async function describeNode(path: string, { data, stat }: NodeData, lookup: LookupContext, context: FeedContext) {
+  const [{ acl }, isSecret] = await Promise.all([lookup.session.getAcl(path), isHidden(lookup.session, path, context)]);
+  const declaration = isSecret ? null : readDeclaration(data);
+  const findOwner = async (sessionId: string) => {
+    const owners = await readOwners(lookup, [declaration]);
+    return owners.of(sessionId, declaration);
+  };
+  return {
+    stat,
+    acl: acl.map((entry) => formatAclEntry(withoutPasswordHash(entry))),
+    owner: stat.ephemeralOwner === null ? null : await findOwner(stat.ephemeralOwner),
+    content: isSecret ? null : describeData(path, data, lookup),
+  };
+}
+
+function describeData(path: string, stored: Buffer, { warn }: LookupContext) {
+  let data = stored;
+  try {
+    data = decompress(path, stored).data;
+  } catch (error) {
+    warn(messageOf(error));
+  }
+  const text = dataDocument(data).data;
+  const looksLikeJson = /^\s*[[{]/.test(text ?? '');
+  const hexLines = [...renderHex(stored.subarray(0, MAX_HEX_BYTES))];
+  if (stored.length > MAX_HEX_BYTES) hexLines.push('…');
+  return {
+    text,
+    json: looksLikeJson ? renderPretty(data).join('\n') : null,
+    hex: hexLines.join('\n'),
+    isCompressed: data !== stored,
+  };
+}
+
+export const node = {
+  command: (path: string) => cmd`zkd znode get ${path} --pretty`,
+  async *follow(path: string, context: FeedContext) {
+    const changes = new ChangeCounter();
+    const lookup = await context.openLookup();
+    const { session } = lookup;
+    const read = async () => {
+      if (!changes.isWatching) {
+        const { watch } = await session.watchNode(checkPath(path));
+        changes.follow(watch);
+      }
+      if (!(await session.exists(path))) return null;
+      return describeNode(path, await session.get(path), lookup, context);
+    };
+    // This also polls, because a new ACL or child does not trigger the watch.
+    yield* poll(read, { signal: context.signal, intervalMs: 2000, revision: changes.revision });
+  },
+};
