@@ -86,4 +86,7 @@ type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' 
 type DeliveryReason = 'gone' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
 
-export type Reason = EngineErrorReason | SessionReason | ProbeFailure | ModuleReason;
+/** The tunnel to the servers is broken, so nothing is known about them. */
+type TunnelReason = 'tunnel-failed';
+
+export type Reason = EngineErrorReason | SessionReason | ProbeFailure | TunnelReason | ModuleReason;

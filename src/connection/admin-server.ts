@@ -6,7 +6,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import { WorkPool } from '../runtime/async/work-pool.js';
-import type { Address, ServerStatus } from '../zookeeper/index.js';
+import type { Address, ServerStatus, Tunnel } from '../zookeeper/index.js';
 import { queryAdmin, readAdminStatus, type AdminCommand } from './admin-words.js';
 
 export interface AdminTarget {
@@ -27,6 +27,16 @@ const VERIFICATION_ROUNDS = 3;
 const OTHER_SERVER_MESSAGE =
   'it belongs to a different server than the client port. Pass both addresses of the same server';
 
+/** Makes an agent open its connections through a tunnel. An HTTPS agent still makes the handshake itself. */
+function routeThrough(tunnel: Tunnel, agent: http.Agent): void {
+  const createConnection = agent.createConnection.bind(agent);
+  agent.createConnection = (options) => {
+    const socket = tunnel.connect({ host: options.host ?? '', port: Number(options.port) });
+    const withSocket = { ...options, socket };
+    return agent instanceof https.Agent ? createConnection(withSocket) : socket;
+  };
+}
+
 export class AdminServer {
   readonly #agent: http.Agent;
   readonly #queries = new WorkPool(1);
@@ -37,6 +47,8 @@ export class AdminServer {
   constructor(private readonly target: AdminTarget) {
     const { Agent } = target.url.protocol === 'https:' ? https : http;
     this.#agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    const { tunnel } = target.server;
+    if (tunnel) routeThrough(tunnel, this.#agent);
   }
 
   /** Returns the response to a four-letter word. Rejects unless it comes from the server behind the client port. */
@@ -109,8 +121,8 @@ export class AdminServer {
       const transport = url.protocol === 'https:' ? https : http;
       const request = transport.get(address, options, resolve);
       request.on('error', reject);
-      request.on('socket', (socket) => {
-        if (socket.connecting) this.#connectionCount += 1;
+      request.on('socket', () => {
+        if (!request.reusedSocket) this.#connectionCount += 1;
       });
     });
   }

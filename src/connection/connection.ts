@@ -1,6 +1,6 @@
 /**
- * The servers, credentials and TLS options of one ensemble, which sessions and four-letter words share. A connection
- * opens no socket by itself.
+ * The servers, credentials, TLS options and tunnel of one ensemble, which sessions and four-letter words share. A
+ * connection opens no socket by itself.
  */
 import { isIP, isIPv4 } from 'node:net';
 import { hasReason, ZkdError } from '../errors.js';
@@ -64,12 +64,21 @@ export class Connection {
     return this.#access.auth ?? [];
   }
 
+  get tunnel(): Access['tunnel'] {
+    return this.#access.tunnel;
+  }
+
   get chroot(): string | undefined {
     return this.#access.chroot === '/' ? undefined : this.#access.chroot;
   }
 
   get addresses(): Address[] {
-    return this.servers.map((server) => ({ ...server, tls: this.#access.tls }));
+    return this.servers.map((server) => ({ ...server, ...this.#transport }));
+  }
+
+  get #transport(): Pick<Address, 'tls' | 'tunnel'> {
+    const { tls, tunnel } = this.#access;
+    return { tls, ...(tunnel && { tunnel }) };
   }
 
   /**
@@ -85,8 +94,9 @@ export class Connection {
     return (await Promise.all(this.addresses.map(resolve))).flat();
   }
 
-  /** Returns the IP addresses of a name, or none if it does not resolve in time. */
+  /** Returns the IP addresses of a name, or none if it does not resolve in time, or only behind a tunnel. */
   readonly #resolveHost = async (host: string): Promise<string[]> => {
+    if (this.#access.tunnel) return [];
     const resolve = this.#network.resolveHost ?? resolveHost;
     return (await waitAtMost(RESOLVE_TIMEOUT_MS, resolve(host))) ?? [];
   };
@@ -145,7 +155,7 @@ export class Connection {
   }
 
   readonly probe: FourLetterProbe = (address, word, options) =>
-    this.#probe({ ...address, tls: this.#access.tls }, word, options);
+    this.#probe({ ...address, ...this.#transport }, word, options);
 
   /** Returns the highest zxid that any server reports within a second, or null if none does. */
   async readZxid(signal: AbortSignal): Promise<string | null> {

@@ -6,10 +6,14 @@ export { checkPasswords, passwordsIn, type Denial } from './check-passwords.js';
 export { withRenewedKeys } from './renew-keys.js';
 export { OpenSessions, type ConnectedSession } from './open-sessions.js';
 export { parseCredentials, readCredentials, type Credentials } from './credentials.js';
-export { parseCommandRoute, parseSshRoute, type Route } from './tunnel/route.js';
+export { checkHost, isPlainHost, parseCommandRoute, parseSshRoute, type Route } from './tunnel/route.js';
 
 /** Loads the reader of TLS files, which only commands with TLS flags need. */
 export const loadTlsFiles = () => import('./tls-files.js');
+
+/** Loads the tunnel, which only commands with --via or --via-command need. */
+export const loadTunnel = () => import('./tunnel/program-tunnel.js');
+export type { ProgramTunnel } from './tunnel/program-tunnel.js';
 
 /** Loads the server inspector, which only commands that query the AdminServer or containers need. */
 export const loadServerInspector = () => import('./server-inspector.js');

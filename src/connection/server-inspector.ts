@@ -122,7 +122,7 @@ export class ServerInspector {
     const configuredAddress = formatServer({ host: server.name ?? server.host, port: server.port });
     const url = this.#urls.get(configuredAddress);
     if (!url) return this.#queryAdminInContainer(server, word);
-    const admin = this.#adminAt(url, server);
+    const admin = this.#adminAt(url, { ...server, tunnel: this.connection.tunnel });
     try {
       return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
     } catch (error) {

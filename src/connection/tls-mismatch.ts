@@ -42,7 +42,9 @@ export function withTlsDiagnosis(probe: FourLetterProbe): FourLetterProbe {
       return response;
     } catch (error) {
       if (isServerResponse(error)) responsive.add(key);
-      const isSymptom = hasReason(error, address.tls ? 'closed' : 'silent');
+      // The program of a tunnel may not report that the server has closed the connection.
+      const mayBeClosed = hasReason(error, 'closed') || (address.tunnel !== undefined && hasReason(error, 'silent'));
+      const isSymptom = address.tls ? mayBeClosed : hasReason(error, 'silent');
       if (!isSymptom || responsive.has(key)) throw error;
       if (!cachedDiagnosis()) {
         const isMismatch = speaksOtherProtocol(address, probe, options.signal);

@@ -3,7 +3,7 @@
  * implementations: `protocol-client.ts`, and one for the npm package `zookeeper`.
  */
 import type { Timestamp } from '../runtime/timestamp.js';
-import type { AclEntry, NodeChange, SessionOptions, TransactionStep } from './port.js';
+import type { AclEntry, NodeChange, SessionOptions, TransactionStep, Tunnel } from './port.js';
 import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';
 
@@ -130,6 +130,7 @@ export interface ResolvedAddress {
   readonly host: string;
   readonly port: number;
   readonly name: string;
+  readonly tunnel?: Tunnel | undefined;
 }
 
 export interface OpenClientOptions extends Pick<

@@ -7,8 +7,8 @@ import { addAbortSignal } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { ZkdError } from '../errors.js';
 import type { ProbeFailure } from '../reasons.js';
-import type { TlsOptions } from './port.js';
-import { describeTlsFailure, openSocket } from './server-socket.js';
+import type { TlsOptions, Tunnel } from './port.js';
+import { describeTlsFailure, endAtResponse, isTunnelFailure, openSocket, setupMsOf } from './server-socket.js';
 
 /** The start of ClickHouse Keeper's response to `srvr`. */
 export const KEEPER_VERSION = /^ClickHouse Keeper version: /;
@@ -21,6 +21,7 @@ export interface Address {
   /** The host name that the user specified, if `host` is one of its IP addresses. TLS verifies this name. */
   readonly name?: string;
   readonly tls?: TlsOptions | undefined;
+  readonly tunnel?: Tunnel | undefined;
 }
 
 /** Sends a four-letter word to a server; see {@link sendFourLetterWord}. */
@@ -40,7 +41,7 @@ export type FourLetterProbe = (
  * `zookeeper-unavailable` and one of these values of `details.reason`: `port-closed` (refused, or no route), `closed`
  * (accepted, then closed without a response, as by a port proxy with no server behind it), `silent` (no response within
  * `timeoutMs`), `not-serving` (running, but without a quorum), `not-whitelisted`, `certificate-expired` or
- * `tls-failed`.
+ * `tls-failed`. If a tunnel is broken, the reason is `tunnel-failed`.
  */
 export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
   new Promise((resolve, reject) => {
@@ -56,14 +57,17 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
       ready.write(word);
     });
     if (signal) addAbortSignal(signal, socket);
+    endAtResponse(socket, address);
+    const limitMs = timeoutMs + setupMsOf(address);
     const timer = setTimeout(
-      () => fail('silent', `${server} did not respond to "${word}" within ${timeoutMs} ms`),
-      timeoutMs,
+      () => fail('silent', `${server} did not respond to "${word}" within ${limitMs} ms`),
+      limitMs,
     );
     const chunks: Buffer[] = [];
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (signal?.aborted) return;
+      if (isTunnelFailure(error)) return reject(error);
       const tlsFailure = tls && describeTlsFailure(error, tls);
       if (tlsFailure) {
         const reason = error.code === 'CERT_HAS_EXPIRED' ? 'certificate-expired' : 'tls-failed';

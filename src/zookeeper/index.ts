@@ -87,12 +87,12 @@ export const queryServer: ServerProbe = Object.assign(sendLoggedWord, { roundTri
 
 /**
  * Opens a session. The client is loaded at the first call. `ZKD_CLIENT=zookeeper` selects the npm package `zookeeper`
- * instead of zkd's own client.
+ * instead of zkd's own client, except with a tunnel, which that package would bypass.
  */
 export const openSession: OpenSession = async (options) => {
   const { openSessionWith } = await import('./session/connect.js');
   const client =
-    process.env['ZKD_CLIENT'] === 'zookeeper'
+    process.env['ZKD_CLIENT'] === 'zookeeper' && !options.tunnel
       ? (await import('./npm-client/index.js')).npmClient(options)
       : { open: (await import('./protocol/open-protocol-client.js')).openProtocolClient };
   return withDebugLog(

@@ -4,6 +4,7 @@
  * `path`.
  */
 
+import type { Duplex } from 'node:stream';
 import type { Timestamp } from '../runtime/timestamp.js'; // failure: used after its end
 
 /** The lifetime of a node. Names of sequential nodes end with a ten-digit number from the server. */
@@ -202,8 +203,21 @@ export interface TlsOptions {
   readonly serverName?: string | undefined;
 }
 
+/** Opens connections from another machine, which also resolves the servers' names. */
+export interface Tunnel {
+  /** How long it may take to open one connection. Time limits are extended by it. */
+  readonly setupMs: number;
+  /**
+   * Returns a stream that accepts writes at once. It fails with the reason `tunnel-failed` if the tunnel is broken, and
+   * like a socket if the server cannot be reached.
+   */
+  connect(server: ServerAddress): Duplex;
+}
+
 export interface SessionOptions {
   readonly servers: readonly ServerAddress[];
+  /** Default: the servers are reached directly. */
+  readonly tunnel?: Tunnel | undefined;
   /** Default: no TLS. */
   readonly tls?: TlsOptions | undefined;
   /** The prefix of all paths, which starts with `/`. Default: none. */

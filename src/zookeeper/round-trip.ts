@@ -6,7 +6,6 @@
  * Each write waits for the reply to the previous one. A write that arrives during an fsync also has to wait for the
  * next fsync, and on a slow disk that delay makes the leader drop its followers (`syncLimit`).
  */
-import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { setLoopAwareTimeout } from '../runtime/async/loop-aware-timeout.js';
 import type { Address } from './four-letter-words.js';
@@ -18,7 +17,7 @@ import {
   type SessionKey,
 } from './protocol/jute.js';
 import { PacketSplitter } from './protocol/packet-reader.js';
-import { openSocket } from './server-socket.js';
+import { isTunnelFailure, openSocket, setupMsOf, type ServerSocket } from './server-socket.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export type RoundTrip =
@@ -65,18 +64,24 @@ const CLOSE_XID = 2;
  */
 const DISCONNECT_TIMEOUT_MS = 500;
 
-/** Opens a session, sends empty transactions, and closes the session. Rejects only if the signal aborts. */
+/**
+ * Opens a session, sends empty transactions, and closes the session. Rejects only if the signal aborts, or if a tunnel
+ * is broken.
+ */
 export function roundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
   const { signal } = options;
   return new Promise((resolve, reject) => {
     const onEnd = (result: RoundTrip): void => (signal?.aborted ? reject(signal.reason as Error) : resolve(result));
     const connection = new RoundTripConnection(address, options, onEnd);
+    connection.socket.on('error', (error) => {
+      if (isTunnelFailure(error)) reject(error);
+    });
     if (signal) addAbortSignal(signal, connection.socket);
   });
 }
 
 class RoundTripConnection {
-  readonly socket: Socket;
+  readonly socket: ServerSocket;
   readonly #options: RoundTripOptions;
   readonly #onEnd: (result: RoundTrip) => void;
   readonly #splitter = new PacketSplitter();
@@ -101,7 +106,7 @@ class RoundTripConnection {
       (socket) => socket.write(request),
       (chunk) => this.#receiveChunk(chunk),
     );
-    this.#restartTimeout(options.timeoutMs);
+    this.#restartTimeout(options.timeoutMs + setupMsOf(address));
     this.socket.on('error', ignoreError('The round trip reports that the connection was closed'));
     this.socket.on('close', () => this.#end({ outcome: 'closed' }));
   }

@@ -1,8 +1,10 @@
 /** Opens sockets to ZooKeeper servers, with or without TLS. */
 import { createRequire } from 'node:module';
-import { createConnection, isIP, type Socket } from 'node:net';
+import { createConnection, isIP } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type Tls from 'node:tls';
-import type { TlsOptions } from './port.js';
+import { hasReason, type ZkdError } from '../errors.js';
+import type { TlsOptions, Tunnel } from './port.js';
 
 /** Loads `node:tls` on demand, because that takes several milliseconds. */
 export const loadTls = (): typeof Tls => createRequire(import.meta.url)('node:tls') as typeof Tls;
@@ -12,6 +14,30 @@ export interface SocketAddress {
   readonly port: number;
   /** The server's name as the user specified it, which its certificate must contain. Default: `host`. */
   readonly name?: string;
+  readonly tunnel?: Tunnel | undefined;
+}
+
+/** A connection to a server. One through a tunnel has no `unref`, because it ends with its tunnel. */
+export type ServerSocket = Duplex & { unref?(): void };
+
+/** Returns the time to add to a limit that includes opening a connection. */
+export const setupMsOf = ({ tunnel }: Pick<SocketAddress, 'tunnel'>): number => tunnel?.setupMs ?? 0;
+
+export const isTunnelFailure = (error: unknown): error is ZkdError => hasReason(error, 'tunnel-failed');
+
+/**
+ * Ends the request of a four-letter word when its response starts. Programs such as nc report the end of the response
+ * only after the end of their input.
+ */
+export function endAtResponse(socket: ServerSocket, { tunnel }: SocketAddress): void {
+  if (tunnel) socket.once('data', () => socket.end());
+}
+
+/** Starts a TLS handshake, directly or through the tunnel of the address. */
+export function connectTls({ host, port, tunnel }: SocketAddress, options: Tls.ConnectionOptions): Tls.TLSSocket {
+  const stream = tunnel?.connect({ host, port });
+  const socket = loadTls().connect({ ...options, host, port, ...(stream && { socket: stream }) });
+  return socket.once('close', () => stream?.destroy());
 }
 
 /** The two descriptions of a TLS mismatch. Each completes "the server ...". */
@@ -39,11 +65,18 @@ const READ_BUFFER_BYTES = 64 * 1024;
  * data in a buffer that is reused afterwards. That avoids the new buffer that Node allocates for each `data` event.
  */
 export function openSocket(
-  { host, port, name = host }: SocketAddress,
+  address: SocketAddress,
   tls: TlsOptions | undefined,
-  onReady: (socket: Socket) => void,
+  onReady: (socket: ServerSocket) => void,
   onData?: (chunk: Buffer) => void,
-): Socket {
+): ServerSocket {
+  const { host, port, name = host, tunnel } = address;
+  if (tunnel && !tls) {
+    const stream = tunnel.connect({ host, port });
+    if (onData) stream.on('data', onData);
+    queueMicrotask(() => onReady(stream));
+    return stream;
+  }
   if (!tls) {
     const buffer = Buffer.allocUnsafeSlow(onData ? READ_BUFFER_BYTES : 0);
     const callback = (length: number): boolean => {
@@ -54,10 +87,8 @@ export function openSocket(
     return socket.on('connect', () => onReady(socket));
   }
   const { serverName = name } = tls;
-  const { checkServerIdentity, connect } = loadTls();
-  const socket = connect({
-    host,
-    port,
+  const { checkServerIdentity } = loadTls();
+  const socket = connectTls(address, {
     secureContext: secureContextOf(tls),
     // An IP address is not sent as the server name, but the certificate is checked against it.
     ...(isIP(serverName) === 0 && { servername: serverName }),

@@ -1,19 +1,26 @@
-/** Finds the servers of the selected ensemble, and the keys to access them. */
-import { withRenewedKeys, type Access } from '../../connection/index.js';
+/** Finds the servers of the selected ensemble, and the keys and the tunnel to access them. */
+import type { AddressOwner } from '../../cluster/index.js';
+import { withRenewedKeys, type Access, type Route } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatServer, sharesServer, type ConnectTarget, type TlsOptions } from '../../zookeeper/index.js';
 import type { OtherSideFlagValues } from '../flags/session.js';
 import { hasTls, readTls } from '../flags/tls.js';
+import { missingConnectError, parseVia } from '../flags/via.js';
+import { Tunnels } from '../tunnels.js';
 import { SelectingCommand, type Flags, type TargetSelection } from './selecting-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
+  readonly #tunnels = new Tunnels();
+
   /**
    * Returns the servers and keys of the ensemble that `selection` selects. `needsTls` is true if an attempt without TLS
    * has failed. In a command between two ensembles, `--super-user` applies only to the first ensemble.
    */
   protected async resolveAccess(flags: Flags, selection: TargetSelection, needsTls: boolean): Promise<Access> {
+    const route = parseVia(flags, selection.names[0] === 'connect' ? 'via' : 'to-via');
+    if (route) return this.#tunnelAccess(flags, selection, route);
     const name = await this.selectTarget(flags, selection);
     if (flags['super-user'] && selection.names[0] === 'connect') return this.#superUserAccess(flags, name);
     if (name !== undefined) return this.#ensembleAccess(flags, selection, name);
@@ -31,6 +38,56 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
       if (ensembleAccess && sharesServer(ensembleAccess.servers, servers)) return { ...ensembleAccess, ...explicit };
     }
     return explicit;
+  }
+
+  async #tunnelAccess(flags: Flags, selection: TargetSelection, route: Route): Promise<Access> {
+    const [connectFlag] = selection.names;
+    if (flags['super-user'] && connectFlag === 'connect')
+      throw new ZkdError('usage', '--super-user cannot be used with a tunnel: it needs an ensemble on this engine');
+    if (!selection.connect || (await this.selectTarget(flags, selection)) !== undefined)
+      throw missingConnectError(route, connectFlag);
+    const { servers, chroot } = selection.connect;
+    const tls = await this.#readTls(flags, selection);
+    const tunnel = await this.#tunnels.open(route, servers, this.context, this.interruption());
+    return { servers, tunnel, ...(chroot !== null && { chroot }), ...(tls && { tls }) };
+  }
+
+  /** Addresses behind a tunnel belong to no ensemble of this engine, even if one has the same addresses. */
+  protected override async ownersOf(
+    flags: Flags & OtherSideFlagValues,
+    servers: ConnectTarget['servers'],
+  ): Promise<AddressOwner[]> {
+    const route = parseVia(flags, servers === flags['to-connect']?.servers ? 'to-via' : 'via');
+    return route ? [] : super.ownersOf(flags, servers);
+  }
+
+  protected override async findOwnCluster(flags: Flags): Promise<string | undefined> {
+    return this.#isBehindTunnel(flags) ? undefined : super.findOwnCluster(flags);
+  }
+
+  protected override async identifyCluster(flags: Flags): Promise<string | undefined> {
+    return this.#isBehindTunnel(flags) ? undefined : super.identifyCluster(flags);
+  }
+
+  #isBehindTunnel(flags: Flags): boolean {
+    const route = parseVia(flags);
+    if (route && !flags.connect) throw missingConnectError(route, 'connect');
+    return route !== undefined;
+  }
+
+  protected override async preferClusterForNetwork<Values extends Flags & { readonly network?: string | undefined }>(
+    flags: Values,
+  ): Promise<Values> {
+    if (parseVia(flags)) {
+      const reason = 'its container connects to ZooKeeper by itself';
+      throw new ZkdError('usage', `"zkd ${this.commandName}" cannot use a tunnel, because ${reason}`);
+    }
+    return super.preferClusterForNetwork(flags);
+  }
+
+  override async finally(): Promise<void> {
+    await this.#tunnels.close();
+    await super.finally();
   }
 
   /**

@@ -1,10 +1,11 @@
-/** The `--connect` and TLS flags of commands that otherwise work on ensembles that zkd manages. */
+/** The `--connect`, TLS and tunnel flags of commands that otherwise work on ensembles that zkd manages. */
 import { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import type { CommandContext } from '../command-context.js';
+import type { Tunnels } from '../tunnels.js';
 import { sessionFlags, type SessionFlagValues } from './session.js';
 import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
-import { viaFlags } from './via.js';
+import { missingConnectError, parseVia, viaFlags, type ViaFlagValues } from './via.js';
 
 const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags, ...viaFlags };
 
@@ -21,11 +22,14 @@ export const externalServerFlags = Object.fromEntries(
  * line also names an ensemble.
  */
 export async function externalConnection(
-  flags: TlsFlagValues & Pick<SessionFlagValues, 'connect'>,
+  flags: TlsFlagValues & ViaFlagValues & Pick<SessionFlagValues, 'connect'>,
   isNamed: boolean,
   context: CommandContext,
+  tunnels: Tunnels,
 ): Promise<Connection | undefined> {
+  const route = parseVia(flags);
   if (!flags.connect) {
+    if (route) throw missingConnectError(route, 'connect');
     if (hasTls(flags, 'tls')) throw new ZkdError('usage', 'The TLS flags require --connect');
     return undefined;
   }
@@ -34,5 +38,7 @@ export async function externalConnection(
     Object.entries(tlsFlags).map(([name, { env = '' }]) => [name, context.env[env] || undefined]),
   );
   const tls = await readTls({ ...variables, ...flags }, context.env, 'tls');
-  return new Connection({ servers: flags.connect.servers, ...(tls && { tls }) }, context);
+  const { servers } = flags.connect;
+  const tunnel = route && (await tunnels.open(route, servers, context));
+  return new Connection({ servers, ...(tls && { tls }), ...(tunnel && { tunnel }) }, context);
 }

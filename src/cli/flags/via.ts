@@ -49,3 +49,10 @@ export function parseVia(flags: ViaFlagValues, name: 'via' | 'to-via' = 'via'): 
   if (url !== undefined) return parseSshRoute(url, `--${name}`);
   return command === undefined ? undefined : parseCommandRoute(command, `--${name}-command`);
 }
+
+/** Returns the error for a tunnel without a connection string. `connectFlag` is `connect` or `to-connect`. */
+export function missingConnectError({ kind }: Route, connectFlag: string): ZkdError {
+  const viaFlag = connectFlag.replace('connect', kind === 'ssh' ? 'via' : 'via-command');
+  const addresses = "the servers' addresses at the far end of the tunnel";
+  return new ZkdError('usage', `--${viaFlag} requires --${connectFlag}, with ${addresses}`);
+}

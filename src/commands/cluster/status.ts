@@ -19,6 +19,7 @@ import {
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
+import { Tunnels } from '../../cli/tunnels.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];
@@ -32,7 +33,7 @@ export default class ClusterStatus extends ClusterCommand<StatusResult<string>> 
 Exit 0 if the ensemble is healthy: a write succeeds through every member, all have the same data, and none keeps crashing. Exit 10 otherwise.
 A narrow terminal shows fewer columns. A pipe and --json always have all of them.
 
-With --connect, it judges any ZooKeeper in the same way. Only the servers that you name are asked. ZKD_CONNECT does not count here.
+With --connect, it judges any ZooKeeper in the same way. It checks the servers that you name, and through a tunnel also the other members. ZKD_CONNECT does not count here.
 --watch repeats this until Ctrl-C (exit 130), and writes only when something has changed. On a terminal the table is updated in place. Elsewhere a new table, or one line with --json, is printed at the start and after each change, except if only counters have changed. It keeps running while the engine is unavailable, and ends with exit 3 when nothing of the ensemble is left.`;
   static override examples = [
     { description: 'The only ensemble on this engine', command: '<%= config.bin %> cluster status' },
@@ -50,6 +51,8 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     ...externalServerFlags,
   };
 
+  readonly #tunnels = new Tunnels();
+
   override async init(): Promise<void> {
     // Set this before the flags are parsed, so that a usage error is also printed as one line.
     this.isStream = this.argv.includes('--watch') || this.argv.includes('-w');
@@ -60,14 +63,14 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
     const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
-    const servers = await externalConnection(parsed.flags, isNamed, this.context);
+    const servers = await externalConnection(parsed.flags, isNamed, this.context, this.#tunnels);
     const name = servers ? '' : await this.clusterName(parsed);
     const probe = this.context.queryServer;
     const check: Check = async (after) =>
       servers
         ? checkExternalServers(servers, { probe, after })
         : checkStatus(await this.engine(parsed.flags), name, probe, after);
-    if (watch) return this.#watch(check, interval);
+    if (watch) return this.#watch(check, interval, servers?.tunnel ? 'tunnel' : 'container engine');
     const { status: result, view } = await check();
     this.printReport(renderStatus(this.#withTargetFlags(result), this.layout));
     if (!result.healthy) {
@@ -82,8 +85,11 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     return withRenderedSuggestions(status, (suggestions) => this.renderSuggestions(suggestions));
   }
 
-  /** Shows the status until an error occurs or the reader closes stdout. Returns the last status. */
-  async #watch(check: Check, intervalMs: number): Promise<StatusResult<string>> {
+  /**
+   * Shows the status until an error occurs or the reader closes stdout. Returns the last status. `source` names what
+   * may be unavailable for a while.
+   */
+  async #watch(check: Check, intervalMs: number, source: string): Promise<StatusResult<string>> {
     this.runsUntilInterrupted = true;
     const screen = await this.#openScreen();
     let lastStatus: StatusResult<string> | undefined;
@@ -94,7 +100,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
           lastStatus = this.#withTargetFlags(update.status);
           screen.show(lastStatus, update.isNew);
         } else {
-          screen.printAbove(() => this.#reportEngine(update));
+          screen.printAbove(() => this.#reportOutage(update, source));
         }
       }
     } finally {
@@ -110,8 +116,13 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     return createAppendedScreen(stdout, this.style.stdout);
   }
 
-  #reportEngine(update: Exclude<StatusUpdate, { kind: 'status' }>): void {
-    if (update.kind === 'back') this.printInfo('The container engine is available again');
+  #reportOutage(update: Exclude<StatusUpdate, { kind: 'status' }>, source: string): void {
+    if (update.kind === 'back') this.printInfo(`The ${source} is available again`);
     else this.printWarning(`${update.error.message}; retrying until it responds`);
+  }
+
+  override async finally(): Promise<void> {
+    await this.#tunnels.close();
+    await super.finally();
   }
 }

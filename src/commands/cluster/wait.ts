@@ -6,6 +6,7 @@ import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
+import { Tunnels } from '../../cli/tunnels.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -35,11 +36,13 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
     ...verboseFlag,
   };
 
+  readonly #tunnels = new Tunnels();
+
   async run(): Promise<WaitResult> {
     const parsed = await this.parse(ClusterWait);
     const { for: state, timeout: timeoutMs } = parsed.flags;
     const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
-    const servers = await externalConnection(parsed.flags, isNamed, this.context);
+    const servers = await externalConnection(parsed.flags, isNamed, this.context, this.#tunnels);
     if (servers && state !== 'ready')
       throw new ZkdError(
         'usage',
@@ -57,5 +60,10 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
     this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
     if (state === 'ready') this.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;
+  }
+
+  override async finally(): Promise<void> {
+    await this.#tunnels.close();
+    await super.finally();
   }
 }

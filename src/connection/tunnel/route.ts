@@ -64,3 +64,9 @@ export function expandCommand({ text }: CommandRoute, { host, port }: ServerAddr
   const values: Readonly<Record<string, string>> = { '%h': host, '%p': String(port), '%%': '%' };
   return text.replace(PLACEHOLDER, (placeholder) => values[placeholder] ?? placeholder);
 }
+
+/** Throws `usage` unless a host can be passed to the program of a tunnel. */
+export function checkHost(host: string): void {
+  if (isPlainHost(host)) return;
+  throw invalidValue('Host', host, 'only letters, digits, dots, dashes and underscores for a host behind a tunnel');
+}

@@ -1,9 +1,8 @@
 /** Requests a session from one server: sends the `ConnectRequest`, and hands the connection to a client. */
-import type { Socket } from 'node:net';
 import { currentTimestamp } from '../../runtime/timestamp.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import type { EndReason, OpenClientOptions, ResolvedAddress } from '../client.js';
-import { openSocket } from '../server-socket.js';
+import { openSocket, type ServerSocket } from '../server-socket.js';
 import { closePacket, connectPacket, readConnectResponse } from './jute.js';
 import { PacketSplitter } from './packet-reader.js';
 import { ProtocolClient, type EstablishedConnection } from './protocol-client.js';
@@ -43,7 +42,7 @@ class Handshake {
   readonly #settle: (outcome: Outcome) => void;
   readonly #requestedAt = currentTimestamp();
   readonly #splitter = new PacketSplitter();
-  readonly #socket: Socket;
+  readonly #socket: ServerSocket;
   #client: ProtocolClient | undefined;
   #isRequestSent = false;
   #awaitsLateGrant = false;
@@ -68,8 +67,12 @@ class Handshake {
     // The server may be granting a new session right now. Wait to close that session, or it would exist until its
     // timeout.
     this.#awaitsLateGrant = this.#isRequestSent && !this.#options.resumeToken;
-    if (this.#awaitsLateGrant) this.#socket.setTimeout(LATE_GRANT_TIMEOUT_MS, () => this.#socket.destroy()).unref();
-    else this.#socket.destroy();
+    if (this.#awaitsLateGrant) {
+      setTimeout(() => this.#socket.destroy(), LATE_GRANT_TIMEOUT_MS).unref();
+      this.#socket.unref?.();
+    } else {
+      this.#socket.destroy();
+    }
     this.#settle(undefined);
   }
 

@@ -1,6 +1,7 @@
 /** Makes single attempts to connect with zkd's own protocol client. */
 import type { ResolvedAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { createSupportCheck, type SupportCheck } from '../server-release.js';
+import { setupMsOf } from '../server-socket.js';
 import { requestSession, SESSION_TIMEOUT_MS, type Outcome } from './handshake.js';
 
 /** How long to wait for one server before also trying the next. The first one nearly always responds in this time. */
@@ -39,7 +40,7 @@ async function openNewSession(
           return;
         }
         inFlight += 1;
-        if (!options.isProbe) timer = setTimeout(tryNextServer, HEAD_START_MS);
+        if (!options.isProbe) timer = setTimeout(tryNextServer, HEAD_START_MS + setupMsOf(address) / 2);
         void connectTo(address, options, attempts.signal).then((outcome) => {
           inFlight -= 1;
           if (outcome !== undefined) {
@@ -64,7 +65,7 @@ async function resume(
 ): Promise<Outcome> {
   const timeoutMs = (options.sessionTimeoutMs ?? SESSION_TIMEOUT_MS) / 3;
   for (const address of addresses) {
-    const outcome = await connectTo(address, options, abortSignal, timeoutMs);
+    const outcome = await connectTo(address, options, abortSignal, timeoutMs + setupMsOf(address));
     if (outcome !== undefined) return outcome;
   }
   return undefined;

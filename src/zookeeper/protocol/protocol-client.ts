@@ -3,7 +3,7 @@
  * loop are sent together, and replies arrive in order. The client sends heartbeats. If the server sends nothing for two
  * thirds of the session timeout, the connection is considered lost.
  */
-import type { Socket } from 'node:net';
+import type { ServerSocket } from '../server-socket.js';
 import type { Timestamp } from '../../runtime/timestamp.js';
 import { Authentication } from './authentication.js';
 import type { Client, ClientEvents, ResumeToken } from '../client.js';
@@ -38,7 +38,7 @@ const EVENTS: Readonly<Record<number, readonly WatchKind[]>> = {
 const CHANGES: Readonly<Record<number, NodeChange['type']>> = { 1: 'created', 2: 'deleted', 3: 'changed' };
 
 export interface EstablishedConnection {
-  readonly socket: Socket;
+  readonly socket: ServerSocket;
   readonly grant: ConnectResponse;
   readonly requestedAt: Timestamp;
   /** The server's resolved address. */
@@ -56,7 +56,8 @@ export class ProtocolClient implements Client {
   readonly timeoutMs: number;
   readonly requestedAt: Timestamp;
   readonly #connection: EstablishedConnection;
-  readonly #socket: Socket;
+  readonly #socket: ServerSocket;
+  #closeXid: number | undefined;
   readonly #chroot: string;
   readonly #heartbeatTimer: NodeJS.Timeout;
   readonly #queue: RequestQueue;
@@ -160,13 +161,14 @@ export class ProtocolClient implements Client {
       };
       // The server closes the connection when it has ended the session.
       this.#socket.on('close', onClosed);
-      const packet = closePacket(this.#queue.nextXid());
+      this.#closeXid = this.#queue.nextXid();
+      const packet = closePacket(this.#closeXid);
       // With `awaitsEnd`, keep the socket open. A server that reads the end of the stream disconnects at once, before
       // it has committed the end of the session.
       if (awaitsEnd) this.#socket.write(packet);
       else this.#socket.end(packet, this.requests.hasEphemerals ? undefined : onClosed);
     });
-    this.#socket.unref();
+    this.#socket.unref?.();
   }
 
   /** Handles a packet from the server. Throws a RangeError if it is malformed. */
@@ -180,7 +182,9 @@ export class ProtocolClient implements Client {
     // same transaction may follow.
     if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
-    if (xid === XID.event) this.#fire(reader);
+    // The program of a tunnel may report that the server has closed the connection only after the end of its input.
+    if (xid === this.#closeXid) this.#socket.end();
+    else if (xid === XID.event) this.#fire(reader);
     else if (xid === XID.auth) this.#authentication.handleReply(code);
     else {
       this.#queue.handleReply(xid, code, reader);

@@ -2,7 +2,7 @@
  * Queues the requests of one connection. Those made in one turn of the event loop are sent together, and their replies
  * arrive in order.
  */
-import type { Socket } from 'node:net';
+import type { ServerSocket } from '../server-socket.js';
 import type { Callback, RawNode } from '../client.js';
 import { multiReadPacket, readPacket } from './jute.js';
 import { PacketReader } from './packet-reader.js';
@@ -27,7 +27,7 @@ interface Read {
 }
 
 export class RequestQueue {
-  readonly #socket: Socket;
+  readonly #socket: ServerSocket;
   readonly #groups: ReadGroups;
   /** Pending requests, in the order of their replies. */
   #waiting: PendingReply[] = [];
@@ -42,7 +42,7 @@ export class RequestQueue {
   #isStopped = false;
   #sentAt = performance.now();
 
-  constructor(socket: Socket, groups: ReadGroups) {
+  constructor(socket: ServerSocket, groups: ReadGroups) {
     this.#socket = socket;
     this.#groups = groups;
   }

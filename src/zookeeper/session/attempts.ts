@@ -5,6 +5,7 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Client, EndReason, ResolvedAddress, OpenClient, ResumeToken } from '../client.js';
 import { formatServer } from '../connect-string.js';
 import type { ServerAddress, SessionOptions } from '../port.js';
+import { setupMsOf } from '../server-socket.js';
 import type { ServerDiagnosis } from './probe-server.js';
 import { resolveServers, probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
 
@@ -85,10 +86,12 @@ export async function attemptConnection(
   attempt: AttemptOptions,
 ): Promise<AttemptResult> {
   const { timeMs, waitedMs, isFirst = false, resumeToken } = attempt;
-  const maxAttemptMs = maxAttemptTimeoutMs(options);
-  return await withTimeLimit(attempt, options.signal, async (parentSignal) => {
+  const maxAttemptMs = maxAttemptTimeoutMs(options) + setupMsOf(options);
+  // Every attempt but the first opens two connections in turn: one for a probe, and one for the session.
+  const limit = { ...attempt, timeMs: timeMs + (isFirst ? 1 : 2) * setupMsOf(options) };
+  return await withTimeLimit(limit, options.signal, async (parentSignal) => {
     const results = await (isFirst
-      ? resolveServers(options.servers, parentSignal)
+      ? resolveServers(options, parentSignal)
       : probeServers(options, timeMs / 2, parentSignal));
     // A server that accepts connections but does not respond to four-letter words may still grant a session.
     const mayServe = waitedMs < STARTUP_GRACE_MS ? ['yes'] : ['yes', 'maybe'];
@@ -110,25 +113,33 @@ export async function attemptConnection(
   });
 }
 
-export function unreachableError(servers: readonly ServerAddress[], diagnoses: Diagnoses): ZkdError {
+export function unreachableError({ servers, tunnel }: SessionOptions, diagnoses: Diagnoses): ZkdError {
+  const tunnelErrors = servers.map((server) => diagnoses.get(server)?.tunnelError);
+  if (tunnelErrors[0] && !tunnelErrors.includes(undefined)) return tunnelErrors[0];
   const problems = servers.map((server) => ({
     server: formatServer(server),
     ...(diagnoses.get(server) ?? { problem: 'silent', description: 'does not respond' }),
   }));
   const causes = problems.map(({ server, description }) => `${server} ${description}`).join('; ');
-  return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper: ${causes}`, {
+  const way = tunnel ? ' through the tunnel' : '';
+  return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper${way}: ${causes}`, {
     details: {
       reason: 'connection-lost',
       path: null,
       servers: problems.map(({ server, problem }) => ({ server, problem })),
     },
-    suggestions: suggestFixes(problems.map(({ problem }) => problem)),
+    suggestions: suggestFixes(
+      problems.map(({ problem }) => problem),
+      tunnel !== undefined,
+    ),
   });
 }
 
-function suggestFixes(problems: readonly string[]): Suggestion[] {
+function suggestFixes(problems: readonly string[], hasTunnel: boolean): Suggestion[] {
   if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
   if (problems.includes('tls-only')) return ["Pass --tls-ca FILE with the CA that signed the servers' certificates"];
   if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];
+  if (hasTunnel)
+    return ['Check --connect or ZKD_CONNECT: it needs the addresses that work at the far end of the tunnel'];
   return ['Check --connect or ZKD_CONNECT', cmd`zkd cluster ls`];
 }

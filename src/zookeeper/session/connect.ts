@@ -19,6 +19,7 @@ import { probeServers, diagnosesByServer, type Diagnoses } from './probe-servers
 import { checkPath } from '../paths.js';
 import type { SessionOptions, ZooKeeperSession } from '../port.js';
 import { SASL_PROBLEMS } from '../sasl-problems.js';
+import { setupMsOf } from '../server-socket.js';
 import type { ServerDiagnosis } from './probe-server.js';
 import { refreshOptions } from './refresh.js';
 import { reopen } from './reopen.js';
@@ -76,11 +77,11 @@ export async function openConnection(open: OpenClient, options: SessionOptions):
   const { timeoutMs = DEFAULT_TIMEOUT_MS, auth = [], signal } = options;
   signal?.throwIfAborted();
   checkOptions(options);
-  const startedAt = performance.now();
-  const connected = await connect(open, options, startedAt + timeoutMs);
+  const deadline = performance.now() + timeoutMs + setupMsOf(options);
+  const connected = await connect(open, options, deadline);
   const connection = new SessionConnection(connected, (request) => reopen(open, options, request));
   try {
-    await authenticate(connection, auth, startedAt + timeoutMs);
+    await authenticate(connection, auth, deadline);
     signal?.throwIfAborted();
   } catch (error) {
     await connection.close();
@@ -108,7 +109,7 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
   for (let isFirst = true; ; isFirst = false) {
     const remainingMs = deadline - performance.now();
     if (remainingMs <= 1)
-      throw unreachableError(servers, diagnoses.size > 0 ? diagnoses : await runFinalProbe(options));
+      throw unreachableError(options, diagnoses.size > 0 ? diagnoses : await runFinalProbe(options));
     const waitedMs = performance.now() - startedAt;
     const timeMs = Math.ceil(Math.min(attemptMs, remainingMs));
     const current = isFirst ? options : await refreshOptions(options);
@@ -121,7 +122,7 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
     );
     diagnoses = new Map([...diagnoses, ...updates]);
     if (servers.every((server) => isPermanentFailure(diagnoses.get(server), performance.now() - startedAt)))
-      throw unreachableError(servers, diagnoses);
+      throw unreachableError(options, diagnoses);
     if (attempt.mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await sleep(Math.max(0, Math.min(RETRY_DELAY_MS, deadline - performance.now())));
   }
@@ -131,11 +132,12 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
  * Probes the servers once more, so that the error can name a cause. This is needed if no attempt has produced a
  * diagnosis, which can happen on a busy machine.
  */
-async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
+async function runFinalProbe(options: SessionOptions): Promise<Diagnoses> {
+  const { signal } = options;
   const results = await withTimeLimit(
     { timeMs: FINAL_PROBE_TIMEOUT_MS, hardLimitMs: FINAL_PROBE_TIMEOUT_MS },
     signal,
-    (probeSignal) => probeServers({ servers, tls }, FINAL_PROBE_TIMEOUT_MS, probeSignal),
+    (probeSignal) => probeServers(options, FINAL_PROBE_TIMEOUT_MS, probeSignal),
   );
   signal?.throwIfAborted();
   return diagnosesByServer(results);
@@ -144,6 +146,7 @@ async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<
 /** Whether a server has a problem that waiting will not solve. */
 function isPermanentFailure(diagnosis: ServerDiagnosis | undefined, waitedMs: number): boolean {
   const permanentProblems = [
+    'tunnel-failed',
     'unresolved',
     'foreign',
     'tls-only',

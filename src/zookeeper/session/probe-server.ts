@@ -1,10 +1,22 @@
 /** Finds out over a separate socket why a server does not grant a session. */
+import type { ZkdError } from '../../errors.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { KEEPER_VERSION, NOT_SERVING } from '../four-letter-words.js';
 import type { TlsOptions } from '../port.js';
-import { describeTlsFailure, loadTls, NO_TLS, openSocket, TLS_ONLY, type SocketAddress } from '../server-socket.js';
+import {
+  connectTls,
+  describeTlsFailure,
+  endAtResponse,
+  isTunnelFailure,
+  NO_TLS,
+  openSocket,
+  setupMsOf,
+  TLS_ONLY,
+  type SocketAddress,
+} from '../server-socket.js';
 
 export type ServerProblem =
+  | 'tunnel-failed' // nothing is known about the server
   | 'unresolved'
   | 'refused'
   | 'foreign' // speaks a protocol other than ZooKeeper's
@@ -24,6 +36,8 @@ export interface ServerDiagnosis {
   readonly serves: 'yes' | 'maybe' | 'no';
   /** Whether the server has no quorum but accepts read-only clients. */
   readonly isReadOnly?: true;
+  /** The error of the tunnel, if it is broken. */
+  readonly tunnelError?: ZkdError;
 }
 
 export interface ProbeOptions {
@@ -34,7 +48,7 @@ export interface ProbeOptions {
 
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */
 export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
-  const halfTimeout = { ...options, timeoutMs: options.timeoutMs / 2 };
+  const halfTimeout = { ...options, timeoutMs: options.timeoutMs / 2 + setupMsOf(server) };
   const first = await sendSrvr(server, halfTimeout);
   if (first.isConclusive) return first.diagnosis;
   if (options.tls) {
@@ -66,6 +80,11 @@ const NO_RESPONSE: ProbeResponse = {
   isConclusive: false,
   diagnosis: { problem: 'silent', description: 'accepts connections but does not respond', serves: 'maybe' },
 };
+/** A tunnel does not report when it has connected. */
+const NO_RESPONSE_IN_TUNNEL: ProbeResponse = {
+  isConclusive: false,
+  diagnosis: { ...NO_RESPONSE.diagnosis, description: 'does not respond, or the tunnel is stuck' },
+};
 const SERVES: ProbeResponse = {
   isConclusive: true,
   diagnosis: { problem: 'no-session', description: 'responds, but did not open a session in time', serves: 'yes' },
@@ -90,16 +109,19 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     const evaluate = (): ProbeResponse => evaluateResponse(Buffer.concat(chunks));
     const onTimeout = (): void => {
       if (chunks.length > 0) finish(evaluate());
+      else if (server.tunnel) finish(NO_RESPONSE_IN_TUNNEL);
       else finish(isConnected ? NO_RESPONSE : notServing('silent', 'does not respond'));
     };
     const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     // Send line breaks, because servers of line-based protocols such as HTTP respond only after the end of a line.
-    const newlineTimer = setTimeout(() => isConnected && socket.write('\r\n\r\n'), timeoutMs / 2);
+    const newlineTimer = setTimeout(() => isConnected && socket.writable && socket.write('\r\n\r\n'), timeoutMs / 2);
+    endAtResponse(socket, server);
     signal?.addEventListener('abort', onTimeout, { once: true });
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const tlsFailure = tls && describeTlsFailure(error, tls);
       if (tlsFailure !== undefined) finish(notServing('tls-failed', tlsFailure));
+      else if (server.tunnel && error.code !== 'ECONNRESET') finish(evaluateTunnelError(error));
       else if (!isConnected) finish(evaluateConnectError(error, tls));
     });
     socket.on('close', () => finish(evaluate()));
@@ -111,6 +133,15 @@ function evaluateConnectError({ code, message }: NodeJS.ErrnoException, tls: Tls
   if (code === 'ECONNREFUSED') return notServing('refused', 'refuses connections');
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return notServing('unresolved', 'does not resolve');
   return notServing('silent', `cannot be reached (${code ?? message})`);
+}
+
+function evaluateTunnelError(error: NodeJS.ErrnoException): ProbeResponse {
+  if (isTunnelFailure(error)) {
+    const { diagnosis } = notServing('tunnel-failed', `cannot be reached (${error.message})`);
+    return { isConclusive: true, diagnosis: { ...diagnosis, tunnelError: error } };
+  }
+  if (error.code === undefined) return notServing('refused', `cannot be reached (${error.message})`);
+  return evaluateConnectError(error, undefined);
 }
 
 function evaluateResponse(response: Buffer): ProbeResponse {
@@ -129,7 +160,7 @@ function evaluateResponse(response: Buffer): ProbeResponse {
 function detectTls(server: SocketAddress, { timeoutMs, signal }: ProbeOptions): Promise<boolean> {
   return new Promise((resolve) => {
     // This connection only makes a handshake and sends no data, so the certificate does not matter.
-    const socket = loadTls().connect({ host: server.host, port: server.port, rejectUnauthorized: false });
+    const socket = connectTls(server, { rejectUnauthorized: false });
     const finish = (speaksTls: boolean): void => {
       cancelTimeout();
       signal?.removeEventListener('abort', onTimeout);

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerAddress, SessionOptions } from '../port.js';
 import { resolveHost } from '../../runtime/resolve-host.js';
+import type { SocketAddress } from '../server-socket.js';
 import { probeServer, type ServerProblem, type ServerDiagnosis } from './probe-server.js';
 
 /**
@@ -16,7 +17,7 @@ const OTHER_NAMES_WAIT_MS = 500;
 /** One address of a server. `address` is null if the host does not resolve; an unfinished probe has no diagnosis. */
 export interface ProbeResult {
   readonly server: ServerAddress;
-  readonly address: ServerAddress | null;
+  readonly address: SocketAddress | null;
   readonly diagnosis: ServerDiagnosis | undefined;
 }
 
@@ -27,9 +28,13 @@ const UNRESOLVED: ServerDiagnosis = { problem: 'unresolved', description: 'does 
 
 /**
  * Resolves every address of every server without probing it. Never rejects. A host that is not resolved when `signal`
- * aborts counts as unresolvable.
+ * aborts counts as unresolvable. With a tunnel, the names are left to its far end.
  */
-export async function resolveServers(servers: readonly ServerAddress[], signal: AbortSignal): Promise<ProbeResult[]> {
+export async function resolveServers(
+  { servers, tunnel }: Pick<SessionOptions, 'servers' | 'tunnel'>,
+  signal: AbortSignal,
+): Promise<ProbeResult[]> {
+  if (tunnel) return servers.map((server) => ({ server, address: { ...server, tunnel }, diagnosis: undefined }));
   const cutoff = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   const stopSignal = AbortSignal.any([signal, cutoff.signal]);
@@ -50,11 +55,11 @@ export async function resolveServers(servers: readonly ServerAddress[], signal: 
  * serve requests. Never rejects.
  */
 export async function probeServers(
-  { servers, tls }: Pick<SessionOptions, 'servers' | 'tls'>,
+  options: Pick<SessionOptions, 'servers' | 'tls' | 'tunnel'>,
   timeMs: number,
   signal: AbortSignal,
 ): Promise<ProbeResult[]> {
-  const results = await resolveServers(servers, signal);
+  const results = await resolveServers(options, signal);
   const diagnoses = new Map<ProbeResult, ServerDiagnosis>();
   let onServing = (): void => undefined;
   const serving = new Promise<void>((resolve) => {
@@ -64,7 +69,7 @@ export async function probeServers(
     if (!result.address) return;
     const diagnosis = await probeServer(
       { ...result.address, name: result.server.host },
-      { timeoutMs: timeMs, tls, signal },
+      { timeoutMs: timeMs, tls: options.tls, signal },
     );
     diagnoses.set(result, diagnosis);
     if (diagnosis.serves === 'yes') onServing();
@@ -93,6 +98,7 @@ export function diagnosesByServer(results: readonly ProbeResult[]): Diagnoses {
     'hangs-up',
     'refused',
     'unresolved',
+    'tunnel-failed',
   ];
   const diagnoses = new Map<ServerAddress, ServerDiagnosis>();
   for (const { server, diagnosis } of results) {

@@ -57,7 +57,7 @@ export async function reopen(
     const now = performance.now();
     servingSince = [...diagnoses.values()].some(isServing) ? (servingSince ?? now) : undefined;
     if (now - (servingSince ?? now) > timeoutMs) return 'session-expired';
-    const { message } = unreachableError(options.servers, diagnoses);
+    const { message } = unreachableError(options, diagnoses);
     if (now - startedAt > timeoutMs / 2 && message !== reportedMessage && !isAborted()) {
       reportedMessage = message;
       options.onOutage?.(message);

@@ -11,6 +11,6 @@ it.each([
   ['tls-only', '--to-tls-ca'],
 ] as const)('a second ensemble with the problem %s gets the suggestion %s', (problem, flag) => {
   const diagnosis = { problem, description: 'cannot be reached', serves: 'no' } as const;
-  const error = unreachableError([SERVER], new Map([[SERVER, diagnosis]]));
+  const error = unreachableError({ servers: [SERVER] }, new Map([[SERVER, diagnosis]]));
   expect(rewordForOtherSide(error).suggestions.join('\n')).toContain(flag);
 });

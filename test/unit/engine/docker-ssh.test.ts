@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { sshLoginArgs, summarizeSshError } from '../../../src/engine/docker/ssh.js';
+import { sshLoginArgs, summarizeSshError } from '../../../src/runtime/process/ssh.js';
 
 describe('the error output of ssh', () => {
   it('about a host key is one line', () => {
@@ -24,13 +24,6 @@ describe('the error output of ssh', () => {
 });
 
 it('the login arguments name the user, port and host, and end the options', () => {
-  expect(sshLoginArgs({ kind: 'ssh', host: 'far' })).toEqual(['--', 'far']);
-  expect(sshLoginArgs({ kind: 'ssh', host: 'far', port: 2222, user: 'ann' })).toEqual([
-    '-l',
-    'ann',
-    '-p',
-    '2222',
-    '--',
-    'far',
-  ]);
+  expect(sshLoginArgs({ host: 'far' })).toEqual(['--', 'far']);
+  expect(sshLoginArgs({ host: 'far', port: 2222, user: 'ann' })).toEqual(['-l', 'ann', '-p', '2222', '--', 'far']);
 });

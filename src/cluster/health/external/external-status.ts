@@ -10,6 +10,7 @@ import {
   type EnsembleIdentity,
   type ExternalMember,
 } from './external-identity.js';
+import { findOtherMembers } from './find-other-members.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import {
   assignIds,
@@ -58,8 +59,7 @@ const RESOLVE_INTERVAL_MS = 30_000;
 export async function checkExternalServers(connection: Connection, options: ExternalOptions): Promise<ExternalCheck> {
   const probe = { ...options, timeoutMs: PROBE_TIMEOUT_MS };
   const earlier = options.after?.survey;
-  const { servers, foundAt } = await findServers(connection, earlier, options.signal);
-  const probed = await probeServers(connection, servers, probe, earlier?.probed);
+  const { servers, foundAt, probed } = await surveyServers(connection, earlier, probe);
   const unused = findUnusedAddresses(probed);
   const identified = assignIds(probed.filter((server) => !unused.includes(server)));
   const direct = identified.filter(({ server }) => !server.isBalanced);
@@ -80,15 +80,19 @@ export async function checkExternalServers(connection: Connection, options: Exte
   };
 }
 
-/** Resolves the names of the servers, unless an earlier check has done so recently. */
-async function findServers(
+/** Probes the servers. It first finds them, unless an earlier check has done so recently. */
+async function surveyServers(
   connection: Connection,
   earlier: Survey | undefined,
-  signal: AbortSignal | undefined,
-): Promise<Pick<Survey, 'servers' | 'foundAt'>> {
-  if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS) return earlier;
-  const servers = await connection.findServers(signal);
-  return { servers, foundAt: performance.now() };
+  probe: VerifyOptions,
+): Promise<Omit<Survey, 'identity'>> {
+  if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS)
+    return { ...earlier, probed: await probeServers(connection, earlier.servers, probe, earlier.probed) };
+  const named = await connection.findServers(probe.signal);
+  const foundAt = performance.now();
+  const probedNamed = await probeServers(connection, named, probe, earlier?.probed);
+  const probed = [...probedNamed, ...(await findOtherMembers(connection, probedNamed, probe))];
+  return { servers: probed.map(({ server }) => server), foundAt, probed };
 }
 
 interface Findings extends Pick<Survey, 'servers' | 'identity'> {
@@ -104,10 +108,7 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
   const guessed = identified.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
   const warnings: string[] = [];
   if (nonMembers) warnings.push(`${formatNonMemberWarning(nonMembers)} ${STOP_NON_MEMBER_ADVICE}`);
-  if (uncheckedIds.length > 0 && balancers.length === 0)
-    warnings.push(
-      `The connection string does not include ${formatMemberIds(uncheckedIds)}, which zkd therefore did not check`,
-    );
+  if (uncheckedIds.length > 0 && balancers.length === 0) warnings.push(describeUnchecked(uncheckedIds, servers));
   if (guessed.length > 0)
     warnings.push(`zkd guessed the id and role of servers that do not report them: ${guessed.join(', ')}`);
   for (const { name } of balancers) warnings.push(describeBalancer(name, 'the state of each member'));
@@ -115,6 +116,13 @@ function listWarnings({ servers, identified, unused, uncheckedIds, identity, non
     warnings.push(`${server.name} is an address of ${server.address.name}, but does not respond`);
   if (!identity.ensembles) warnings.push('zkd could not verify that the servers belong to one ensemble');
   return warnings;
+}
+
+function describeUnchecked(ids: readonly number[], servers: readonly DistinctServer[]): string {
+  const finding = `The connection string does not include ${formatMemberIds(ids)}, which zkd therefore did not check`;
+  if (servers.some(({ address }) => address.tunnel))
+    return `${finding}. The configuration has no client address that responds: pass all servers to --connect`;
+  return `${finding}. Pass all servers to --connect, or let zkd find them through a tunnel: --via or --via-command`;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * `status --watch`: reads the status repeatedly and reports changes. Continues if the engine is temporarily
- * unavailable.
+ * `status --watch`: reads the status repeatedly and reports changes. Continues if the engine or the tunnel is
+ * temporarily unavailable.
  */
 import { hasReason, ZkdError } from '../../../errors.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
@@ -114,5 +114,7 @@ const withoutCounters = (status: StatusResult): object => ({
 
 /** Returns whether an error is temporary. An engine that is shutting down may report arbitrary errors. */
 function isTemporary(error: unknown): error is ZkdError {
-  return error instanceof ZkdError && (error.code === 'engine-unavailable' || hasReason(error, 'other'));
+  return (
+    error instanceof ZkdError && (error.code === 'engine-unavailable' || hasReason(error, 'other', 'tunnel-failed'))
+  );
 }

@@ -1,0 +1,37 @@
+/** Helpers for running the user's own ssh, which zkd uses for engines and for tunnels (docs/adr/0012). */
+import { runHelper } from './run-helper.js';
+
+export interface SshLogin {
+  readonly host: string;
+  readonly port?: number;
+  readonly user?: string;
+}
+
+const CONFIGURATION_TIMEOUT_MS = 5000;
+
+/** Returns the login arguments for ssh(1). */
+export function sshLoginArgs({ host, port, user }: SshLogin): string[] {
+  const login = [...(user === undefined ? [] : ['-l', user]), ...(port === undefined ? [] : ['-p', String(port)])];
+  return [...login, '--', host];
+}
+
+/** Returns the settings that ssh would use, by lower-case name, or none if it fails. It does not connect. */
+export async function readSshSettings(login: SshLogin, env = process.env): Promise<ReadonlyMap<string, string>> {
+  const { stdout } = await runHelper(['ssh', '-G', ...sshLoginArgs(login)], {
+    timeoutMs: CONFIGURATION_TIMEOUT_MS,
+    env,
+  });
+  return new Map(Array.from(stdout.matchAll(/^(\S+) (.+)$/gm), ([, name = '', value = '']) => [name, value]));
+}
+
+/**
+ * Shortens ssh's error output to one line. Messages about host keys are replaced, because ssh prints them as a large
+ * banner, with advice that applies only to users who run `ssh` themselves. Pure.
+ */
+export function summarizeSshError(stderr: string): string {
+  if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr))
+    return 'its host key has changed: this may be a different machine';
+  if (/Host key verification failed|No \S+ host key is known/.test(stderr)) return 'its host key is unknown';
+  const lines = stderr.split(/\r?\n/).map((line) => line.trim());
+  return lines.filter((line) => line !== '' && !/^(Warning: Permanently added|Pseudo-terminal)/.test(line)).join('; ');
+}
