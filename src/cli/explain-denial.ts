@@ -49,7 +49,7 @@ function locateDenial(denied: ZkdError): Denial | undefined {
   return { path: isOfParent ? (parentPath(path) ?? path) : path, permission };
 }
 
-const isAboutCredentials = (suggestion: Suggestion): boolean => String(suggestion).includes('ZKD_AUTH');
+export const isAboutCredentials = (suggestion: Suggestion): boolean => String(suggestion).includes('ZKD_AUTH');
 
 /** Returns `error` with an explanation and suggestions. `denied` is the result of {@link findDenial}. */
 export async function explainDenial(error: ZkdError, denied: ZkdError, command: DeniedCommand): Promise<ZkdError> {

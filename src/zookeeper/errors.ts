@@ -158,10 +158,7 @@ const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggest
   [-122, ['the servers did not complete the request in time', cmd`zkd cluster status`]],
   [-123, ['reconfiguration is disabled on the servers', 'Set reconfigEnabled=true on the servers']],
   [-124, ['the servers require SASL', 'Pass credentials with ZKD_AUTH=sasl:user:password or --auth-file']],
-  [
-    -125,
-    ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota with setquota in "zkd cluster shell"'],
-  ],
+  [-125, ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota with "zkd znode quota set"']],
   [-127, ['the server is overloaded and throttled this request', 'Run the command again later']],
 ]);
 

@@ -20,7 +20,7 @@ export async function answerPrompt(
   const prompted = new Promise<void>((resolve) => {
     child.stdout.on('data', (chunk: Buffer) => {
       screen += chunk.toString();
-      if (screen.includes('y/N')) resolve();
+      if (/y\/N|to confirm:/.test(screen)) resolve();
     });
   });
   try {

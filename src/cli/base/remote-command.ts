@@ -4,7 +4,7 @@
  */
 import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import { ZkdError } from '../../errors.js';
-import { findRemote, listRemotes, type Remote } from '../../remotes/index.js';
+import { findRemote, type Remote } from '../../remotes/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
 import type { Consent } from '../../runtime/consent.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -12,8 +12,7 @@ import { selectRemote, type RemoteFlagValues, type Side } from '../flags/remote.
 import { hasTls } from '../flags/tls.js';
 import { Protection } from '../protection.js';
 import { ZkdCommand } from './base-command.js';
-import { logIgnoredError } from '../../runtime/ignore-error.js';
-import { findSimilarWords } from '../../runtime/text/similar-words.js';
+import { explainRemoteCredentials, suggestSimilarRemote } from '../hints/remotes.js';
 
 type Values = Record<string, unknown>;
 
@@ -24,6 +23,8 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
   /** The names of the flags that count as explicit, or as absent, because a remote has replaced them. */
   readonly #replacedFlags = new Map<string, boolean>();
   #protection: Protection | undefined;
+  /** The remote of the first side. */
+  #remote: Remote | undefined;
   /** The latest name that was checked not to be a remote. */
   #ensembleName: string | undefined;
 
@@ -40,6 +41,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     if (!this.context.shell) this.#replaceRemote('', flags, argument);
     this.#replaceRemote('to-', flags, undefined);
     const { remote: first, 'to-remote': second } = flags as RemoteFlagValues;
+    this.#remote = first;
     if (first) this.#checkFirstSide(first, flags);
     if (first && argument !== undefined) args['name'] = undefined;
     // A command between two ensembles changes only the second.
@@ -74,27 +76,11 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     return this.#replacedFlags.get(flag) ?? super.isExplicit(flag, shortName);
   }
 
-  /** Returns the names of the remotes, for the suggestions of an error. */
-  protected remoteNames(): string[] {
-    try {
-      return listRemotes(this.context.env).map(({ name }) => name);
-    } catch (error) {
-      logIgnoredError('The original error is reported', error);
-      return [];
-    }
-  }
-
   override catch(error: Error): Promise<void> {
-    return super.catch(error instanceof ZkdError ? this.#suggestRemote(error) : error);
-  }
-
-  /** Suggests a remote with a similar name if the ensemble that the user has named cannot be found. */
-  #suggestRemote(error: ZkdError): ZkdError {
-    const isNotFound = error.code === 'not-found' && 'cluster' in error.details;
-    if (this.#ensembleName === undefined || !(isNotFound || error.code === 'engine-unavailable')) return error;
-    const [similar] = findSimilarWords(this.#ensembleName, this.remoteNames());
-    if (similar === undefined) return error;
-    return error.suggesting([`Did you mean the remote "${similar}"?`, ...error.suggestions]);
+    if (!(error instanceof ZkdError)) return super.catch(error);
+    if (this.#remote) return super.catch(explainRemoteCredentials(error, this.#remote));
+    if (this.#ensembleName === undefined) return super.catch(error);
+    return super.catch(suggestSimilarRemote(error, this.#ensembleName, this.context.env));
   }
 
   /** Throws `usage` if this name, which has to be that of an ensemble on the engine, belongs to a remote. */

@@ -13,6 +13,7 @@ import { promptChoice } from '../terminal/prompt.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import type { RemoteFlagValues } from '../flags/remote.js';
 import { parseVia } from '../flags/via.js';
+import { listRemoteNames } from '../hints/remotes.js';
 
 export type Flags = SessionFlagValues &
   RemoteFlagValues &
@@ -194,7 +195,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
     } catch (error) {
       if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
       // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
-      const remotes = this.remoteNames().map((name) => `--${clusterFlag} ${name}`);
+      const remotes = listRemoteNames(this.context.env).map((name) => `--${clusterFlag} ${name}`);
       throw error.suggesting([...remotes, ...error.suggestions, `--${connectFlag} HOST:PORT`]);
     }
   }

@@ -5,17 +5,16 @@
  */
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { userFile } from '../../runtime/user-file.js';
 
 /** The sessions that are authenticated with the key, or are being authenticated. */
 const authenticated = new WeakMap<ZooKeeperSession, Promise<void>>();
 
 export function importerKeyFile(): string {
-  const folder = process.env['XDG_STATE_HOME'] || join(process.env['HOME'] || homedir(), '.local', 'state');
-  return join(folder, 'zkd', 'importer-key');
+  return userFile('state', process.env, 'importer-key');
 }
 
 /**

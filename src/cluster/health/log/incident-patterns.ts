@@ -180,7 +180,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     kind: 'quota',
     regex: /Quota exceeded: (?<path>\S+) \[?(?<usage>[^\]\n(]*)/,
     cause: ({ path, usage }) => `the quota of ${path} is exceeded${formatDetail(usage)}`,
-    fix: () => ({ general: 'Delete znodes below that path, or raise the quota with setquota in zkCli.sh' }),
+    fix: () => ({ general: 'Delete znodes below that path, or raise the quota with "zkd znode quota set"' }),
   },
 ];
 
