@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
+import type { Question } from '../runtime/consent.js';
 import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 import { decompress, type DecompressedData } from './compressed.js';
+import { describeBrokenJson } from './json-syntax.js';
 import { previewWrite } from './write.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
@@ -16,6 +18,7 @@ export interface EditContext extends ChangeOptions {
   readonly open: () => Promise<ZooKeeperSession>;
   /** Runs the editor on the file until it exits. */
   readonly runEditor: (file: string) => Promise<{ readonly exitCode: number; readonly startError: string | null }>;
+  readonly warn: (text: string) => void;
 }
 
 export interface EditResult {
@@ -30,20 +33,27 @@ export interface EditResult {
  * Lets the user edit a node's data in a private temporary file, and writes the result back. Rejects with `conflict` if
  * another client has changed the node meanwhile, and with `usage` if the data is not text. If the result cannot be
  * written, the file is kept, and the error names it. A final line break that the editor has added is removed. A dry run
- * writes nothing to ZooKeeper, and keeps the file.
+ * writes nothing to ZooKeeper, and keeps the file. Replacing valid JSON by invalid JSON requires a confirmation.
  */
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {
   const stored = await inSession(context, (session) => session.get(path));
   const before = { ...stored, ...decompress(path, stored.data) };
   if (!isUtf8(before.data)) throw notTextError(path, before.stat.version);
   const file = await createTemporaryFile(path, before.data);
-  const editor = await context.runEditor(file);
-  const after = stripAddedNewline(before.data, await readFile(file));
-  const isChanged = !after.equals(before.data);
-  if (!isChanged) await discard(file);
-  if (editor.exitCode !== 0) throw editorError(path, editor, isChanged ? file : undefined, context);
-  if (!isChanged) return { path, changed: false, stat: before.stat };
-  return saveEdit({ path, file, before, after }, context);
+  for (;;) {
+    const editor = await context.runEditor(file);
+    const after = stripAddedNewline(before.data, await readFile(file));
+    const isChanged = !after.equals(before.data);
+    if (!isChanged) await discard(file);
+    if (editor.exitCode !== 0) throw editorError(path, editor, isChanged ? file : undefined, context);
+    if (!isChanged) return { path, changed: false, stat: before.stat };
+    const edit: Edit = { path, file, before, after, encoded: before.compress(after) };
+    const result = await reviewAndSave(edit, context).catch(async (error: unknown) => {
+      await keepText(edit).catch(ignoreError('The file still has the edited text, perhaps with an added line break'));
+      throw unsavedEditError(error, edit);
+    });
+    if (result !== 'edit-again') return result;
+  }
 }
 
 /** A change that the user has made in the editor. */
@@ -53,37 +63,52 @@ interface Edit {
   readonly file: string;
   readonly before: DecompressedData & { readonly stat: Stat };
   readonly after: Buffer;
+  /** The new data, compressed like the old. */
+  readonly encoded: Buffer;
 }
 
-/** Writes the edited text to the node. In a dry run or after a failure, the text stays in its file. */
-function saveEdit({ path, file, before, after }: Edit, context: EditContext): Promise<EditResult> {
-  const encoded = before.compress(after);
-  const { czxid, version } = before.stat;
-  const dataFile = encoded === after ? file : `${file}.compressed`;
-  const saveText = async (): Promise<void> => {
-    await writeFile(file, after);
-    if (dataFile !== file) await writeFile(dataFile, encoded, { mode: 0o600 });
+/** Returns the file for the new data. It is the file with the text, unless the data is compressed. */
+const dataFileOf = ({ file, after, encoded }: Edit): string => (encoded === after ? file : `${file}.compressed`);
+
+async function keepText(edit: Edit): Promise<void> {
+  await writeFile(edit.file, edit.after);
+  if (edit.encoded !== edit.after) await writeFile(dataFileOf(edit), edit.encoded, { mode: 0o600 });
+}
+
+/** Saves the edit, unless it breaks JSON and the user chooses to correct it. */
+async function reviewAndSave(edit: Edit, context: EditContext): Promise<EditResult | 'edit-again'> {
+  const problem = describeBrokenJson(edit.before.data.toString(), edit.after.toString());
+  if (problem === undefined) return saveEdit(edit, [], context);
+  context.warn(problem);
+  if (!context.yes && !context.dryRun && (await context.confirm?.('Edit the text again?'))) return 'edit-again';
+  const question: Question = {
+    text: `Replace the valid JSON in "${edit.path}" by invalid JSON?`,
+    noTerminalError: new ZkdError('usage', 'replacing valid JSON by invalid JSON requires --yes'),
   };
+  return saveEdit(edit, [question], context);
+}
+
+/** Writes the edited text to the node. In a dry run, the text stays in its file. */
+function saveEdit(edit: Edit, questions: readonly Question[], context: EditContext): Promise<EditResult> {
+  const { path, file, before, after, encoded } = edit;
+  const { czxid, version } = before.stat;
   const onSameNode = <T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> =>
     inSession(context, async (session) => {
       await checkSameNode(session, path, czxid);
       return work(session);
-    }).catch(async (error: unknown) => {
-      await saveText().catch(ignoreError('The file still has the edited text, perhaps with an added line break'));
-      throw unsavedEditError(error, path, file, dataFile);
     });
   const preview = async (): Promise<EditResult> => {
     await onSameNode((session) => previewWrite(session, { path, data: encoded, version, create: false }));
-    await saveText();
-    const unsaved = { before: before.data.toString(), after: after.toString(), file: dataFile };
+    await keepText(edit);
+    const unsaved = { before: before.data.toString(), after: after.toString(), file: dataFileOf(edit) };
     return { path, changed: true, stat: before.stat, unsaved };
   };
   const apply = async (): Promise<EditResult> => {
     const stat = await onSameNode((session) => session.set(path, encoded, { version }));
-    await discard(file);
+    await discard(file).catch(ignoreError('The text was written, so its file is only a leftover'));
     return { path, changed: true, stat };
   };
-  return executeChange({ preview, apply }, context);
+  return executeChange({ questions, preview, apply }, context);
 }
 
 async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
@@ -144,15 +169,19 @@ function editorError(
   });
 }
 
-function unsavedEditError(error: unknown, path: string, file: string, dataFile: string): ZkdError {
+function unsavedEditError(error: unknown, edit: Edit): ZkdError {
+  const { path, file } = edit;
+  const dataFile = dataFileOf(edit);
   const { code, details } = error instanceof ZkdError ? error : new ZkdError('failure', '');
   const isConflict = code === 'conflict' || code === 'not-found';
   const reason = isConflict ? `another client changed "${path}" while you were editing it` : messageOf(error);
+  // After a conflict, the user has to look up the version.
+  const version = isConflict ? 'VERSION' : edit.before.stat.version;
   const suggestions = hasReason(error, 'no-node')
     ? [cmd`zkd znode create ${path} --file ${dataFile}`]
     : [
         advice`${cmd`zkd znode get ${path} ${dataFile === file ? [] : ['--pretty']}`} | ${cmd`diff - ${file}`}`,
-        cmd`zkd znode set ${path} --file ${dataFile} --version VERSION`,
+        cmd`zkd znode set ${path} --file ${dataFile} --version ${version}`,
       ];
   const outcome = details['outcome'] === 'unknown' ? 'The text may not have been written' : 'Nothing was written';
   return new ZkdError(isConflict ? 'conflict' : code, `${outcome}: ${reason}. Your text is in ${file}`, {

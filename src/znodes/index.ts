@@ -3,7 +3,7 @@ export { copyTree } from './transfer/copy.js';
 export { diffTrees, type Difference } from './transfer/diff.js';
 export { checkSameNode, editNode, type EditResult } from './edit.js';
 export { exportTree, type ExportResult } from './transfer/export.js';
-export { findNodes, type FoundNode } from './tree/find.js';
+export { findNodes, type FindQuery, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
 export { importTree } from './transfer/import.js';
 export { listChildren, listTree, type ListedNode, type TreeNode } from './tree/list.js';
@@ -14,10 +14,18 @@ export type { MissingParent } from './transfer/parents.js';
 export { readExport } from './transfer/read-export.js';
 export { readTree } from './transfer/read-tree.js';
 export type { TreeRecord } from './transfer/record-format.js';
-export { checkNodeRemoval, planTreeRemoval, type RemovalPlan } from './tree/plan-removal.js';
+export { checkExists, checkNodeRemoval, planTreeRemoval, type RemovalPlan } from './tree/plan-removal.js';
 export { checkVersion } from './tree/revision.js';
-export { checkRemovable, removeTree } from './tree/remove-tree.js';
-export { planTreeAcl, setTreeAcl } from './tree/set-tree-acl.js';
+export {
+  planMatchRemoval,
+  type KeepReason,
+  type KeptMatch,
+  type MatchRemovalPlan,
+  type PlannedTree,
+} from './tree/plan-match-removal.js';
+export { checkRemovable, removeMatches, removeTree } from './tree/remove-tree.js';
+export { planTreeAcl, type AclGroup, type TreeAclPlan } from './tree/plan-tree-acl.js';
+export { setTreeAcl } from './tree/set-tree-acl.js';
 export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js';
 export { countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
 export { walk } from './tree/walk.js';

@@ -16,7 +16,7 @@ const READING = [
   'cluster:user:ls cluster:wait completion completion:candidates config:diff config:exec config:export config:get',
   'config:ls config:watch containers:diff containers:inspect containers:ls containers:resolve containers:watch doctor',
   'help lb:ls leader:inspect leader:ls leader:watch lock:graph lock:inspect lock:ls lock:watch session:inspect',
-  'session:ls znode:acl:get znode:diff znode:du znode:find znode:get znode:history znode:ls znode:stat znode:tree',
+  'session:ls znode:acl:get znode:diff znode:du znode:get znode:history znode:ls znode:stat znode:tree',
   'znode:watch',
   'remote:ls',
 ].flatMap((line) => line.split(' '));
@@ -159,6 +159,7 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
   'znode:cp': { line: '/app /copy/of/app', rejected: '/missing /copy/of/app' },
   'znode:edit': { line: '/app/config', rejected: '/missing', env: { VISUAL: 'echo edited >' } },
   'znode:export': { line: '/app ~/keys.yaml', rejected: '/missing ~/keys.yaml' },
+  'znode:find': { line: '/app --name config --delete', rejected: '/app --delete --yes', asks: true },
   'znode:import': {
     line: '~/app.jsonl /copy/of/app',
     rejected: '~/keys.yaml /copy/of/app',

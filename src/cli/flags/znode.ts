@@ -77,6 +77,8 @@ export const recursiveFlag = (summary: string) => ({
   recursive: boolean({ char: 'R', aliases: ['r'], env: 'ZKD_RECURSIVE', summary }),
 });
 
+export const decodeFlag = (summary: string) => ({ decode: boolean({ summary }) });
+
 export const aclFlag = {
   acl: string({
     env: 'ZKD_ACL',

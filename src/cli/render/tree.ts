@@ -2,6 +2,7 @@
 import type { TreeView, TreeViewNode } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { urlDecodePath } from '../../runtime/text/url-decode.js';
 
 /** Formats the size, kind and owner of a znode. Nothing is shown for an empty, persistent znode. */
 function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNode, style: Style): string {
@@ -18,12 +19,15 @@ function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }:
 
 /** Draws the tree, and shows where nodes were omitted. The last line counts the shown and the omitted nodes. */
 export function renderTree({ root, nodes, leftOut }: TreeView, style: Style): string[] {
-  const lines = [`${style.strong(root.path)}${renderAttributes(root, style)}`];
+  const rootPath = root.decodedName === undefined ? root.path : urlDecodePath(root.path);
+  const lines = [`${style.strong(rootPath)}${renderAttributes(root, style)}`];
   const draw = (node: TreeViewNode, indent: string): void => {
     const hasOmitted = node.leftOut > 0;
     for (const [index, child] of node.children.entries()) {
       const isLast = !hasOmitted && index === node.children.length - 1;
-      lines.push(`${indent}${isLast ? '└─' : '├─'} ${child.name}${renderAttributes(child, style)}`);
+      lines.push(
+        `${indent}${isLast ? '└─' : '├─'} ${child.decodedName ?? child.name}${renderAttributes(child, style)}`,
+      );
       draw(child, `${indent}${isLast ? '   ' : '│  '}`);
     }
     if (hasOmitted) lines.push(`${indent}└─ ${style.faint(`(${node.leftOut} more)`)}`);

@@ -2,14 +2,30 @@
 import type { Stat } from '../../zookeeper/index.js';
 import type { ListedNode, UsageEntry } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
-import type { ListView } from './list.js';
+import type { Column, ListView } from './list.js';
 import { formatKind } from './znode.js';
 
 const valueOf = (stat: Stat | null, format: (stat: Stat) => string): string => (stat ? format(stat) : '-');
 
-export const nodeList = (style: Style): ListView<ListedNode> => ({
-  name: ({ name }) => name,
-  columns: [
+export interface NodeRow extends ListedNode {
+  /** The name as it is shown. */
+  readonly label: string;
+  /** The data in one line. */
+  readonly summary?: string;
+}
+
+export function nodeList(
+  { isLong, withData }: { readonly isLong: boolean; readonly withData: boolean },
+  style: Style,
+): ListView<NodeRow> {
+  const columns = isLong ? statColumns(style) : [];
+  columns.push({ title: 'NAME', cell: ({ label }) => label });
+  if (withData) columns.push({ title: 'DATA', isNote: true, cell: ({ summary }) => summary ?? '' });
+  return { name: ({ name }) => name, columns };
+}
+
+function statColumns(style: Style): Column<NodeRow>[] {
+  return [
     {
       title: 'KIND',
       cell: ({ stat }) =>
@@ -23,9 +39,8 @@ export const nodeList = (style: Style): ListView<ListedNode> => ({
     { title: 'CZXID', wide: true, cell: ({ stat }) => valueOf(stat, ({ czxid }) => czxid) },
     { title: 'MZXID', wide: true, cell: ({ stat }) => valueOf(stat, ({ mzxid }) => mzxid) },
     { title: 'OWNER', dropOrder: 1, cell: ({ stat }) => stat?.ephemeralOwner ?? '-' },
-    { title: 'NAME', cell: ({ name }) => name },
-  ],
-});
+  ];
+}
 
 export const usageList: ListView<UsageEntry> = {
   name: ({ path }) => path,

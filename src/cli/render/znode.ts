@@ -1,9 +1,12 @@
 /** Formats znodes for people, and their data as JSON. */
 import { isUtf8 } from 'node:buffer';
 import { formatJson, isOneLine } from '../../runtime/text/encode-text.js';
-import type { Difference, MissingParent } from '../../znodes/index.js';
-import { formatAclEntry, type Stat } from '../../zookeeper/index.js';
+import { excerptOf } from '../../runtime/text/excerpt.js';
+import { formatCount } from '../../runtime/text/plural.js';
+import type { Difference, MissingParent, RemovalPlan } from '../../znodes/index.js';
+import type { Stat } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
+import { formatMaskedAcl } from './acl.js';
 
 export interface DataDocument {
   /** The data as text, or null if it is binary. */
@@ -20,6 +23,19 @@ export function dataDocument(data: Buffer): DataDocument {
 /** Whether data can be shown on a terminal unchanged: text without control characters. */
 export function isPrintable(data: Buffer): boolean {
   return isUtf8(data) && data.toString().split(/\r?\n/).every(isOneLine);
+}
+
+const MAX_SUMMARY_LENGTH = 400;
+
+/** Formats data as one line: the start of a text, or the size of binary data. */
+export function summarizeData(data: Buffer): string {
+  const size = formatCount(data.length, 'byte');
+  if (!isPrintable(data)) return `(binary, ${size})`;
+  const text = data.toString().replace(/\r?\n$/, '');
+  const excerpt = excerptOf(text, MAX_SUMMARY_LENGTH);
+  const line = excerpt.replaceAll(/\r?\n/g, '\\n').replaceAll('\t', '\\t');
+  // A slice would keep the whole text in memory, so copy it.
+  return excerpt === text ? line : `${Buffer.from(line).toString()} (${size})`;
 }
 
 const BYTES_PER_LINE = 16;
@@ -75,11 +91,12 @@ export function renderDifference({ path, kind, fields }: Difference, style: Styl
 }
 
 export function describeParent({ path, acl }: MissingParent): string {
-  // This line ends up in logs, and a password can be guessed from its digest.
-  const masked = acl.map((entry) =>
-    entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':...') } : entry,
-  );
-  return `${path}  parent, empty, ACL ${masked.map(formatAclEntry).join(',')}`;
+  return `${path}  parent, empty, ACL ${formatMaskedAcl(acl)}`;
+}
+
+export function describeRemovalCount({ nodes, ephemerals }: RemovalPlan): string {
+  const count = formatCount(nodes, 'znode');
+  return ephemerals > 0 ? `${count}, ${ephemerals} of them ephemeral` : count;
 }
 
 const MAX_LISTED_PATHS = 10;

@@ -1,4 +1,4 @@
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -25,10 +25,8 @@ export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
   ];
   static override changes = true;
   static override summary = "Edit a znode's data in an editor.";
-  static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file.
-Nothing is written if you change nothing, or if the editor fails. Nothing is written either if somebody else has changed the node in the meantime (exit code 4). If your text cannot be written, it stays in a file that the error names.
-If the last line had no line end and the editor adds one, that line end is not written.
-With --dry-run, the command shows the difference after the editor ends, and keeps your text in a file.`;
+  static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file. A line end that the editor adds to the last line is not written. If you turn valid JSON into invalid JSON, the command offers to edit it again, and asks before it writes it.
+Nothing is written if you change nothing, if the editor fails, or if somebody else has changed the node in the meantime (exit code 4). If your text is not written, it stays in a file that the command names. --dry-run shows the difference after the editor ends.`;
   static override examples = [
     { description: 'Choose the editor', command: 'VISUAL=nano <%= config.bin %> znode edit /app/config' },
     {
@@ -37,7 +35,7 @@ With --dry-run, the command shows the difference after the editor ends, and keep
     },
   ];
   static override args = pathArgument;
-  static override flags = { ...dryRunFlag, ...ignoredYesFlag, ...superUserFlag };
+  static override flags = { ...dryRunFlag, ...yesFlag, ...superUserFlag };
 
   async run(): Promise<EditCommandResult> {
     const { args, flags } = await this.parse(ZnodeEdit);
@@ -48,6 +46,7 @@ With --dry-run, the command shows the difference after the editor ends, and keep
     const result = await editNode(args.path, {
       ...this.changeOptions,
       open: () => this.session(flags),
+      warn: (text) => this.printWarning(text),
       runEditor: (file) =>
         this.withForegroundProgram(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),
     });

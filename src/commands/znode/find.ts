@@ -1,115 +1,188 @@
-import { boolean, custom, option, string } from '@oclif/core/flags';
-import { sessionIdCandidates } from '../../cli/flags/session-id.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
-import { formatKind } from '../../cli/render/znode.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
-import { invalidValue, messageOf, ZkdError } from '../../errors.js';
-import type { ExitCodeName } from '../../exit-codes.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { parseBytes, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { findNodes, type FoundNode } from '../../znodes/index.js';
+import { boolean } from '@oclif/core/flags';
 import type { Streamed } from '../../cli/base/output-command.js';
+import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/find.js';
+import { superUserFlag } from '../../cli/flags/super-user.js';
+import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
+import { SearchHints } from '../../cli/hints/search.js';
+import { describeKeptMatches, renderMatch, renderPlannedTree, type FindDisplay } from '../../cli/render/find.js';
+import { describeRemovalCount } from '../../cli/render/znode.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
+import { ZkdError } from '../../errors.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { urlDecodeName } from '../../runtime/text/url-decode.js';
+import {
+  findNodes,
+  planMatchRemoval,
+  removeMatches,
+  type FindQuery,
+  type FoundNode,
+  type KeptMatch,
+  type MatchRemovalPlan,
+} from '../../znodes/index.js';
+import { nodeName, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 
-const KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const;
-
-function parsePattern(input: string): RegExp {
-  try {
-    return new RegExp(input, 'u');
-  } catch (error) {
-    // The message of V8 already quotes the pattern and names the problem.
-    throw new ZkdError('usage', messageOf(error), { cause: error });
-  }
+interface FoundDocument extends FoundNode {
+  /** The URL-decoded last part of the path. Present only with `--decode`. */
+  readonly decodedName?: string;
 }
 
-/** Returns the session id for `--owner`, which may be hexadecimal or decimal. */
-function parseOwner(owner: string): string {
-  const isSessionId = /^(0x.*|-?\d{10,})$/i.test(owner);
-  const id = isSessionId ? sessionIdCandidates(owner).at(-1) : undefined;
-  if (id !== undefined) return id;
-  throw invalidValue('--owner', owner, 'a session id such as 0x100a3b8c5d40000', {
-    suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`],
-  });
+interface DeleteResult {
+  readonly path: string;
+  /** The stat of PATH before the removal. */
+  readonly stat: Stat;
+  /** The roots of the removed trees. */
+  readonly paths: readonly string[];
+  /** The number of removed znodes, including those below the matches. */
+  readonly removed: number;
+  readonly ephemerals: number;
+  readonly kept: readonly KeptMatch[];
+  /** The znodes that could not be searched completely. */
+  readonly unreadable: readonly string[];
+  readonly dryRun: boolean;
 }
 
-const sizeFlag = custom<number>({ helpValue: 'SIZE', parse: async (input) => parseBytes(input, 'Size', 0, 2 ** 31) });
-const countFlag = custom<number>({
-  helpValue: 'N',
-  parse: async (input) => parseWholeNumber(input, 'Number of children', 0, 2 ** 31),
-});
+interface Search extends FindDisplay {
+  readonly session: ZooKeeperSession;
+  readonly signal: AbortSignal;
+  readonly path: string;
+  readonly query: FindQuery;
+}
 
-export default class ZnodeFind extends SessionCommand<Streamed> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'Find znodes by name, data, size, kind or owner.';
-  static override description = `Prints the path of each node that meets all the given conditions, in tree order and as soon as it is found. PATH itself is searched, too. With --json, each line is a document with "path" and "stat".
-Regular expressions use the syntax of JavaScript. They match any part of the name or of the data; use ^ and $ for the start and the end.
-Finding nothing is a success. Nodes that you may not read are listed at the end (exit code 9).
-Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; these are shown as persistent.`;
+export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
+  static override changes = ['delete'];
+  static override summary = 'Find znodes by name, data, size, age, kind or owner, and optionally remove them.';
+  static override description = `Prints the path of each node that meets all conditions, in tree order, starting with PATH. Regular expressions use the syntax of JavaScript, and match any part of the name or data. Finding nothing is a success; nodes that you may not read are listed at the end (exit code 9). Servers 3.8 and 3.9 report container and TTL nodes as persistent.
+--delete requires PATH and a condition on the command line. It lists the matches, asks, and removes those that have not changed since. It keeps PATH itself, ephemeral nodes unless you select them with --kind or --owner, and the parents of all nodes that it keeps.`;
   static override examples = [
     { description: 'By name', command: "<%= config.bin %> znode find /app --name '^config'" },
     {
       description: 'Ephemeral nodes, with their owners',
       command: '<%= config.bin %> znode find / --kind ephemeral --long',
     },
-    { description: 'By their data', command: '<%= config.bin %> znode find /app --data blue --json' },
+    { description: 'By their data, like grep', command: '<%= config.bin %> znode find /app --data blue --lines' },
+    {
+      description: 'Show what a clean-up by age would remove',
+      command: '<%= config.bin %> znode find /app --older-than 30d --delete --dry-run',
+    },
+    {
+      description: 'Remove the trees /app/test*, in a script',
+      command: "<%= config.bin %> znode find /app --depth 1 --name '^test' --delete --recursive --yes",
+    },
   ];
   static override args = rootArgument;
   static override flags = {
     ...readOnlyFlag,
-    name: custom<RegExp>({
-      env: 'ZKD_NAME',
-      helpValue: 'REGEX',
-      parse: async (input) => parsePattern(input),
-      summary: 'Match the last part of the path.',
-    })(),
-    data: custom<RegExp>({
-      env: 'ZKD_DATA',
-      helpValue: 'REGEX',
-      parse: async (input) => parsePattern(input),
-      summary: 'Match the data, read as text. gzip and zlib are unpacked, up to 32 MB.',
-    })(),
-    kind: option({ options: KINDS, env: 'ZKD_KIND', summary: 'Find only nodes of this kind.' })(),
-    owner: string({
-      env: 'ZKD_OWNER',
-      helpValue: '0x...',
-      summary: 'Find only ephemeral nodes that this session owns.',
-    }),
-    'min-size': sizeFlag({ env: 'ZKD_MIN_SIZE', summary: 'Find only nodes with at least so much data, such as 500k.' }),
-    'max-size': sizeFlag({ env: 'ZKD_MAX_SIZE', summary: 'Find only nodes with at most so much data.' }),
-    'min-children': countFlag({ env: 'ZKD_MIN_CHILDREN', summary: 'Find only nodes with at least so many children.' }),
-    'max-children': countFlag({ env: 'ZKD_MAX_CHILDREN', summary: 'Find only nodes with at most so many children.' }),
-    depth: limitFlag('depth', 0, 'How many levels below PATH to search.'),
+    ...queryFlags,
     long: boolean({ char: 'l', env: 'ZKD_LONG', summary: 'Show the kind, size and owner of each node.' }),
+    lines: boolean({
+      char: 'n',
+      exclusive: ['delete'],
+      summary: 'Show the lines that match --data, as PATH:NUMBER:LINE.',
+    }),
+    ...decodeFlag('Match and show URL-decoded names. For the real paths, use --json.'),
+    delete: boolean({ summary: 'Remove the matches below PATH, after a confirmation.' }),
+    recursive: boolean({
+      char: 'r',
+      aliases: ['R'],
+      summary: 'With --delete, also remove the nodes below a match that do not match. Limits on the age still apply.',
+    }),
+    ...dryRunFlag,
+    ...yesFlag,
     ...superUserFlag,
   };
 
   protected override isStream = true;
 
-  async run(): Promise<Streamed> {
-    const { args, flags } = await this.parse(ZnodeFind);
-    const { name, data, kind, owner, depth, long } = flags;
-    const query = {
-      ...(name && { name }),
-      ...(data && { data }),
-      ...(kind && { kind }),
-      ...(owner !== undefined && { owner: parseOwner(owner) }),
-      size: [flags['min-size'], flags['max-size']] as const,
-      children: [flags['min-children'], flags['max-children']] as const,
-      ...(depth !== undefined && { depth }),
-    };
-    await this.inSession(flags, async (session, signal) => {
-      for await (const node of findNodes(session, args.path, query, { signal })) {
-        const isOutputOpen = await this.writePart(node, () => this.#formatLine(node, long));
-        if (!isOutputOpen) return;
-      }
+  async run(): Promise<Streamed | DeleteResult> {
+    const { args, flags, raw } = await this.parse(ZnodeFind);
+    this.isStream = !flags.delete;
+    if (flags.delete) checkDeletionInput(flags, raw, this.context.env);
+    if (flags.lines && !flags.data) throw new ZkdError('usage', '--lines requires --data');
+    const query = queryOf(flags);
+    return this.inSession(flags, (session, signal): Promise<Streamed | DeleteResult> => {
+      const search: Search = { session, signal, path: args.path, query, long: flags.long, decode: flags.decode };
+      return flags.delete ? this.#delete(search, flags.recursive) : this.#list(search, flags.lines);
     });
+  }
+
+  async #list(search: Search, withLines: boolean): Promise<Streamed> {
+    const { session, signal, path, query } = search;
+    const hints = new SearchHints(query);
+    try {
+      for await (const node of findNodes(session, path, query, { signal, withLines, onVisit: hints.onVisit })) {
+        const isOutputOpen = await this.#printMatch(node, search);
+        if (!isOutputOpen) break;
+      }
+    } finally {
+      for (const warning of hints.warnings) this.printWarning(warning);
+    }
     return {};
   }
 
-  #formatLine({ path, stat }: FoundNode, isLong: boolean): string {
-    if (!isLong) return path;
-    const details = [`${stat.dataLength} bytes`, formatKind(stat)];
-    if (stat.ephemeralOwner !== null) details.push(stat.ephemeralOwner);
-    return `${path}  ${this.style.stdout.faint(details.join(', '))}`;
+  #printMatch(node: FoundNode, display: FindDisplay): Promise<boolean> {
+    if (!this.jsonEnabled()) return this.writeLines(...renderMatch(node, display, this.style.stdout));
+    const document: FoundDocument = display.decode
+      ? { ...node, decodedName: urlDecodeName(nodeName(node.path)) }
+      : node;
+    return this.writePart(document, () => node.path);
+  }
+
+  async #delete(search: Search, isRecursive: boolean): Promise<DeleteResult> {
+    const { session, signal, path, query } = search;
+    const hints = new SearchHints(query);
+    const plan = await planMatchRemoval(session, path, query, { signal, isRecursive, onVisit: hints.onVisit });
+    const { stat } = await session.get(path);
+    const { trees, kept, unreadable, ephemerals } = plan;
+    const failures = unreadable.map(({ message }) => message);
+    for (const warning of [...hints.warnings, ...failures, ...describeKeptMatches(kept)]) this.printWarning(warning);
+    const removed = await this.#remove(search, plan);
+    if (kept.some(({ reason }) => reason === 'unmatched')) {
+      this.setExitCode('partial');
+      this.suggestNext('To remove the matches with everything below them, add --recursive');
+    }
+    if (unreadable.length > 0 || kept.some(({ reason }) => reason === 'denied')) await this.reportPartialAccess();
+    return {
+      path,
+      stat,
+      paths: trees.map((tree) => tree.path),
+      removed,
+      ephemerals,
+      kept,
+      unreadable: unreadable.map((failure) => failure.path),
+      dryRun: this.isDryRun,
+    };
+  }
+
+  async #remove(search: Search, plan: MatchRemovalPlan): Promise<number> {
+    const { session, signal, path } = search;
+    if (plan.nodes === 0) {
+      this.summarize(`${path}: nothing to remove below it`);
+      return 0;
+    }
+    const count = describeRemovalCount(plan);
+    return this.execute({
+      steps: plan.trees.map((tree) => renderPlannedTree(tree, search, this.style.stdout)),
+      questions: [{ text: `Remove the matches below "${path}" (${count})?` }],
+      preview: () => {
+        this.summarize(`${path}: matches would be removed, ${count}`);
+        return plan.nodes;
+      },
+      apply: async () => {
+        const { onProgress, done } = trackNodes(await this.progress(), `Remove matches below ${path}`, plan.nodes);
+        const { removed } = await removeMatches(session, plan, { signal, onProgress });
+        done();
+        this.summarize(`${path}: matches removed, ${formatNodeCount(removed)}`);
+        return removed;
+      },
+    });
   }
 }

@@ -10,8 +10,10 @@ import {
   type DataDocument,
 } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { explainWildcard } from '../../cli/hints/wildcard.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { Stat } from '../../zookeeper/index.js';
 
 interface GetResult extends DataDocument {
@@ -48,7 +50,9 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
 
   async run(): Promise<GetResult> {
     const { args, flags } = await this.parse(ZnodeGet);
-    const { data, stat } = await this.inSession(flags, (session) => session.get(args.path));
+    const { data, stat } = await this.inSession(flags, (session) => session.get(args.path)).catch((error: unknown) => {
+      throw explainWildcard(error, args.path, ({ parent }) => cmd`zkd znode ls ${parent} --data`);
+    });
     if (!this.jsonEnabled()) {
       const content = flags.pretty ? await this.#decompress(args.path, data) : data;
       await this.#printData(content, flags);

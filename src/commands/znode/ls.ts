@@ -1,35 +1,55 @@
 import { boolean } from '@oclif/core/flags';
 import { outputFlag, type OutputFormat } from '../../cli/flags/output.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
-import { readOnlyFlag, recursiveFlag, rootArgument } from '../../cli/flags/znode.js';
+import { decodeFlag, readOnlyFlag, recursiveFlag, rootArgument } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
+import type { NodeRow } from '../../cli/render/znode-list.js';
+import { dataDocument, summarizeData, type DataDocument } from '../../cli/render/znode.js';
+import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { listChildren, listTree, type ListedNode, type TreeNode } from '../../znodes/index.js';
+import { urlDecodeName, urlDecodePath } from '../../runtime/text/url-decode.js';
+import { decompress, listChildren, listTree, type ListedNode, type TreeNode } from '../../znodes/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+
+/** `data` and `base64` are present only with `--data`. Both are null if the data may not be read. */
+interface LsNode extends ListedNode, Partial<DataDocument> {}
 
 interface LsResult {
   readonly path: string;
   readonly children: readonly string[];
-  /** The children with their stats. Present only with `--long` or `--output wide`. */
-  readonly nodes?: readonly ListedNode[];
-  /** The nodes that could not be read completely. Present only with `--long`, `--output wide` or `--recursive`. */
+  /** The URL-decoded names, in the order of `children`. Present only with `--decode`. */
+  readonly decodedChildren?: readonly string[];
+  /** The children with their stats. Present only with `--long`, `--output wide` or `--data`. */
+  readonly nodes?: readonly LsNode[];
+  /** The nodes that could not be read completely. Present with `nodes`, and with `--recursive`. */
   readonly denied?: readonly string[];
 }
 
+interface LsRequest {
+  readonly path: string;
+  /** `name` also stands for a table that would have only the names. */
+  readonly format: OutputFormat;
+  readonly isRecursive: boolean;
+  readonly isLong: boolean;
+  readonly withData: boolean;
+  readonly decodes: boolean;
+}
+
 interface Listing {
-  readonly nodes: readonly (Pick<ListedNode, 'name'> & Partial<ListedNode>)[];
+  readonly nodes: readonly (LsNode & Pick<NodeRow, 'summary'>)[];
   readonly denied: readonly string[];
 }
 
 export default class ZnodeLs extends SessionCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = "List a znode's children.";
-  static override description = `Prints the names, one per line, sorted by code point; without PATH, those of the root. With --recursive, the names are paths below PATH. Nodes that are removed in the meantime are left out.
---long prints a table with kind, size, children, version, time of the last change and owning session. Kinds other than persistent are highlighted. --output wide adds more columns.
-If you may not read some of the nodes, warnings name them (exit code 9).
-Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; these are shown as persistent.`;
+  static override description = `Prints the names, one per line, sorted by code point; without PATH, those of the root. With --recursive, the names are paths below PATH. Nodes that are removed in the meantime are left out. If you may not read some of the nodes, warnings name them (exit code 9).
+--long prints a table with kind, size, children, version, time of the last change and owning session, and --output wide adds more columns. Servers 3.8 and 3.9 report container and TTL nodes as persistent.`;
   static override examples = [
     { description: 'Names, for a pipe', command: '<%= config.bin %> znode ls /app' },
     { description: 'With kinds, sizes and owners', command: '<%= config.bin %> znode ls /app --long' },
+    { description: 'With their data', command: '<%= config.bin %> znode ls /app --data' },
     { description: 'All paths below it, for a script', command: '<%= config.bin %> znode ls /app --recursive --json' },
   ];
   static override args = rootArgument;
@@ -40,6 +60,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       env: 'ZKD_LONG',
       summary: 'Show the kind, size, versions, times and owner of each node.',
     }),
+    data: boolean({ summary: 'Show the data of each node: in a table the start of it, in JSON and YAML all of it.' }),
+    ...decodeFlag('Show URL-encoded names decoded. --output name still prints the real names.'),
     ...recursiveFlag('List all nodes below it, too, parents first.'),
     ...outputFlag,
     ...superUserFlag,
@@ -48,55 +70,97 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ZnodeLs);
     const { path } = args;
+    const output = this.jsonEnabled() ? 'json' : flags.output;
     const isLong = flags.long || flags.output === 'wide';
-    const showsNamesOnly = flags.output === 'name' || (!isLong && flags.output === 'table');
-    const { nodes, denied } = await this.inSession(flags, async (session, signal): Promise<Listing> => {
-      if (flags.recursive)
-        return this.#collectTree(listTree(session, path, { signal }), !this.jsonEnabled() && showsNamesOnly);
-      if (isLong) return listChildren(session, path);
-      return { nodes: (await session.children(path)).children.map((name) => ({ name })), denied: [] };
-    });
-    const result = {
+    const request: LsRequest = {
       path,
-      children: nodes.map(({ name }) => name),
-      ...(isLong && { nodes: nodes as readonly ListedNode[] }),
-      ...((isLong || flags.recursive) && { denied }),
+      format: output === 'table' && !isLong && !flags.data ? 'name' : output,
+      isRecursive: flags.recursive,
+      isLong,
+      withData: flags.data && output !== 'name',
+      decodes: flags.decode && output !== 'name',
     };
-    for (const deniedPath of denied)
+    const listing = await this.inSession(flags, (session, signal) => this.#list(session, request, signal)).catch(
+      (error: unknown) => {
+        throw explainWildcard(error, path, findWildcard);
+      },
+    );
+    for (const deniedPath of listing.denied)
       this.printWarning(`"${deniedPath}" is listed incompletely: access control denies reading it`);
-    if (denied.length > 0) await this.reportPartialAccess();
-    if (!this.jsonEnabled()) await this.#printResult(result, showsNamesOnly ? 'name' : flags.output);
+    if (listing.denied.length > 0) await this.reportPartialAccess();
+    const result = resultOf(listing, request);
+    if (!this.jsonEnabled()) await this.#printResult(result, listing, request);
     return result;
   }
 
+  async #list(session: ZooKeeperSession, request: LsRequest, signal: AbortSignal): Promise<Listing> {
+    const { path, isRecursive, withData } = request;
+    if (isRecursive || withData) {
+      const depth = isRecursive ? Number.POSITIVE_INFINITY : 1;
+      return this.#collectTree(listTree(session, path, { signal, depth, withData }), request);
+    }
+    if (request.isLong) return listChildren(session, path);
+    const { children } = await session.children(path);
+    return { nodes: children.map((name) => ({ name, stat: null })), denied: [] };
+  }
+
   /**
-   * Collects the nodes of a tree for a table or a JSON document. With `isStreamed`, the nodes are not collected: their
-   * names are printed as they arrive, so that memory use does not grow with the tree.
+   * Collects the nodes of a tree for a table or a document. Plain names are printed as they arrive instead, so that
+   * memory use does not grow with the tree.
    */
-  async #collectTree(tree: AsyncIterable<TreeNode>, isStreamed: boolean): Promise<Listing> {
-    const nodes: ListedNode[] = [];
+  async #collectTree(tree: AsyncIterable<TreeNode>, request: LsRequest): Promise<Listing> {
+    const nodes: Listing['nodes'][number][] = [];
     const denied: string[] = [];
-    for await (const { name, stat, path, isDenied } of tree) {
-      if (isDenied) denied.push(path);
+    for await (const node of tree) {
+      const { name, stat } = node;
+      if (node.isDenied) denied.push(node.path);
       if (name === '') continue;
-      if (!isStreamed) {
-        nodes.push({ name, stat });
+      if (request.format !== 'name') {
+        nodes.push({ name, stat, ...(request.withData && this.#describeData(node, request.format)) });
         continue;
       }
-      const isOutputOpen = await this.writeLines(name);
+      const isOutputOpen = await this.writeLines(labelOf(name, request));
       if (!isOutputOpen) break;
     }
     return { nodes, denied };
   }
 
-  async #printResult(result: LsResult, format: OutputFormat): Promise<void> {
-    if (format === 'name') {
-      this.print(result.children);
+  /** Returns the complete data for a document, or one line for a table. */
+  #describeData({ path, data }: TreeNode, format: OutputFormat): DataDocument | Pick<NodeRow, 'summary'> {
+    if (format === 'json' || format === 'yaml') return data ? dataDocument(data) : { data: null, base64: null };
+    if (!data) return { summary: '(denied)' };
+    try {
+      return { summary: summarizeData(decompress(path, data).data) };
+    } catch (error) {
+      this.printWarning(messageOf(error));
+      return { summary: summarizeData(data) };
+    }
+  }
+
+  async #printResult(result: LsResult, { nodes }: Listing, request: LsRequest): Promise<void> {
+    if (request.format === 'name') {
+      this.print(result.decodedChildren ?? result.children);
       return;
     }
     // Load this only here, because the table library takes time to load.
     const { nodeList } = await import('../../cli/render/znode-list.js');
-    const style = this.style.stdout;
-    await this.printList(result.nodes ?? [], result, nodeList(style), format);
+    const rows = nodes.map((node) => ({ ...node, label: labelOf(node.name, request) }));
+    await this.printList(rows, result, nodeList(request, this.style.stdout), request.format);
   }
+}
+
+function labelOf(name: string, { decodes, isRecursive }: LsRequest): string {
+  if (!decodes) return name;
+  return isRecursive ? urlDecodePath(name) : urlDecodeName(name);
+}
+
+function resultOf({ nodes, denied }: Listing, request: LsRequest): LsResult {
+  const hasNodes = request.isLong || request.withData;
+  return {
+    path: request.path,
+    children: nodes.map(({ name }) => name),
+    ...(request.decodes && { decodedChildren: nodes.map(({ name }) => labelOf(name, request)) }),
+    ...(hasNodes && { nodes }),
+    ...((hasNodes || request.isRecursive) && { denied }),
+  };
 }

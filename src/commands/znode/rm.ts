@@ -2,12 +2,14 @@ import { boolean } from '@oclif/core/flags';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { pathArgument, versionFlag } from '../../cli/flags/znode.js';
+import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
+import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { checkNodeRemoval, planTreeRemoval, checkRemovable, removeTree, type RemovalPlan } from '../../znodes/index.js';
+import { checkExists, checkNodeRemoval, planTreeRemoval, checkRemovable, removeTree } from '../../znodes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface RmResult {
@@ -34,7 +36,7 @@ export default class ZnodeRm extends SessionCommand<RmResult> {
   static override summary = 'Remove a znode, or a whole tree.';
   static override description = `A node with children is removed only with --recursive; otherwise the exit code is 4. With --recursive, the command counts the nodes and asks before it removes them, unless you give --yes. After a question it removes only the nodes that it has counted: those that somebody else creates or changes in the meantime are left alone and listed at the end (exit code 9).
 A tree is removed node by node, the deepest first, so other clients can see a part of it in the meantime. After an interruption, run the same command again. Nodes that you may not remove are listed at the end (exit code 9).
-"/" and "/zookeeper" are never removed (exit code 12).`;
+"/" and "/zookeeper" are never removed (exit code 12). To remove znodes by name or age, use "zkd znode find --delete".`;
   static override examples = [
     { description: 'One node', command: '<%= config.bin %> znode rm /app/logo' },
     { description: 'A tree, in a script', command: '<%= config.bin %> znode rm /app --recursive --yes' },
@@ -64,14 +66,14 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     checkRemovable(path, flags.connect?.chroot ?? null);
-    if (recursive && !isDryRun && !flags.yes && !this.terminal.interactive) {
-      throw new ZkdError('usage', `Removing "${path}" and everything below it requires confirmation: use --yes`, {
-        suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],
-      });
-    }
     const result = await this.inSession(flags, (session, signal) =>
       recursive ? this.#removeTree(session, path, flags.yes, signal) : this.#removeNode(session, path, version),
-    );
+    ).catch((error: unknown) => {
+      if (!recursive && error instanceof ZkdError && hasReason(error, 'not-empty'))
+        throw error.suggesting([cmd`zkd znode ls ${path}`, cmd`zkd znode rm ${path} --recursive`]);
+      const findFlags = ['--delete', ...(recursive ? ['--recursive'] : []), ...(isDryRun ? ['--dry-run'] : [])];
+      throw explainWildcard(error, path, (wildcard) => findWildcard(wildcard, ...findFlags));
+    });
     return { path, ...result, dryRun: isDryRun };
   }
 
@@ -96,14 +98,20 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     yes: boolean,
     signal: AbortSignal,
   ): Promise<RemovalCounts> {
+    if (!this.isDryRun && !yes && !this.terminal.interactive) {
+      await checkExists(session, path);
+      throw new ZkdError('usage', `Removing "${path}" and everything below it requires confirmation: use --yes`, {
+        suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],
+      });
+    }
     // With --yes, the whole tree is removed, even znodes that change after this count. So no revisions are recorded.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;
-    if (!this.isDryRun) this.printInfo(`"${path}": ${describeCount(plan)}`);
+    if (!this.isDryRun) this.printInfo(`"${path}": ${describeRemovalCount(plan)}`);
     return this.execute({
-      questions: [{ text: `Remove "${path}" and everything below it (${describeCount(plan)})?` }],
+      questions: [{ text: `Remove "${path}" and everything below it (${describeRemovalCount(plan)})?` }],
       preview: () => {
-        this.summarize(`${path}: would be removed, ${describeCount(plan)}`);
+        this.summarize(`${path}: would be removed, ${describeRemovalCount(plan)}`);
         return { removed: nodes, ephemerals };
       },
       apply: async () => {
@@ -115,8 +123,4 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
       },
     });
   }
-}
-
-function describeCount({ nodes, ephemerals }: RemovalPlan): string {
-  return ephemerals > 0 ? `${formatNodeCount(nodes)}, ${ephemerals} of them ephemeral` : formatNodeCount(nodes);
 }

@@ -1,4 +1,4 @@
-import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
+import { decodeFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { renderTree } from '../../cli/render/tree.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -24,6 +24,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     ...readOnlyFlag,
     depth: limitFlag('depth', 0, 'How many levels below PATH to show.'),
     width: limitFlag('width', 1, 'How many children of each node to show.'),
+    ...decodeFlag('Show URL-encoded names decoded.'),
     ...superUserFlag,
   };
 
@@ -31,7 +32,9 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const { args, flags } = await this.parse(ZnodeTree);
     const { depth, width } = flags;
     const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
-    const view = await this.inSession(flags, (session, signal) => viewTree(session, args.path, { ...limits, signal }));
+    const view = await this.inSession(flags, (session, signal) =>
+      viewTree(session, args.path, { ...limits, decodesNames: flags.decode, signal }),
+    );
     this.print(renderTree(view, this.style.stdout));
     if (view.denied.length > 0) await this.reportPartialAccess();
     return { path: args.path, ...view };

@@ -3,7 +3,7 @@ import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { joinPath } from '../../zookeeper/index.js';
 import { readStat } from './removal-guard.js';
 import { relativePath } from './tree-path.js';
-import { walk } from './walk.js';
+import { walk, type WalkOptions } from './walk.js';
 
 export interface ListedNode {
   /** The path relative to the listed node. */
@@ -42,6 +42,8 @@ export interface TreeNode extends ListedNode {
   readonly path: string;
   /** Whether the node may not be read, or its children may not be listed. */
   readonly isDenied: boolean;
+  /** The data, or null if it was not requested or may not be read. */
+  readonly data: Buffer | null;
 }
 
 /**
@@ -51,9 +53,9 @@ export interface TreeNode extends ListedNode {
 export async function* listTree(
   session: ZooKeeperSession,
   root: string,
-  { signal }: { readonly signal?: AbortSignal } = {},
+  options: Pick<WalkOptions, 'signal' | 'depth' | 'withData'> = {},
 ): AsyncGenerator<TreeNode, void, undefined> {
-  for await (const { path, depth, stat, isDenied } of walk(session, root, signal ? { signal } : {})) {
-    if (depth > 0 || isDenied) yield { name: relativePath(root, path).slice(1), stat, path, isDenied };
+  for await (const { path, depth, stat, isDenied, data } of walk(session, root, options)) {
+    if (depth > 0 || isDenied) yield { name: relativePath(root, path).slice(1), stat, path, isDenied, data };
   }
 }

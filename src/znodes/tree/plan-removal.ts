@@ -1,7 +1,7 @@
 /** Finds out what the removal of a znode or a tree would do, without changing anything. */
 import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { PlannedRemovals } from './removal-guard.js';
+import { readStat, type PlannedRemovals } from './removal-guard.js';
 import { checkVersion, revisionOf, type Revision } from './revision.js';
 import { walk } from './walk.js';
 
@@ -28,6 +28,12 @@ export async function planTreeRemoval(
     revisions?.set(path, stat && revisionOf(stat));
   }
   return { nodes, ephemerals, revisions };
+}
+
+/** Rejects with `not-found` if the znode does not exist. It need not be readable. */
+export async function checkExists(session: ZooKeeperSession, path: string): Promise<void> {
+  if ((await readStat(session, path)) !== null) return;
+  throw new ZkdError('not-found', `Znode "${path}" does not exist`, { details: { reason: 'no-node', path } });
 }
 
 /** Rejects with the error that a removal would get if the znode is missing, has another version, or has children. */

@@ -1,8 +1,10 @@
-/** Removes one tree: all of it, or the nodes of a plan. */
+/** Removes a whole tree, or the nodes of a plan. */
 import { ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { Failures } from './failures.js';
-import { createRemovalGuard, readStat, type PlannedRemovals } from './removal-guard.js';
+import type { MatchRemovalPlan } from './plan-match-removal.js';
+import { checkExists } from './plan-removal.js';
+import { createRemovalGuard, type PlannedRemovals } from './removal-guard.js';
 import { removeTrees } from './removal.js';
 
 export interface RemoveTreeOptions {
@@ -29,12 +31,28 @@ export function checkRemovable(path: string, chroot: string | null): void {
 export async function removeTree(
   session: ZooKeeperSession,
   root: string,
-  { signal, onProgress, planned }: RemoveTreeOptions = {},
+  options: RemoveTreeOptions = {},
 ): Promise<{ readonly removed: number }> {
   checkRemovable(root, session.chroot);
-  if ((await readStat(session, root)) === null) {
-    throw new ZkdError('not-found', `Znode "${root}" does not exist`, { details: { reason: 'no-node', path: root } });
-  }
+  await checkExists(session, root);
+  return removeRoots(session, [root], options);
+}
+
+/** Removes the trees of the plan. Nodes that differ from it are kept, and listed at the end in a `partial` error. */
+export function removeMatches(
+  session: ZooKeeperSession,
+  { trees, revisions }: MatchRemovalPlan,
+  options: Omit<RemoveTreeOptions, 'planned'> = {},
+): Promise<{ readonly removed: number }> {
+  const roots = trees.map(({ path }) => path);
+  return removeRoots(session, roots, { ...options, planned: revisions });
+}
+
+async function removeRoots(
+  session: ZooKeeperSession,
+  roots: readonly string[],
+  { signal, onProgress, planned }: RemoveTreeOptions,
+): Promise<{ readonly removed: number }> {
   const failures = new Failures();
   let removed = 0;
   const onRemoved = (): void => {
@@ -42,7 +60,7 @@ export async function removeTree(
     onProgress?.(removed);
   };
   const guard = planned && createRemovalGuard(session, failures, { planned });
-  await removeTrees(session, [root], failures, { signal, onRemoved, guard });
+  await removeTrees(session, roots, failures, { signal, onRemoved, guard });
   failures.throwIfAny('removed', removed, { removed });
   return { removed };
 }

@@ -1,4 +1,5 @@
 /** Reads the data for `zkd znode tree`: a tree limited in depth and width, with the number of omitted nodes. */
+import { urlDecodeName } from '../../runtime/text/url-decode.js';
 import { nodeName, type NodeKind, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { walk } from './walk.js';
 
@@ -7,6 +8,7 @@ export interface TreeViewOptions {
   readonly depth?: number;
   /** Maximum number of children shown per node; unlimited by default. */
   readonly width?: number;
+  readonly decodesNames?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -14,6 +16,8 @@ export interface TreeViewNode {
   readonly path: string;
   /** The last part of the path. It is empty for the node `/`. */
   readonly name: string;
+  /** The URL-decoded name. Present only with `decodesNames`. */
+  readonly decodedName?: string;
   readonly kind: NodeKind;
   readonly ephemeralOwner: string | null;
   readonly ttlMs: number | null;
@@ -43,7 +47,7 @@ export interface TreeView {
 export async function viewTree(
   session: ZooKeeperSession,
   root: string,
-  { depth, width, signal }: TreeViewOptions = {},
+  { depth, width, decodesNames, signal }: TreeViewOptions = {},
 ): Promise<TreeView> {
   const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
   const walkOptions = { ...limits, ...(signal && { signal }) };
@@ -65,6 +69,7 @@ export async function viewTree(
     const node = {
       path,
       name: nodeName(path),
+      ...(decodesNames && { decodedName: urlDecodeName(nodeName(path)) }),
       kind,
       ephemeralOwner,
       ttlMs,

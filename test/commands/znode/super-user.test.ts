@@ -64,7 +64,7 @@ describe('--super-user', () => {
 
   it('stays in suggested commands', async () => {
     const { stderr } = await (await createClosedTree()).run('rm /shop -r --super-user');
-    expect(stderr).toContain('zkd znode rm /shop --recursive --yes --super-user');
+    expect(stderr).toContain('zkd znode rm /shop --recursive --yes --cluster zk --super-user');
   });
 
   it('rejects external servers, even if ZKD_CLUSTER names an ensemble', async () => {

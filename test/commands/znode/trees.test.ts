@@ -53,10 +53,22 @@ describe('znode rm', () => {
     expect(paths()).toEqual(['/app', '/app/jobs', '/app/jobs/b', '/app/jobs/c']);
   });
 
+  it('suggests --recursive for a node with children', async () => {
+    expect((await world.run('rm', ['/app'])).stderr).toContain('zkd znode rm /app --recursive');
+  });
+
+  it('suggests a search that removes what a wildcard stands for', async () => {
+    world.znodes.putAll(['/app/t.1/a', '/app/t.2', '/app/tx3', '/app/jobs/t.4']);
+    const { exitCode, stderr } = await world.run('rm', ['-r', '/app/t.*']);
+    expect(exitCode).toBe(3);
+    const words = /zkd znode find (.*)/.exec(stderr)?.[1]?.replaceAll("'", '').split(' ') ?? [];
+    expect((await world.json('find', [...words, '--yes'])).document['paths']).toEqual(['/app/t.1', '/app/t.2']);
+  });
+
   it('removes a tree only after confirmation, and prints the count first', async () => {
     await ephemeral('/app/alive');
-    const { stderr, exitCode, sessions } = await world.run('rm', ['/app', '--recursive']);
-    expect({ exitCode, sessions }).toEqual({ exitCode: 2, sessions: [] });
+    const { stderr, exitCode } = await world.run('rm', ['/app', '--recursive']);
+    expect(exitCode).toBe(2);
     expect(stderr).toContain('--yes');
     const agreed = await world.run('rm', ['/app', '-r', '--yes']);
     expect(agreed).toMatchObject({

@@ -1,7 +1,8 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
 import { stepByStep } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
@@ -261,6 +262,47 @@ describe('znode edit', () => {
     expect(await world.run('edit', ['/app/config'], { env })).toMatchObject({ exitCode: 4 });
     expect(world.znodes.text('/app/config')).toBe('another');
     for (const name of await leftOver()) await rm(join(folder, name), { recursive: true });
+  });
+
+  describe('with an edit that breaks JSON', () => {
+    /** The first run of this editor breaks the JSON, and the second corrects it. */
+    const SCRIPT = `if grep -q secret "$1"; then echo '{"a":2}' >"$1"; else echo '{"a":"secret",}' >"$1"; fi`;
+    beforeEach(() => world.znodes.put('/app/config', { data: '{"a":1}' }));
+    afterEach(async () => {
+      for (const name of await leftOver()) await rm(join(folder, name), { recursive: true });
+    });
+
+    it.each([
+      ['lets the user correct the text', [true], '{"a":2}'],
+      ['writes it after a confirmation', [false, true], '{"a":"secret",}'],
+    ])('%s', async (_, answers, text) => {
+      const options = { env: await editor(SCRIPT), tty: true, answer: () => answers.shift() ?? expect.fail() };
+      expect(await world.run('edit', ['/app/config'], options)).toMatchObject({ exitCode: 0 });
+      expect([world.znodes.text('/app/config'), answers, await leftOver()]).toEqual([text, [], []]);
+    });
+
+    it.each([
+      ['after a "no"', { tty: true, answer: () => false }, 12],
+      ['after Ctrl-C', { tty: true, answer: () => Promise.reject(new ZkdError('interrupted', 'Interrupted')) }, 130],
+      ['without a terminal', {}, 2],
+    ])('keeps the text in a file %s', async (_, options, expected) => {
+      const { exitCode, stderr } = await world.run('edit', ['/app/config'], { env: await editor(SCRIPT), ...options });
+      expect([exitCode, world.znodes.text('/app/config')]).toEqual([expected, '{"a":1}']);
+      expect(await readFile(/--file (\S+)/.exec(stderr)?.[1] ?? '', 'utf8')).toBe('{"a":"secret",}');
+      expect(stderr).toContain('not valid JSON (line 1, column 15)');
+      expect(stderr).not.toContain('secret');
+    });
+
+    it('only warns with --yes', async () => {
+      const { stderr } = await world.run('edit', ['/app/config', '--yes'], { env: await editor(SCRIPT) });
+      expect(stderr).toContain('not valid JSON');
+      expect(world.znodes.text('/app/config')).toBe('{"a":"secret",}');
+    });
+
+    it.each(['42', '{"a":'])('asks nothing if the old data is %s', async (data) => {
+      world.znodes.put('/app/config', { data });
+      expect(await world.run('edit', ['/app/config'], { env: await editor(SCRIPT) })).toMatchObject({ exitCode: 0 });
+    });
   });
 
   it('rejects binary data and missing nodes', async () => {

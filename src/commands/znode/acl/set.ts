@@ -4,10 +4,12 @@ import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
 import { superUserFlag } from '../../../cli/flags/super-user.js';
 import { pathArgument, versionFlag } from '../../../cli/flags/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
+import { describeLockOut, renderTreeAclPlan } from '../../../cli/render/acl.js';
+import { listPaths } from '../../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
-import { checkVersion, planTreeAcl, setTreeAcl } from '../../../znodes/index.js';
+import { checkVersion, planTreeAcl, setTreeAcl, type TreeAclPlan } from '../../../znodes/index.js';
 import {
   checkAcl,
   formatAclEntry,
@@ -24,6 +26,8 @@ interface AclSetResult {
   readonly stat: Stat;
   /** The number of changed znodes. Present only with `--recursive`. */
   readonly changed?: number;
+  /** The number of znodes that already had the ACL. Present only with `--recursive`. */
+  readonly unchanged?: number;
   readonly dryRun: boolean;
 }
 
@@ -43,10 +47,8 @@ export default class ZnodeAclSet extends SessionCommand<AclSetResult> {
   ];
   static override changes = true;
   static override summary = "Replace a znode's access control list (ACL).";
-  static override description = `Replaces the whole ACL of this node; the nodes below it keep theirs, unless you give --recursive. Entries have the form scheme:id:permissions and are separated by commas. The permissions are c (create), d (delete), r (read), w (write) and a (admin).
-The entry auth::cdrwa stands for the user of this session (ZKD_AUTH or --auth-file). A digest entry has the hash of the password, never the password itself.
-If you take the admin permission from everybody, yourself included, only --super-user can change the ACL again. With --super-user, the entry auth is rejected: name the user instead.
-With --recursive, the command counts the nodes and asks before it changes them, unless you give --yes. Nodes that are created after the count keep their ACLs. Nodes that cannot be changed or listed are named at the end (exit code 9).`;
+  static override description = `Replaces the whole ACL of this node. Entries have the form scheme:id:permissions and are separated by commas. The permissions are c (create), d (delete), r (read), w (write) and a (admin). The entry auth::cdrwa stands for the user of this session; a digest entry has the hash of the password, never the password itself. Without the admin permission, you can change the ACL again only as the super user.
+With --recursive, the command shows the present ACLs of the tree, asks, and replaces them, the deepest first. After an interruption, run it again. Nodes that you may not change or list, and those created in the meantime, are named at the end (exit code 9).`;
   static override examples = [
     {
       description: 'Everybody may read, nobody may write',
@@ -113,25 +115,37 @@ With --recursive, the command counts the nodes and asks before it changes them, 
   async #setTree(
     session: ZooKeeperSession,
     { path, acl, yes, signal }: TreeRequest,
-  ): Promise<Pick<AclSetResult, 'stat' | 'changed'>> {
-    const plan = await planTreeAcl(session, path, signal);
+  ): Promise<Pick<AclSetResult, 'stat' | 'changed' | 'unchanged'>> {
+    const plan = await planTreeAcl(session, path, acl, { signal });
     const { stat } = await session.getAcl(path);
+    const unchanged = plan.nodes.length - plan.changes;
+    const describeCount = (nodes: number): string =>
+      unchanged > 0 ? `${formatNodeCount(nodes)}; ${unchanged} already had it` : formatNodeCount(nodes);
+    this.#warnOfLimits(plan);
+    const question = `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.changes)})?`;
     const changed = await this.execute({
-      questions: [{ text: `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.length)})?` }],
+      steps: renderTreeAclPlan(plan),
+      questions: plan.changes > 0 ? [{ text: question }] : [],
       preview: () => {
-        for (const node of plan.filter(({ isDenied }) => isDenied))
-          this.printWarning(`Nodes below "${node.path}" were not counted: access control denies listing them`);
-        this.summarize(`${path}: ACLs would be replaced, ${formatNodeCount(plan.length)}`);
-        return plan.length;
+        this.summarize(`${path}: ACL would be replaced, ${describeCount(plan.changes)}`);
+        return plan.changes;
       },
       apply: async () => {
-        const { onProgress, done } = trackNodes(await this.progress(), `Set the ACLs of ${path}`, plan.length);
-        const count = await setTreeAcl(session, plan, acl, { signal, onProgress, checksVersions: !yes });
+        const { onProgress, done } = trackNodes(await this.progress(), `Set the ACLs of ${path}`, plan.changes);
+        const count = await setTreeAcl(session, plan, { signal, onProgress, checksRevisions: !yes });
         done();
-        this.summarize(`${path}: ACLs written, ${formatNodeCount(count)}`);
+        this.summarize(`${path}: ACL written, ${describeCount(count)}`);
         return count;
       },
     });
-    return { stat, changed };
+    return { stat, changed, unchanged };
+  }
+
+  #warnOfLimits({ acl, nodes, changes }: TreeAclPlan): void {
+    const denied = nodes.filter(({ isDenied }) => isDenied).map(({ path }) => path);
+    if (denied.length > 0)
+      this.printWarning(`Access control denies listing the children of ${listPaths(denied)}, so they keep their ACLs`);
+    const lockOut = describeLockOut(acl);
+    if (lockOut !== undefined && changes > 0) this.printWarning(lockOut);
   }
 }

@@ -1,0 +1,31 @@
+/** Explains that paths have no wildcards, and suggests the command that does what the user has tried. */
+import { hasReason, ZkdError } from '../../errors.js';
+import { escapeRegExp } from '../../runtime/text/escape-regexp.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { nodeName, parentPath } from '../../zookeeper/index.js';
+
+export interface Wildcard {
+  readonly parent: string;
+  /** The flags of `znode find` that select the same children of the parent. */
+  readonly conditions: readonly string[];
+}
+
+const WILDCARD = /[*?]/;
+
+/** Adds a suggestion to the error if the znode does not exist and the last name in its path has a wildcard. */
+export function explainWildcard(error: unknown, path: string, suggest: (wildcard: Wildcard) => Suggestion): unknown {
+  const parent = parentPath(path);
+  const name = nodeName(path);
+  if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
+  if (parent === null || !WILDCARD.test(name) || WILDCARD.test(parent)) return error;
+  const conditions = ['--depth', '1', '--name', `^${Array.from(name, toPattern).join('')}$`];
+  return error.suggesting([advice`Paths have no wildcards. Instead, run: ${suggest({ parent, conditions })}`]);
+}
+
+export const findWildcard = ({ parent, conditions }: Wildcard, ...flags: string[]): Suggestion =>
+  cmd`zkd znode find ${parent} ${conditions} ${flags}`;
+
+function toPattern(character: string): string {
+  if (character === '*') return '.*';
+  return character === '?' ? '.' : escapeRegExp(character);
+}

@@ -1,0 +1,65 @@
+/** Finds out what replacing the ACLs of a tree would do, without changing anything. */
+import { ZkdError } from '../../errors.js';
+import { formatAclEntry, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isReserved } from './tree-path.js';
+import { walk } from './walk.js';
+
+export interface PlannedAcl {
+  readonly path: string;
+  /** 0 for the root. */
+  readonly depth: number;
+  /** Identifies the znode, its ACL and its list of children. It is null if the znode may not be read. */
+  readonly revision: Pick<Stat, 'czxid' | 'aversion' | 'pzxid'> | null;
+  /** Whether it already has the new ACL. */
+  readonly isUnchanged: boolean;
+  /** Whether its children are unknown, because they may not be listed. */
+  readonly isDenied: boolean;
+}
+
+/** The znodes that have the same ACL. */
+export interface AclGroup {
+  /** The ACL, or null if it may not be read. */
+  readonly acl: readonly AclEntry[] | null;
+  readonly nodes: number;
+  readonly firstPath: string;
+}
+
+export interface TreeAclPlan {
+  readonly acl: readonly AclEntry[];
+  /** All znodes of the tree, in tree order. */
+  readonly nodes: readonly PlannedAcl[];
+  /** The ACLs that will be replaced, the most frequent first. */
+  readonly replaced: readonly AclGroup[];
+  /** The number of znodes that will be written. */
+  readonly changes: number;
+}
+
+const keyOf = (acl: readonly AclEntry[] | null): string => acl?.map(formatAclEntry).sort().join('\0') ?? '';
+
+/** Lists the tree before any change, because the new ACL may forbid listing. ZooKeeper's own znodes are omitted. */
+export async function planTreeAcl(
+  session: ZooKeeperSession,
+  root: string,
+  acl: readonly AclEntry[],
+  { signal }: { readonly signal: AbortSignal },
+): Promise<TreeAclPlan> {
+  const skip = (path: string): boolean => isReserved(path, session.chroot);
+  if (skip(root))
+    throw new ZkdError('refused', `The ACLs below "${root}" cannot be replaced: ZooKeeper keeps its own data there`);
+  const newKey = keyOf(acl);
+  const nodes: PlannedAcl[] = [];
+  const groups = new Map<string, AclGroup>();
+  let changes = 0;
+  for await (const node of walk(session, root, { signal, skip, withAcl: true })) {
+    const { path, depth, stat } = node;
+    const key = keyOf(node.acl);
+    const revision = stat && { czxid: stat.czxid, aversion: stat.aversion, pzxid: stat.pzxid };
+    const isDenied = node.isDenied && stat?.numChildren !== 0;
+    nodes.push({ path, depth, revision, isUnchanged: key === newKey, isDenied });
+    if (key === newKey) continue;
+    const group = groups.get(key) ?? { acl: node.acl, nodes: 0, firstPath: path };
+    groups.set(key, { ...group, nodes: group.nodes + 1 });
+    changes += 1;
+  }
+  return { acl, nodes, changes, replaced: [...groups.values()].sort((a, b) => b.nodes - a.nodes) };
+}
