@@ -2,8 +2,8 @@
 // @module-tag chromium
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
-import { chromium, type Browser, type Page, type Request } from 'playwright-core';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { Page } from 'playwright-core';
+import { beforeAll, expect, it } from 'vitest';
 import { createNode } from '../../src/znodes/index.js';
 import {
   queryServer,
@@ -14,12 +14,11 @@ import {
 } from '../../src/zookeeper/index.js';
 import { examplesOf, withNames } from '../support/scenarios/help-examples.js';
 import { succeed, useEnsembles, type Cluster } from '../support/scenario.js';
-import { startZkd } from '../support/zkd.js';
+import { dropNext, launchBrowser, load, openUi, press, see, startUi } from '../support/web-ui.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
 const [READING = '', WRITING = ''] = examplesOf('ui');
-let browser: Browser;
 let cluster: Cluster;
 let session: ZooKeeperSession;
 
@@ -33,66 +32,18 @@ async function connect(): Promise<ZooKeeperSession> {
 }
 
 beforeAll(async () => {
-  [browser, { cluster }] = await Promise.all([
-    chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' }),
-    ensembles.share(3),
-  ]);
-  ensembles.defer(() => browser.close());
+  [{ cluster }] = await Promise.all([ensembles.share(3), launchBrowser()]);
   session = await connect();
 });
 
-/** Runs an example of the help, and returns the address that it prints. */
-async function serve(example: string): Promise<URL> {
-  const args = withNames(example, () => cluster.name)
+const argumentsOf = (example: string): string[] =>
+  withNames(example, () => cluster.name)
     .split(' ')
     .slice(1);
-  const child = startZkd(args, { env: { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${CREDENTIAL}` } });
-  onTestFinished(async () => {
-    child.kill('SIGINT');
-    expect(await child).toMatchObject({ exitCode: 130 });
-  });
-  return new URL(String(await once(child.stdout, 'data')));
-}
-
-/** Chromium drops a request that connects just when a container of another test starts or ends. A user would reload. */
-async function load(page: Page, address: string): Promise<void> {
-  const failures: string[] = [];
-  const note = (failed: Request): void => {
-    if (failed.method() === 'GET') failures.push(failed.failure()?.errorText ?? '');
-  };
-  await page.goto('about:blank');
-  page.on('requestfailed', note);
-  await page.goto(address).catch(async (error: unknown) => {
-    failures.push(String(error));
-    // Its error page comes a moment later, and would interrupt the next navigation.
-    await expect.poll(() => page.url(), { message: String(error) }).toMatch(/^chrome-error:/);
-  });
-  page.off('requestfailed', note);
-  if (failures.some((text) => text.includes('ERR_NETWORK_CHANGED'))) return load(page, address);
-  expect(failures).toEqual([]);
-}
-
-const dropNext = (page: Page, call: string) => page.route(`**/api/${call}`, (route) => route.abort(), { times: 1 });
-
-async function open(example: string, view: string): Promise<Page> {
-  const [address, page] = await Promise.all([
-    serve(example),
-    browser.newPage({ viewport: { width: 1000, height: 700 } }),
-  ]);
-  const errors: Error[] = [];
-  page.on('pageerror', (error) => errors.push(error));
-  onTestFinished(async () => {
-    await page.close();
-    expect(errors).toEqual([]);
-  });
-  await load(page, address.href);
-  await page.goto(`${address.origin}/#/${view}`);
-  return page;
-}
-
-const see = (page: Page, text: string | RegExp) =>
-  expect.poll(() => page.innerText('body'), { timeout: 60_000, interval: 100 }).toMatch(text);
-const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
+const environment = () => ({ ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${CREDENTIAL}` });
+/** Runs an example of the help, and returns the URL that it prints. */
+const serve = (example: string): Promise<URL> => startUi(argumentsOf(example), environment());
+const open = (example: string, view: string): Promise<Page> => openUi(argumentsOf(example), view, environment());
 const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
 const read = async (path: string) => session.sync('/').then(async () => (await session.get(path)).data.toString());
 

@@ -8,6 +8,9 @@ import type { Problem, Update } from '../protocol.js';
 import { linkTo } from './address.js';
 import { useConnection } from './live.js';
 
+export { Button } from './button.js';
+export { Table, useTruncatedList } from './table.js';
+
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
 
 interface WithChildren {
@@ -73,54 +76,6 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
       {data === undefined && !problem && <Empty>Loading…</Empty>}
       {data !== undefined && <div class={problem ? 'body stale' : 'body'}>{children(data)}</div>}
     </section>
-  );
-}
-
-/** Returns the first items of a long list, and a button that shows more. */
-export function useTruncatedList<Item>(
-  items: readonly Item[],
-  initialLimit: number,
-): [readonly Item[], ComponentChildren] {
-  const [limit, setLimit] = useState(initialLimit);
-  const moreButton = items.length > limit && (
-    <button class="more" onClick={() => setLimit(limit + 200)}>
-      {(items.length - limit).toLocaleString('en')} more
-    </button>
-  );
-  return [items.slice(0, limit), moreButton];
-}
-
-interface TableProps<Row> {
-  readonly rows: readonly Row[];
-  readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
-  readonly empty?: ComponentChildren;
-}
-
-export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
-  const [visible, moreButton] = useTruncatedList(rows, 100);
-  if (rows.length === 0) return <>{empty}</>;
-  return (
-    <>
-      <table>
-        <thead>
-          <tr>
-            {Object.keys(columns).map((title) => (
-              <th>{title}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {visible.map((row) => (
-            <tr>
-              {Object.values(columns).map((cell) => (
-                <td>{cell(row) ?? <span class="faint">–</span>}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {moreButton}
-    </>
   );
 }
 
