@@ -5,7 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 
 const source = (file) => fileURLToPath(new URL(`../../src/ui/page/${file}`, import.meta.url));
-const STYLES = ['../../../node_modules/uplot/dist/uPlot.min.css', 'frame.css', 'views/views.css'];
+const STYLES = [
+  '../../../node_modules/uplot/dist/uPlot.min.css',
+  'frame.css',
+  'views/views.css',
+  // The styles of single components follow, one file per line.
+  'diff.css',
+];
 
 export async function buildPage(dir) {
   const { output } = await build({
