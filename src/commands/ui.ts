@@ -3,12 +3,15 @@ import { SessionCommand } from '../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../cli/flags/confirm.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
+import type { RemoteFlagValues } from '../cli/flags/remote.js';
 import { withoutVariable } from '../cli/flags/without-variable.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { parseWholeNumber } from '../runtime/text/quantities.js';
+import type { UiContext } from '../ui/context.js';
 import { openBrowser } from '../ui/open-browser.js';
+import { withSecretFilter } from '../ui/secret-filter.js';
 import { serve } from '../ui/server.js';
 import { formatConnectString } from '../zookeeper/index.js';
 import type { Streamed } from '../cli/base/output-command.js';
@@ -40,14 +43,16 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
-    const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
+    const { remote } = flags as RemoteFlagValues;
+    const name = remote || this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     // Fail early for an invalid ensemble name or an unreadable file. Unavailable servers are not an error here, because
     // the web UI reports them.
     await this.connection(flags);
-    const uiContext = {
-      name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
+    const uiContext: UiContext = withSecretFilter({
+      name: name ?? remote?.name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
       managedCluster: name === undefined ? undefined : { name, engine: await this.engine(flags) },
       mayWrite: flags.write && !this.isDryRun,
+      isProtected: remote?.isProtected ?? false,
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
       probe: this.context.queryServer,
@@ -56,7 +61,9 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),
       renderSuggestions: (commands: readonly Suggestion[]) => this.renderSuggestions(commands),
-    };
+      stopSignal: this.interruption(),
+      report: (text: string) => this.printInfo(text),
+    });
     await withCleanUp(async (defer) => {
       const onListen = async (url: string): Promise<void> => {
         await this.writePart({ url }, () => url);

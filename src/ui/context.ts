@@ -5,19 +5,26 @@ import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
 
 export interface UiContext {
-  /** The ensemble's name, or its connection string. */
+  /** The ensemble's name, the remote's name, or the connection string. */
   readonly name: string;
   /** The ensemble's name and engine, if zkd manages it. */
   readonly managedCluster: { readonly name: string; readonly engine: Engine } | undefined;
   readonly mayWrite: boolean;
+  /** Whether each change has to be confirmed with the name. */
+  readonly isProtected: boolean;
   readonly showsSecrets: boolean;
   /** The parent znode of the services. */
   readonly registry: string;
   readonly probe: ServerProbe;
   readonly inspectorOptions: InspectorOptions;
   readonly engine: () => Promise<Engine>;
+  /** The sessions of `connection` and `connect` hide secrets: see `secret-filter.ts`. */
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<ConnectedSession>;
   /** Renders suggested commands with the flags that select this ensemble. */
   readonly renderSuggestions: (commands: readonly Suggestion[]) => string[];
+  /** Aborts when `zkd ui` stops. */
+  readonly stopSignal: AbortSignal;
+  /** Prints the outcome of a change in the terminal, because the tab that has started it may be closed by then. */
+  readonly report: (text: string) => void;
 }

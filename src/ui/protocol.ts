@@ -42,6 +42,8 @@ export interface Greeting {
   readonly target: string;
   readonly isManaged: boolean;
   readonly mayWrite: boolean;
+  /** Whether each change needs the name as its `confirmation`. */
+  readonly isProtected?: boolean;
 }
 
 export interface Problem {
@@ -62,7 +64,13 @@ export interface Update<Data = unknown> {
 export interface WriteRequest {
   readonly path: string;
   readonly text?: string;
+  /** The data in base64, instead of `text`, for an encoding other than UTF-8. */
+  readonly base64?: string;
   /** The version and the czxid that the znode had when it was read. */
   readonly version?: number;
   readonly czxid?: string;
+  /** A random id. The server performs the requests with one id only once, and gives them all the same response. */
+  readonly id?: string;
+  /** The name of a protected remote, as the user has typed it. */
+  readonly confirmation?: string;
 }

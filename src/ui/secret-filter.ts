@@ -1,18 +1,164 @@
-/** Decides which data the web UI hides. */
-import { findSecrets } from '../configuration/index.js';
-import type { ZooKeeperSession } from '../zookeeper/index.js';
-import type { FeedContext } from './feeds/feed.js';
+/**
+ * The one filter for secrets. The data of a znode is secret unless everyone can read the znode and all its ancestors.
+ * This rule for secret keys applies to the entire tree, because a configuration can be below any root.
+ *
+ * The filter is a part of each session that the web UI opens: secret data reads as empty, and ACLs have no password
+ * hashes. So no feed, warning or error can contain a secret, unless its code calls `withoutFilter`.
+ */
+import type { ConnectedSession, Connection } from '../connection/index.js';
+import { hasReason } from '../errors.js';
+import {
+  isWorldReadable,
+  parentPath,
+  type AclEntry,
+  type NodeData,
+  type ZooKeeperSession,
+} from '../zookeeper/index.js';
+import type { UiContext } from './context.js';
+
+type FilterOptions = Pick<UiContext, 'showsSecrets'>;
+
+/** Stands for the hash in a digest entry, because the password could be guessed from it. */
+export const HIDDEN_HASH = '…';
+
+/** The members of a session whose results have neither data nor ACLs. A new member must be listed here, or filtered. */
+type HarmlessMember =
+  | 'id'
+  | 'timeoutMs'
+  | 'connectedAt'
+  | 'state'
+  | 'isReadOnly'
+  | 'chroot'
+  | 'hasCredentials'
+  | 'isSuperUser'
+  | 'authenticate'
+  | 'exists'
+  | 'children'
+  | 'create'
+  | 'createWithStat'
+  | 'set'
+  | 'delete'
+  | 'transact'
+  | 'acceptsRequestSize'
+  | 'setAcl'
+  | 'sync'
+  | 'watchChildren'
+  | 'watchTree'
+  | 'countBelow'
+  | 'close';
+
+const originals = new WeakMap<ZooKeeperSession, ZooKeeperSession>();
+const pendingAcls = new WeakMap<ZooKeeperSession, Map<string, Promise<readonly AclEntry[] | null | undefined>>>();
+
+/** Returns the session that reads secrets. Nothing that it reads may be sent to the browser without a check. */
+export const withoutFilter = (session: ZooKeeperSession): ZooKeeperSession => originals.get(session) ?? session;
+
+export const hideHashes = (acl: readonly AclEntry[]): AclEntry[] =>
+  acl.map((entry) =>
+    entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/s, `:${HIDDEN_HASH}`) } : entry,
+  );
+
+/** Whether a znode with these ACLs, its own and those of its ancestors, is secret. An unknown ACL counts as closed. */
+export const isSecretUnder = (acls: readonly (readonly AclEntry[] | undefined)[]): boolean =>
+  acls.some((acl) => acl === undefined || !isWorldReadable(acl));
+
+/** Returns a path and all its ancestors. */
+export function listPathsToRoot(path: string): string[] {
+  const paths: string[] = [];
+  for (let current: string | null = path; current !== null; current = parentPath(current)) paths.push(current);
+  return paths;
+}
 
 /**
- * Whether the data of a znode is hidden as a secret, because not everyone can read the znode or one of its ancestors.
- * This rule for secret keys applies to the entire tree, because a configuration can be below any root.
+ * Reads an ACL. Returns null if the znode does not exist, and undefined if the ACL may not be read. Callers share a
+ * request while it is in flight. Nothing is cached, because a secret may be written right after its parent was closed.
  */
-export async function isHidden(
-  session: ZooKeeperSession,
-  path: string,
-  { showsSecrets }: FeedContext,
-): Promise<boolean> {
-  if (showsSecrets) return false;
-  const secrets = await findSecrets(session, { root: '/', keys: [path], known: new Map([[path, { path }]]) });
-  return secrets.size > 0;
+function readAcl(session: ZooKeeperSession, path: string): Promise<readonly AclEntry[] | null | undefined> {
+  const pending = pendingAcls.get(session) ?? new Map<string, Promise<readonly AclEntry[] | null | undefined>>();
+  pendingAcls.set(session, pending);
+  const read = async (): Promise<readonly AclEntry[] | null | undefined> => {
+    try {
+      return (await session.getAcl(path)).acl;
+    } catch (error) {
+      if (hasReason(error, 'no-node')) return null;
+      if (hasReason(error, 'no-auth')) return undefined;
+      throw error;
+    } finally {
+      pending.delete(path);
+    }
+  };
+  const reading = pending.get(path) ?? read();
+  pending.set(path, reading);
+  return reading;
+}
+
+const readAclsToRoot = (session: ZooKeeperSession, path: string) =>
+  Promise.all(listPathsToRoot(path).map((current) => readAcl(withoutFilter(session), current)));
+
+/** Whether the data at a path is secret now. For a znode that does not exist, its remaining ancestors decide. */
+export async function isSecret(session: ZooKeeperSession, path: string): Promise<boolean> {
+  const acls = await readAclsToRoot(session, path);
+  return isSecretUnder(acls.filter((acl) => acl !== null));
+}
+
+/** Whether the web UI hides the data at a path. */
+export const isHidden = async (session: ZooKeeperSession, path: string, options: FilterOptions): Promise<boolean> =>
+  !options.showsSecrets && isSecret(session, path);
+
+/** Whether the filter has removed the data from this result of `get`. */
+export const isDataHidden = ({ data, stat }: NodeData): boolean => data.length < stat.dataLength;
+
+/** Returns an object that behaves like `target`, except for the given members. */
+function override<Target extends object>(target: Target, members: Partial<Target>): Target {
+  return new Proxy(target, {
+    get(_, name) {
+      if (Object.hasOwn(members, name)) return members[name as keyof Target];
+      const value: unknown = Reflect.get(target, name);
+      // Methods that use private fields must be called on the object itself.
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value;
+    },
+  });
+}
+
+function filterSession(session: ZooKeeperSession, { showsSecrets }: FilterOptions): ZooKeeperSession {
+  const filterData = async (path: string, node: NodeData): Promise<NodeData> => {
+    if (showsSecrets || node.data.length === 0) return node;
+    const acls = await readAclsToRoot(session, path);
+    // If the znode was deleted after it was read, its ACL is unknown.
+    return isSecretUnder(acls.map((acl) => acl ?? undefined)) ? { ...node, data: Buffer.alloc(0) } : node;
+  };
+  const members: Omit<ZooKeeperSession, HarmlessMember> = {
+    get: async (path) => filterData(path, await session.get(path)),
+    async watchNode(path, options) {
+      const { node, watch } = await session.watchNode(path, options);
+      return { node: node && (await filterData(path, node)), watch };
+    },
+    async getAcl(path) {
+      const { acl, stat } = await session.getAcl(path);
+      return { acl: hideHashes(acl), stat };
+    },
+  };
+  const filtered = override(session, members);
+  originals.set(filtered, session);
+  return filtered;
+}
+
+function filterConnection(connection: Connection, options: FilterOptions): Connection {
+  return override(connection, {
+    open: async (sessionOptions) => filterSession(await connection.open(sessionOptions), options),
+    withProbeSession: (address, sessionOptions, work) =>
+      connection.withProbeSession(address, sessionOptions, (session) => work(filterSession(session, options))),
+  });
+}
+
+/** Returns a context in which every way to ZooKeeper passes the filter. */
+export function withSecretFilter<Context extends Pick<UiContext, 'showsSecrets' | 'connect' | 'connection'>>(
+  context: Context,
+): Context {
+  const connect = async (): Promise<ConnectedSession> => {
+    const { session, connection } = await context.connect();
+    return { session: filterSession(session, context), connection: filterConnection(connection, context) };
+  };
+  const connection = async (): Promise<Connection> => filterConnection(await context.connection(), context);
+  return { ...context, connect, connection };
 }

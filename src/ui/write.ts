@@ -3,31 +3,44 @@ import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
+import { withoutFilter } from './secret-filter.js';
 
 const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
 type WriteAction = (typeof WRITE_ACTIONS)[number];
 
 export const isWriteAction = (action: string): action is WriteAction => WRITE_ACTIONS.some((name) => name === action);
 
+/** Performs the action of a request, and returns its JSON response. */
+export async function handleChange(
+  action: string,
+  body: Readonly<Record<string, unknown>>,
+  context: UiContext,
+): Promise<object> {
+  if (!isWriteAction(action)) throw new ZkdError('not-found', 'The requested resource was not found');
+  await applyWrite(action, body, context);
+  return {};
+}
+
 /** Validates a write request from the browser, and performs it in a session of its own. */
 export async function applyWrite(
   action: WriteAction,
-  { path, text = '', version, czxid }: Readonly<Record<string, unknown>>,
+  { path, text = '', base64, version, czxid }: Readonly<Record<string, unknown>>,
   context: UiContext,
 ): Promise<void> {
   if (!context.mayWrite) throw new ZkdError('denied', 'The web UI is read-only: start "zkd ui" with --write');
   if (typeof path !== 'string' || typeof text !== 'string')
     throw new ZkdError('usage', 'A write request requires a path and a text');
-  const { session } = await context.connect();
+  const data = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(text);
+  const session = withoutFilter((await context.connect()).session);
   try {
     if (action === 'create') {
-      await createWithParentAcl(session, path, text);
+      await createWithParentAcl(session, path, data);
       return;
     }
     if (!isExactVersion(version) || typeof czxid !== 'string')
       throw new ZkdError('usage', 'A change requires the version of the znode that was read');
     await checkSameNode(session, checkPath(path), czxid);
-    if (action === 'set') await setText(session, path, text, version);
+    if (action === 'set') await setData(session, path, data, version);
     else await removeNode(session, path, version);
   } finally {
     await session.close();
@@ -39,18 +52,18 @@ const isExactVersion = (value: unknown): value is number =>
   typeof value === 'number' && value === (value | 0) && value !== -1;
 
 /** Creates a znode with its parent's ACL, as `config set` does, so that a new secret is not readable by everyone. */
-async function createWithParentAcl(session: ZooKeeperSession, path: string, text: string): Promise<void> {
+async function createWithParentAcl(session: ZooKeeperSession, path: string, data: Buffer): Promise<void> {
   const parent = parentPath(checkPath(path)) ?? '/';
   const { acl } = await session.getAcl(parent);
   if (!isUnmaskedAcl(acl))
     throw new ZkdError('denied', "No permission to read the parent's full ACL, which the new znode would inherit");
-  await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
+  await createNode(session, { path, data, acl, parents: false });
 }
 
 /** Replaces the data of a znode. If the old data is compressed, the new data is compressed in the same way. */
-async function setText(session: ZooKeeperSession, path: string, text: string, version: number): Promise<void> {
-  const { data } = await session.get(path);
-  const newData = decompress(path, data).compress(Buffer.from(text));
+async function setData(session: ZooKeeperSession, path: string, data: Buffer, version: number): Promise<void> {
+  const { data: stored } = await session.get(path);
+  const newData = decompress(path, stored).compress(data);
   await session.set(path, newData, { version });
 }
 
