@@ -73,6 +73,28 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
     expect(await partial('diff', `file:${file}`, '/copy')).toMatchObject(same);
   });
 
+  it('ls --data marks the data that it may not read', async () => {
+    const { exitCode, stdout } = await zkd(['znode', 'ls', '/tree/open', '--data'], stranger);
+    expect({ exitCode, stdout }).toEqual({ exitCode: 9, stdout: 'NAME  DATA\na     x\nown   (denied)' });
+  });
+
+  it('find --delete keeps a tree that it may not list', async () => {
+    const search = ['znode', 'find', '/', '--depth', '1', '--name', '^tree$'];
+    expect(await run([...search, '--delete', '--recursive', '--yes'], stranger)).toMatchObject({
+      exitCode: 9,
+      document: { removed: 0, kept: [{ path: '/tree', reason: 'denied' }] },
+    });
+  });
+
+  it('acl set --recursive changes the rest, even if that locks the user out', async () => {
+    await zkd(['znode', 'create', '/locked/a/b', '--parents'], stranger);
+    await zkd(['znode', 'create', '/locked/a/fixed', '--acl', 'world:anyone:r'], stranger);
+    const result = await partial('acl', 'set', '/locked', 'ip:192.0.2.1:cdrwa', '--recursive', '--yes');
+    expect(result).toMatchObject({ changed: 3, failed: ['/locked/a/fixed'] });
+    expect(await zkd(['znode', 'get', '/locked/a/b'], stranger)).toMatchObject({ exitCode: 11 });
+    await zkd(['znode', 'rm', '/locked', '--recursive', '--yes', '--super-user'], administrator);
+  });
+
   it('rm removes the rest', async () => {
     const failed = ['/tree/closed'];
     await expectFailure(

@@ -144,7 +144,7 @@ With --recursive, the command shows the present ACLs of the tree, asks, and repl
   #warnOfLimits({ acl, nodes, changes }: TreeAclPlan): void {
     const denied = nodes.filter(({ isDenied }) => isDenied).map(({ path }) => path);
     if (denied.length > 0)
-      this.printWarning(`Access control denies listing the children of ${listPaths(denied)}, so they keep their ACLs`);
+      this.printWarning(`Children that may not be listed keep their ACLs: those of ${listPaths(denied)}`);
     const lockOut = describeLockOut(acl);
     if (lockOut !== undefined && changes > 0) this.printWarning(lockOut);
   }
