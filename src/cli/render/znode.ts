@@ -1,7 +1,8 @@
 /** Formats znodes for people, and their data as JSON. */
 import { isUtf8 } from 'node:buffer';
-import { formatJson, isOneLine } from '../../runtime/text/encode-text.js';
+import { isOneLine } from '../../runtime/text/encode-text.js';
 import { excerptOf } from '../../runtime/text/excerpt.js';
+import { formatJsonText } from '../../runtime/text/format-json-text.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { Difference, MissingParent, RemovalPlan } from '../../znodes/index.js';
 import type { Stat } from '../../zookeeper/index.js';
@@ -58,11 +59,7 @@ export function renderHex(data: Buffer): string[] {
 export function renderPretty(data: Buffer): string[] {
   if (!isPrintable(data)) return renderHex(data);
   const text = data.toString();
-  try {
-    return formatJson(JSON.parse(text) as object, 2).split('\n');
-  } catch {
-    return text.replace(/\n$/, '').split('\n');
-  }
+  return (formatJsonText(text) ?? text.replace(/\n$/, '')).split('\n');
 }
 
 /** Formats the kind of a node, with its time to live if it has one. */

@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAcl } from '../../../src/zookeeper/index.js';
-import { loadCommands } from '../../support/commands.js';
+import { flagsOf, loadCommands } from '../../support/commands.js';
 import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const commands = await loadCommands();
@@ -14,12 +14,17 @@ beforeEach(() => {
 
 it('every command with --recursive accepts both -r and -R', async () => {
   const flags = [...commands].flatMap(([id, command]) => {
-    const flag = command.flags['recursive'];
+    const flag = flagsOf(command)['recursive'];
     return flag ? [{ id, letters: [flag.char, ...(flag.aliases ?? [])].toSorted() }] : [];
   });
   expect(flags.length).toBeGreaterThan(5);
   expect(flags).toEqual(flags.map(({ id }) => ({ id, letters: ['R', 'r'] })));
   expect((await world.run('ls', ['/app', '-r'])).stdout).toBe('config\n');
+});
+
+it('znode get --pretty keeps 64-bit numbers exact', async () => {
+  world.znodes.put('/app/config', { data: '{"id":9007199254740993}' });
+  expect((await world.run('get', ['/app/config', '--pretty'])).stdout).toBe('{\n  "id": 9007199254740993\n}\n');
 });
 
 describe('znode get --stat', () => {
