@@ -1,13 +1,12 @@
 /** The feeds for searches. */
 import { hasCode, messageOf } from '../../errors.js';
+import { escapeRegExp } from '../../runtime/text/escape-regexp.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { findNodes } from '../../znodes/index.js';
 import type { FeedContext } from './feed.js';
 import { isHidden } from '../secret-filter.js';
 
 const MAX_RESULTS = 200;
-
-const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 const createSearchFeed = (field: 'name' | 'data') => ({
   command: (text: string) => cmd`zkd znode find / --${field} ${escapeRegExp(text)}`,
