@@ -18,6 +18,8 @@ export interface EditContext extends ChangeOptions {
   readonly open: () => Promise<ZooKeeperSession>;
   /** Runs the editor on the file until it exits. */
   readonly runEditor: (file: string) => Promise<{ readonly exitCode: number; readonly startError: string | null }>;
+  /** Asks a question that confirms no change, and so needs no remote's name. Undefined without a terminal. */
+  readonly prompt: ((question: string) => Promise<boolean>) | undefined;
   readonly warn: (text: string) => void;
 }
 
@@ -80,7 +82,7 @@ async function reviewAndSave(edit: Edit, context: EditContext): Promise<EditResu
   const problem = describeBrokenJson(edit.before.data.toString(), edit.after.toString());
   if (problem === undefined) return saveEdit(edit, [], context);
   context.warn(problem);
-  if (!context.yes && !context.dryRun && (await context.confirm?.('Edit the text again?'))) return 'edit-again';
+  if (!context.yes && !context.dryRun && (await context.prompt?.('Edit the text again?'))) return 'edit-again';
   const question: Question = {
     text: `Replace the valid JSON in "${edit.path}" by invalid JSON?`,
     noTerminalError: new ZkdError('usage', 'replacing valid JSON by invalid JSON requires --yes'),
@@ -174,7 +176,8 @@ function unsavedEditError(error: unknown, edit: Edit): ZkdError {
   const dataFile = dataFileOf(edit);
   const { code, details } = error instanceof ZkdError ? error : new ZkdError('failure', '');
   const isConflict = code === 'conflict' || code === 'not-found';
-  const reason = isConflict ? `another client changed "${path}" while you were editing it` : messageOf(error);
+  const failure = details['flag'] === '--yes' && code === 'refused' ? 'the change was not confirmed' : messageOf(error);
+  const reason = isConflict ? `another client changed "${path}" while you were editing it` : failure;
   // After a conflict, the user has to look up the version.
   const version = isConflict ? 'VERSION' : edit.before.stat.version;
   const suggestions = hasReason(error, 'no-node')

@@ -46,6 +46,7 @@ Nothing is written if you change nothing, if the editor fails, or if somebody el
     const result = await editNode(args.path, {
       ...this.changeOptions,
       open: () => this.session(flags),
+      prompt: this.terminal.interactive ? (question) => this.context.promptConsent(question) : undefined,
       warn: (text) => this.printWarning(text),
       runEditor: (file) =>
         this.withForegroundProgram(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),

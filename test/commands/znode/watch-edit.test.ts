@@ -1,11 +1,15 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { stepByStep } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { createRemoteWorld } from '../../support/worlds/remote-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+
+useFakeHostPorts();
 
 let world: ZnodeWorld;
 let folder: string;
@@ -291,6 +295,18 @@ describe('znode edit', () => {
       expect(await readFile(/--file (\S+)/.exec(stderr)?.[1] ?? '', 'utf8')).toBe('{"a":"secret",}');
       expect(stderr).toContain('not valid JSON (line 1, column 15)');
       expect(stderr).not.toContain('secret');
+    });
+
+    it("asks for a protected remote's name only before the write, and keeps the text without it", async () => {
+      const remotes = await createRemoteWorld();
+      await remotes.prepare('remote:add', 'prod --connect zk1 --protect');
+      await remotes.prepare('znode:set', '/app/config {}');
+      const answer = vi.fn(() => false);
+      const options = { env: await editor(SCRIPT), tty: true, answer };
+      const { exitCode, stderr, mutations } = await remotes.run('znode:edit', '/app/config --cluster prod', options);
+      expect(answer.mock.calls).toEqual([['Edit the text again?'], [expect.stringContaining('protected remote')]]);
+      expect([exitCode, mutations]).toEqual([12, []]);
+      expect(await readFile(/--file (\S+)/.exec(stderr)?.[1] ?? '', 'utf8')).toBe('{"a":"secret",}');
     });
 
     it('only warns with --yes', async () => {
