@@ -1,120 +1,76 @@
-/**
- * Extends oclif's help with the exit codes of each command, taken from the central table. Loads only when help is
- * requested.
- */
+/** Finds and prints the help for a command, a topic or zkd itself. Loads only when help is requested. */
+import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { HelpBase } from '@oclif/core/help';
 import type { Command } from '@oclif/core/command';
-import { CommandHelp, Help } from '@oclif/core/help';
-import { EXIT_CODES, type ExitCodeName } from '../exit-codes.js';
 import { formatJson } from '../runtime/text/encode-text.js';
-import { hasJsonFlag } from './flags/output.js';
-import { topicVariableOf } from './flags/topic-variables.js';
 import { contextOf } from './command-context.js';
+import { hasJsonFlag } from './flags/output.js';
+import { createCatalogue, type Catalogue } from './help/catalogue.js';
+import { commandPage } from './help/command-page.js';
+import { renderPage, type Page } from './help/page.js';
+import { rootPage, topicPage } from './help/overview.js';
+import { HELP_TOPICS } from './help/topics.js';
 import { unknownCommand } from './hints/unknown-command.js';
+import { asLine, loadStyle } from './terminal/style.js';
+import { describeTerminal, widthOf } from './terminal/terminal.js';
 
-/** The exit codes of every command. */
-const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
-  'ok',
-  'failure',
-  'usage',
-  'engine-unavailable',
-  'interrupted',
-  'terminated',
-];
+/** The width of help in a pipe, and the limit in a wide terminal, where longer lines are hard to read. */
+const DEFAULT_WIDTH = 80;
+const MAX_WIDTH = 120;
 
-type Row = [string, string];
-
-const rows = (names: readonly ExitCodeName[]): Row[] =>
-  names.map((name) => [`${EXIT_CODES[name].number} ${name}`, EXIT_CODES[name].meaning] satisfies Row);
-
-const ALL_EXIT_CODES = Object.keys(EXIT_CODES) as ExitCodeName[];
-
-class ZkdCommandHelp extends CommandHelp {
-  /**
-   * Restores the indent of the first row. oclif trims the list, which misaligns the first flag if it has no short form.
-   */
-  override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
-    const firstName = rows[0]?.[0] ?? '';
-    const indent = /^ */.exec(firstName)?.[0] ?? '';
-    return indent + super.renderList(rows, options).trimStart();
-  }
-
-  /**
-   * Shows the topic-specific name of each variable, such as ZKD_LOCK_MODE. The short name, such as ZKD_MODE, would also
-   * affect the commands of other topics.
-   */
-  protected override flags(flags: Command.Flag.Any[]): ReturnType<CommandHelp['flags']> {
-    const [topic = ''] = this.command.id.split(/[: ]/);
-    return super.flags(flags.map((flag) => (flag.env ? { ...flag, env: topicVariableOf(flag.env, topic) } : flag)));
-  }
-
-  protected override sections(): ReturnType<CommandHelp['sections']> {
-    const { exits } = this.command as Command.Loadable & { exits?: readonly ExitCodeName[] };
-    const lastSections = ['FLAGS', 'FLAG DESCRIPTIONS'];
-    const sections = super.sections().sort((a, b) => lastSections.indexOf(a.header) - lastSections.indexOf(b.header));
-    if (!exits) return sections;
-    const names = ALL_EXIT_CODES.filter((name) => COMMON_EXIT_CODES.includes(name) || exits.includes(name));
-    return [...sections, { header: 'EXIT CODES', generate: (_data, header) => [{ header, body: rows(names) }] }];
-  }
+/** Returns the words that name the subject. oclif passes a topic as one word with colons. */
+function subjectOf(argv: readonly string[]): string[] {
+  const ownArguments = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
+  const words = ownArguments.filter((arg) => !arg.startsWith('-')).flatMap((arg) => arg.split(':'));
+  return words[0] === 'help' && words.length > 1 ? words.slice(1) : words;
 }
 
-const FIRST_COMMANDS: Row[] = [
-  ['zkd cluster up', 'Start an ensemble of three members'],
-  ['zkd cluster status', 'See who leads, and whether it is healthy'],
-  ['zkd znode ls /', 'Look at its data'],
-  ['zkd ui', 'See all of it in a browser'],
-  ['zkd doctor --connect HOST:PORT', 'Check a ZooKeeper that you have'],
-];
-
-const subjectOf = (argv: readonly string[]): string => argv.filter((arg) => !arg.startsWith('-')).join(':');
-
-export default class ZkdHelp extends Help {
-  protected override CommandHelpClass = ZkdCommandHelp;
-  #lines: string[] = [];
-
-  /**
-   * Returns the help of a command or a topic, or of the program if `argv` names neither. An unknown command is a
-   * `usage` error.
-   */
-  async text(argv: string[]): Promise<string> {
-    const id = subjectOf(argv);
-    if (!this.isKnown(id)) throw unknownCommand(id.replaceAll(':', ' '), this.config);
-    this.#lines = [];
-    await super.showHelp(argv);
-    return this.#lines.join('\n').trimEnd();
+export default class ZkdHelp extends HelpBase {
+  /** Returns the help for the subject in `argv`, with colours on a terminal. An unknown subject is a `usage` error. */
+  async text(argv: readonly string[]): Promise<string> {
+    const page = this.#findPage(argv);
+    if (!page) throw unknownCommand(subjectOf(argv).join(' '), this.config);
+    const context = contextOf(this.config);
+    const options = { json: hasJsonFlag(argv), noColor: argv.includes('--no-color'), quiet: false };
+    const style = await loadStyle(describeTerminal({ ...context, ...options }).color.stdout);
+    const terminalWidth = widthOf(context.stdout);
+    const width = terminalWidth === Infinity ? DEFAULT_WIDTH : Math.min(terminalWidth, MAX_WIDTH);
+    return renderPage(page, { style, width }).map(asLine).join('\n');
   }
 
   override async showHelp(argv: string[]): Promise<void> {
-    const id = subjectOf(argv);
     // Report `zkd bogus --help` as an unknown command.
-    if (!this.isKnown(id)) {
-      await this.config.runHook('command_not_found', { id, argv });
+    if (!this.#findPage(argv)) {
+      await this.config.runHook('command_not_found', { id: subjectOf(argv).join(':'), argv });
       return;
     }
     const text = await this.text(argv);
     // For `zkd cluster --json`, oclif passes only the topic in `argv`, so the process's arguments are checked, too.
     const json = hasJsonFlag(argv) || hasJsonFlag(process.argv.slice(2));
-    const { stdout } = contextOf(this.config);
-    const output = json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : `${text}\n`;
-    stdout.write(`${output}\n`);
+    const output = json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : text;
+    contextOf(this.config).stdout.write(`${output}\n`);
   }
 
-  protected override log(...lines: string[]): void {
-    this.#lines.push(...lines);
+  override showCommandHelp({ id }: Command.Loadable): Promise<void> {
+    return this.showHelp([id]);
   }
 
-  override formatRoot(): string {
-    const [summary, ...rest] = super.formatRoot().split('\n\n');
-    return [summary, this.section('TRY FIRST', FIRST_COMMANDS), ...rest].join('\n\n');
+  #findPage(argv: readonly string[]): Page | undefined {
+    const words = subjectOf(argv);
+    const catalogue = this.#catalogue();
+    if (words.length === 0) return rootPage(catalogue);
+    const subject = words.join(' ');
+    // The words after the name of a command are its arguments.
+    const command = catalogue.commands.findLast(({ name }) => `${subject} `.startsWith(`${name} `));
+    if (command) return commandPage(command, catalogue, { showsAll: argv.includes('--help-all') });
+    const topic = catalogue.topics.find(({ name }) => name === subject);
+    if (topic) return topicPage(topic, catalogue);
+    return HELP_TOPICS.find(({ name }) => name === subject)?.page(catalogue);
   }
 
-  protected override async showRootHelp(): Promise<void> {
-    await super.showRootHelp();
-    this.log(this.section('EXIT CODES', rows(ALL_EXIT_CODES)));
-  }
-
-  private isKnown(id: string): boolean {
-    if (id === '' || this.config.findCommand(id) !== undefined || this.config.findTopic(id) !== undefined) return true;
-    return this.config.commandIDs.some((command) => id.startsWith(`${command}:`));
+  #catalogue(): Catalogue {
+    const { commands, topics, root } = this.config;
+    return createCatalogue({ commands, topics, manual: join(root, 'docs') });
   }
 }

@@ -8,9 +8,10 @@ interface HelpResult {
 
 export default class HelpCommand extends ZkdCommand<HelpResult> {
   static override summary = 'Show the help for a command, a topic or zkd itself.';
-  static override description = 'Prints the same text as --help after the command.';
+  static override description =
+    'Prints the same text as --help after a command. The help topics are connection, environment and exit-codes.';
   static override examples = [
-    { description: 'All topics', command: '<%= config.bin %> help' },
+    { description: 'All commands and topics', command: '<%= config.bin %> help' },
     { description: 'One command', command: '<%= config.bin %> help cluster up' },
   ];
   static override args = {
@@ -19,11 +20,11 @@ export default class HelpCommand extends ZkdCommand<HelpResult> {
   static override flags = {};
 
   async run(): Promise<HelpResult> {
-    const { args } = await this.parse(HelpCommand);
+    await this.parse(HelpCommand);
     const { default: Help } = await import('../cli/help.js');
-    const help = await new Help(this.config, this.config.pjson.oclif.helpOptions).text(args.command ?? []);
-    // Write directly, because oclif has already added colours to the text.
-    if (!this.jsonEnabled()) await writeAndWait(this.context.stdout, `${help}\n\n`);
+    const help = await new Help(this.config).text(this.argv);
+    // Write directly, because the text already has its colours.
+    if (!this.jsonEnabled()) await writeAndWait(this.context.stdout, `${help}\n`);
     return { help };
   }
 }

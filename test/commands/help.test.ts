@@ -1,18 +1,14 @@
 /** Help follows the same output contract as every other command. */
-import { fileURLToPath } from 'node:url';
-import { Config } from '@oclif/core/config';
 import { expect, it } from 'vitest';
 import ZkdHelp from '../../src/cli/help.js';
 import { replaceContext } from '../../src/cli/command-context.js';
-import { loadCommand } from '../support/commands.js';
-import { fakePorts } from '../support/run-command.js';
+import { flagsOf, loadCommand, loadCommands } from '../support/commands.js';
+import { fakePorts, loadConfig } from '../support/run-command.js';
+import { topicVariableOf } from '../../src/cli/flags/topic-variables.js';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-
-/** Loads a fresh configuration, because oclif changes the command ids in it when it shows help. */
 async function fresh() {
   const { ports, stdout, stderr } = fakePorts(new Error('nobody may open the engine'));
-  const config = replaceContext(await Config.load({ root: ROOT }), ports);
+  const config = replaceContext(await loadConfig(), ports);
   const outcome = () => {
     const exitCode = Number(process.exitCode ?? 0);
     process.exitCode = undefined;
@@ -31,14 +27,18 @@ async function helped(...argv: string[]) {
 /** Shows the help as oclif does for `--help`, and for a topic. */
 async function shown(...argv: string[]) {
   const { config, outcome } = await fresh();
-  await new ZkdHelp(config, config.pjson.oclif.helpOptions).showHelp(argv);
+  await new ZkdHelp(config).showHelp(argv);
   return outcome();
 }
 
 it.each([
-  [[], '$ zkd [COMMAND]'],
-  [['cluster'], '$ zkd cluster COMMAND'],
-  [['cluster', 'up'], '$ zkd cluster up [NAME]'],
+  [[], 'zkd COMMAND'],
+  [['cluster'], 'zkd cluster COMMAND'],
+  [['cluster', 'up'], 'zkd cluster up [NAME]'],
+  [['cluster', 'backup', 'inspect'], 'zkd cluster backup inspect FILE'],
+  [['connection'], '--tls-ca FILE'],
+  [['environment'], 'ZKD_AUTH_FILE'],
+  [['exit-codes'], '12 refused'],
 ])('of %j is the same for the help command and --help, in text and in JSON', async (words, usage) => {
   const text = await helped(...words);
   expect(text).toEqual({ stdout: expect.stringContaining(usage) as string, stderr: '', exitCode: 0 });
@@ -53,18 +53,31 @@ it('of zkd starts with commands to try', async () => {
   expect((await helped()).stdout).toMatch(/^.*\n\nTRY FIRST\n {2}zkd cluster up /);
 });
 
-it('of a command has its description and examples before its flags, whose names are in one column', async () => {
-  const { stdout } = await helped('cluster', 'down');
-  const flags = ['FLAGS', 'GLOBAL FLAGS', 'ENGINE FLAGS'];
-  expect(stdout.match(/^[A-Z ]{5,}$/gm)).toEqual([
-    'USAGE',
-    'ARGUMENTS',
-    'DESCRIPTION',
-    'EXAMPLES',
-    ...flags,
-    'EXIT CODES',
-  ]);
-  expect(new Set(stdout.match(/^ +(-\w, )?--(?=\S+ {2})/gm)?.map(({ length }) => length))).toEqual(new Set([8]));
+const headingsOf = (help: string) => help.match(/^[A-Z][A-Z ]{4,}$/gm);
+
+it('of a command has its examples and its own flags, and only names the shared ones', async () => {
+  const { stdout } = await helped('znode', 'get');
+  expect(headingsOf(stdout)).toEqual(['USAGE', 'ARGUMENTS', 'EXAMPLES', 'FLAGS', 'LEARN MORE']);
+  expect(stdout).toContain('--pretty');
+  expect(stdout).toContain('zkd help connection');
+  expect(stdout).not.toMatch(/--tls-ca|ZKD_PRETTY/);
+});
+
+it('of a command ignores its arguments and what follows "--"', async () => {
+  const help = await helped('lock', 'run');
+  expect(await shown('lock', 'run', '/locks/a', '--wait', '5s', '--help', '--', 'ls', '--help-all')).toEqual(help);
+});
+
+it('with --help-all describes every flag of every command, with its variable', async () => {
+  for (const [id, command] of await loadCommands()) {
+    const { stdout } = await shown(id, '--help-all');
+    expect(headingsOf(stdout), id).toContain('EXIT CODES');
+    for (const [name, { env, hidden }] of Object.entries(flagsOf(command))) {
+      if (hidden) continue;
+      expect(stdout, id).toMatch(new RegExp(`^ +(-\\w, )?--(\\[no-\\])?${name}\\s`, 'm'));
+      if (env) expect(stdout, id).toContain(`[$${topicVariableOf(env, id.split(':')[0] ?? '')}]`);
+    }
+  }
 });
 
 it('of a command that does not exist fails like an unknown command', async () => {

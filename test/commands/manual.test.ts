@@ -27,7 +27,7 @@ function unknownIn(line: string): string[] {
   if (!topics.has(line.replace(/ .*/, '')) || !line.includes(' ')) return [];
   const command = commands.find((one) => `${line} `.startsWith(`${one} `));
   if (command === undefined) return [line];
-  const known = ['json', 'help', ...(flagsByCommand.get(command) ?? [])];
+  const known = ['json', 'help', 'help-all', ...(flagsByCommand.get(command) ?? [])];
   const flags = found(line.replace(/'[^']*'|"[^"]*"/g, '').replace(/ -- .*/, ''), / --([a-z-]+)/g);
   return flags.filter((flag) => !known.includes(flag)).map((flag) => `${command} --${flag}`);
 }

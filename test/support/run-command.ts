@@ -212,11 +212,7 @@ export async function runCommand(
   world: RunWorld | Error,
   options: RunOptions = {},
 ): Promise<RunResult> {
-  // oclif changes command ids in its configuration when it shows help; other tests would not find the command.
-  const [command, config] = await Promise.all([
-    loadCommand(id),
-    id === 'help' ? Config.load({ root: ROOT }) : loadConfig(),
-  ]);
+  const [command, config] = await Promise.all([loadCommand(id), loadConfig()]);
   const restore = useEnvironment(options.env ?? {});
   const { ports, openings, sessions, sessionStates, stdout, bytes, stderr } = fakePorts(world, options);
   try {

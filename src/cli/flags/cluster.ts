@@ -7,6 +7,7 @@ export const clusterFlag = {
     env: 'ZKD_CLUSTER',
     helpValue: 'NAME',
     summary: 'Name of the ensemble, instead of the NAME argument.',
+    helpGroup: 'ZOOKEEPER',
   }),
 };
 

@@ -6,6 +6,7 @@ import type { Tunnels } from '../tunnels.js';
 import { sessionFlags, type SessionFlagValues } from './session.js';
 import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 import { missingConnectError, parseVia, viaFlags, type ViaFlagValues } from './via.js';
+import { withoutVariables } from './without-variable.js';
 
 const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags, ...viaFlags };
 
@@ -13,9 +14,7 @@ const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags, ...vi
  * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets
  * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only if `--connect` is on the command line.
  */
-export const externalServerFlags = Object.fromEntries(
-  Object.entries(FLAGS_WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),
-) as unknown as typeof FLAGS_WITH_VARIABLES;
+export const externalServerFlags = withoutVariables(FLAGS_WITH_VARIABLES);
 
 /**
  * Returns the connection that `--connect` describes, or undefined without that flag. `isNamed` is true if the command

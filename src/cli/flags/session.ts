@@ -34,7 +34,7 @@ export const sessionFlags = {
   cluster: string({
     env: 'ZKD_CLUSTER',
     helpValue: 'NAME',
-    summary: 'Name of the ensemble. [default: the only one on this engine]',
+    summary: 'Name of an ensemble or a remote. [default: the only ensemble on this engine]',
     helpGroup: GROUP,
   }),
   timeout: durationFlag({
@@ -80,7 +80,7 @@ export const otherSideFlags = {
   'to-cluster': string({
     env: 'ZKD_TO_CLUSTER',
     helpValue: 'NAME',
-    summary: 'Ensemble of the second path, if it is another one.',
+    summary: 'Ensemble or remote of the second path, if it is another one.',
     helpGroup: GROUP,
   }),
   'to-auth-file': string({

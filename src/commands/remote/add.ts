@@ -7,7 +7,7 @@ import { queryOptionalEngine } from '../../cli/ensemble-variables.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { externalServerFlags } from '../../cli/flags/external-servers.js';
-import { readTls } from '../../cli/flags/tls.js';
+import { readTls, tlsFlags } from '../../cli/flags/tls.js';
 import { parseVia } from '../../cli/flags/via.js';
 import { remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
@@ -23,6 +23,8 @@ import {
 } from '../../remotes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
+import { advanced, asOwnFlag } from '../../cli/flags/help-group.js';
+import { withoutVariables } from '../../cli/flags/without-variable.js';
 
 interface AddResult {
   readonly remote: RemoteDocument;
@@ -74,14 +76,13 @@ This command checks the files, but contacts no server.`;
     name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    ...externalServerFlags,
-    'auth-file': string({
-      helpValue: 'FILE',
-      summary: 'File with credentials, one scheme:credential per line.',
-      helpGroup: 'ZOOKEEPER',
-    }),
+    connect: asOwnFlag(externalServerFlags.connect),
+    'auth-file': string({ helpValue: 'FILE', summary: 'File with credentials, one scheme:credential per line.' }),
+    via: asOwnFlag(externalServerFlags.via),
+    'via-command': asOwnFlag(externalServerFlags['via-command']),
     protect: boolean({ summary: "Require --yes, or the remote's name at a prompt, for every change." }),
     replace: boolean({ summary: 'Replace all settings of a remote that exists.' }),
+    ...advanced(withoutVariables(tlsFlags)),
     ...dryRunFlag,
     ...ignoredYesFlag,
     ...engineFlags,

@@ -34,7 +34,7 @@ function closureOf(files) {
 const SUBJECTS = [
   {
     tests: ['test/e2e/cluster/', 'test/e2e/examples', 'test/e2e/terminal'],
-    sources: ['src/commands/cluster', 'src/commands/help.ts', 'src/cli/help.ts'],
+    sources: ['src/commands/cluster', 'src/commands/help.ts', 'src/cli/help'],
   },
   {
     tests: ['test/e2e/completion'],

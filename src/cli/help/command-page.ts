@@ -1,0 +1,70 @@
+/** The help of one command. Pure. */
+import { join } from 'node:path';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { ADVANCED_GROUP } from '../flags/help-group.js';
+import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from './catalogue.js';
+import type { Block, Page } from './page.js';
+import { exitCodeRows, flagRows } from './rows.js';
+
+/** The exit codes of every command. */
+const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
+  'ok',
+  'failure',
+  'usage',
+  'engine-unavailable',
+  'interrupted',
+  'terminated',
+];
+
+/** The shared flags that the short help names, because they select the target. */
+const TARGET_FLAGS = ['cluster', 'connect', 'to-cluster', 'to-connect'];
+
+const namesOf = (flags: readonly FlagHelp[]): string => flags.map(({ name }) => `--${name}`).join(', ');
+
+const isAdvanced = ({ group }: FlagHelp): boolean => group === ADVANCED_GROUP;
+const isGlobal = ({ group }: FlagHelp): boolean => group === 'GLOBAL';
+
+/** Returns the command's common flags, and the names of its advanced ones. */
+function shortFlags({ ownFlags }: CommandHelp): Block[] {
+  const common = ownFlags.filter((flag) => !isAdvanced(flag));
+  return [
+    { title: 'FLAGS', rows: flagRows(common, { showsVariables: false }) },
+    { title: 'ADVANCED FLAGS', text: namesOf(ownFlags.filter(isAdvanced)) },
+  ];
+}
+
+function allFlags({ ownFlags, sharedFlags }: CommandHelp): Block[] {
+  const sections = {
+    FLAGS: ownFlags.filter((flag) => !isAdvanced(flag)),
+    'ADVANCED FLAGS': ownFlags.filter(isAdvanced),
+    'CONNECTION FLAGS': sharedFlags.filter((flag) => !isGlobal(flag)),
+    'GLOBAL FLAGS': sharedFlags.filter(isGlobal),
+  };
+  return Object.entries(sections).map(([title, flags]) => ({ title, rows: flagRows(flags, { showsVariables: true }) }));
+}
+
+function learnMore({ sharedFlags, guide }: CommandHelp, { manual }: Catalogue, showsAll: boolean): Block {
+  const targetFlags = TARGET_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
+  const lines = [];
+  if (!showsAll) lines.push('Add --help-all to see all flags, variables and exit codes.');
+  if (!showsAll && targetFlags.length > 0) lines.push(`"zkd help connection" explains ${namesOf(targetFlags)}.`);
+  if (guide !== undefined) lines.push(`Guide: ${join(manual, guide)}`);
+  return { title: 'LEARN MORE', lines };
+}
+
+export function commandPage(command: CommandHelp, catalogue: Catalogue, options: { readonly showsAll: boolean }): Page {
+  const { showsAll } = options;
+  const isPossible = (name: ExitCodeName): boolean => COMMON_EXIT_CODES.includes(name) || command.exits.includes(name);
+  const subcommands = commandsBelow(catalogue, command.name);
+  return [
+    { text: command.summary },
+    ...command.paragraphs.map((text) => ({ text })),
+    { title: 'USAGE', lines: [command.usage] },
+    { title: 'ARGUMENTS', rows: command.args.map(({ label, summary }) => [label, summary]) },
+    { title: 'COMMANDS', rows: subcommands.map(({ name, summary }) => [name, summary]) },
+    { title: 'EXAMPLES', lines: command.examples.flatMap((example) => [`# ${example.description}`, example.command]) },
+    ...(showsAll ? allFlags(command) : shortFlags(command)),
+    { title: 'EXIT CODES', rows: showsAll ? exitCodeRows(isPossible) : [] },
+    learnMore(command, catalogue, showsAll),
+  ];
+}

@@ -1,0 +1,28 @@
+/** The page of the manual that explains each command. */
+
+/** Maps a page to the commands and topics that it explains. The longest name that matches a command counts. */
+const GUIDES: Readonly<Record<string, readonly string[]>> = {
+  'backup.md': ['cluster backup', 'cluster restore', 'znode history', 'znode restore'],
+  'configuration.md': ['config'],
+  'doctor.md': ['doctor'],
+  'drills.md': ['cluster drill', 'cluster fault', 'cluster heal', 'cluster run', 'cluster trace'],
+  'ensembles.md': ['cluster'],
+  'health.md': ['cluster status', 'cluster wait'],
+  'installation.md': ['completion'],
+  'locks.md': ['lock', 'leader', 'session'],
+  'registry.md': ['containers', 'lb'],
+  'remotes.md': ['remote'],
+  'security.md': ['cluster user'],
+  'shell.md': ['znode shell'],
+  'size.md': ['cluster rescue'],
+  'top.md': ['cluster top', 'cluster query'],
+  'ui.md': ['ui'],
+  'znodes.md': ['znode'],
+};
+
+export function guideOf(command: string): string | undefined {
+  const matches = Object.entries(GUIDES).flatMap(([page, names]) =>
+    names.filter((name) => `${command} `.startsWith(`${name} `)).map((name) => ({ page, name })),
+  );
+  return matches.toSorted((a, b) => b.name.length - a.name.length)[0]?.page;
+}

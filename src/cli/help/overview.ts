@@ -1,0 +1,50 @@
+/** The help of zkd itself, and of a topic such as `cluster`. Pure. */
+import { join } from 'node:path';
+import { commandsBelow, type Catalogue, type TopicHelp } from './catalogue.js';
+import { guideOf } from './guides.js';
+import type { Page, Row } from './page.js';
+import { flagRows } from './rows.js';
+import { HELP_TOPICS } from './topics.js';
+
+const FIRST_COMMANDS: readonly Row[] = [
+  ['zkd cluster up', 'Start an ensemble of three members'],
+  ['zkd cluster status', 'Show its leader and its health'],
+  ['zkd znode shell', 'Explore its data'],
+  ['zkd ui', 'Open the web UI'],
+  ['zkd doctor --connect HOST', 'Check a ZooKeeper that runs elsewhere'],
+];
+
+const toRow = ({ name, summary }: TopicHelp): Row => [name, summary.replace(/\.$/, '')];
+
+export function rootPage({ commands, topics, sharedFlags, manual }: Catalogue): Page {
+  const isTopLevel = ({ name }: TopicHelp): boolean => !name.includes(' ');
+  const globalFlags = sharedFlags.filter(({ group }) => group === 'GLOBAL');
+  return [
+    { text: 'Run ZooKeeper in Docker, inspect any ZooKeeper, and coordinate containers.' },
+    { title: 'TRY FIRST', rows: FIRST_COMMANDS },
+    { title: 'USAGE', lines: ['zkd COMMAND [SUBCOMMAND] [FLAGS]'] },
+    { title: 'COMMANDS', rows: [...topics, ...commands].filter(isTopLevel).map(toRow) },
+    { title: 'HELP TOPICS', rows: HELP_TOPICS.map(toRow) },
+    {
+      title: 'FLAGS',
+      rows: [...flagRows(globalFlags, { showsVariables: false }), ['    --version', 'Print the version of zkd.']],
+    },
+    {
+      title: 'LEARN MORE',
+      lines: ['Run "zkd help COMMAND" or "zkd help TOPIC".', `Manual: ${join(manual, 'README.md')}`],
+    },
+  ];
+}
+
+export function topicPage({ name, summary }: TopicHelp, catalogue: Catalogue): Page {
+  const guide = guideOf(name);
+  return [
+    { text: `${summary}.` },
+    { title: 'USAGE', lines: [`zkd ${name} COMMAND`] },
+    { title: 'COMMANDS', rows: commandsBelow(catalogue, name).map(toRow) },
+    {
+      title: 'LEARN MORE',
+      lines: [`Run "zkd help ${name} COMMAND".`, ...(guide ? [`Guide: ${join(catalogue.manual, guide)}`] : [])],
+    },
+  ];
+}

@@ -1,0 +1,108 @@
+/** The pages that explain what all commands share. The manual has the same pages. Pure. */
+import { SHARED_VARIABLES } from '../flags/topic-variables.js';
+import type { Catalogue, FlagHelp, TopicHelp } from './catalogue.js';
+import type { Page } from './page.js';
+import { exitCodeRows, flagRows } from './rows.js';
+
+interface HelpTopic extends TopicHelp {
+  readonly page: (catalogue: Catalogue) => Page;
+}
+
+const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command'];
+
+function sectionOf({ name, group }: FlagHelp): string {
+  if (group === 'ENGINE') return 'CONTAINER ENGINE';
+  if (name.startsWith('to-')) return 'SECOND ZOOKEEPER';
+  if (name.startsWith('tls-') || name === 'auth-file' || name === 'super-user') return 'CREDENTIALS';
+  return TARGET_FLAGS.includes(name) ? 'TARGET' : 'SESSION';
+}
+
+function connectionPage({ sharedFlags }: Catalogue): Page {
+  const section = (title: string): Page[number] => {
+    const flags = sharedFlags.filter((flag) => flag.group !== 'GLOBAL' && sectionOf(flag) === title);
+    return { title, rows: flagRows(flags, { showsVariables: true }) };
+  };
+  return [
+    { text: 'A command works on one ZooKeeper, its target. You can select it in three ways.' },
+    {
+      title: 'EXAMPLES',
+      lines: [
+        '# An ensemble that zkd manages. If there is only one, you can omit --cluster',
+        'zkd znode ls / --cluster zk',
+        '# Any ZooKeeper, by its addresses',
+        'zkd znode ls / --connect zk1:2181,zk2:2181/app',
+        '# A remote, which saves addresses, credentials and a tunnel under a name',
+        'zkd remote add prod --connect zk1:2181 --via ssh://bastion --protect',
+        'zkd znode ls / --cluster prod',
+      ],
+    },
+    {
+      text: 'A flag overrides a variable, and ZKD_CONNECT overrides ZKD_CLUSTER. Commands that manage the containers of an ensemble take only its name. --help-all shows which of these flags a command has.',
+    },
+    section('TARGET'),
+    section('CREDENTIALS'),
+    {
+      text: 'Credentials are never arguments, which other users can see. Put them in a file or in ZKD_AUTH, such as digest:USER:PASSWORD or sasl:USER:PASSWORD.',
+    },
+    section('SESSION'),
+    section('SECOND ZOOKEEPER'),
+    section('CONTAINER ENGINE'),
+    { text: 'Without these flags and variables, zkd uses the current docker context, or else the local socket.' },
+  ];
+}
+
+function environmentPage({ sharedFlags }: Catalogue): Page {
+  const ofFlags = sharedFlags.filter(({ name, variable }) => variable !== undefined && !name.startsWith('to-'));
+  return [
+    {
+      text: 'Many flags have a variable, which --help-all shows. A flag overrides its variable. No variable confirms a change.',
+    },
+    {
+      title: 'ZKD',
+      rows: [
+        ['ZKD_AUTH', 'Credentials, one scheme:credential per line. A remote ignores them.'],
+        ['ZKD_TLS_PASSPHRASE', 'Passphrase of an encrypted key or store.'],
+        ['ZKD_DRY_RUN', 'If true, commands that remove or overwrite something only show what they would do.'],
+        ['ZKD_DEBUG', 'If set, zkd prints stack traces and the errors that it ignores.'],
+        ['ZKD_CLIENT', 'If "zookeeper", zkd uses the npm package of that name instead of its own client.'],
+      ],
+    },
+    { title: 'SHARED FLAGS', rows: ofFlags.map(({ name, variable = '' }) => [variable, `Sets --${name}.`]) },
+    {
+      title: 'OTHER PROGRAMS',
+      rows: [
+        ['DOCKER_HOST', 'Selects the engine, as for docker. So does DOCKER_CONTEXT.'],
+        ['DOCKER_CONFIG', 'Folder with the contexts and registry logins of docker.'],
+        ['DOCKER_CERT_PATH', 'Folder with the TLS files for the engine. DOCKER_TLS_VERIFY turns verification on.'],
+        ['NO_COLOR', 'Turns colours and animation off. FORCE_COLOR turns colours on.'],
+        ['CI', 'Turns animation off.'],
+        ['VISUAL, EDITOR', 'The editor of "znode edit".'],
+        ['BROWSER', 'The program that opens the web UI.'],
+        ['XDG_CONFIG_HOME', 'Parent folder of the remotes file. [default: ~/.config]'],
+        ['XDG_STATE_HOME', "Parent folder of the shell's history. [default: ~/.local/state]"],
+      ],
+    },
+    {
+      title: 'VARIABLES WITH A TOPIC',
+      text: `A variable such as ZKD_CLUSTER_FILE applies only to the commands of its topic. It overrides the short name, which applies to all topics: ${SHARED_VARIABLES.join(', ')}.`,
+    },
+  ];
+}
+
+function exitCodesPage(): Page {
+  return [
+    {
+      text: 'The exit code tells the kind of failure. With --json, the name is in "error.code", and the number in "error.exitCode".',
+    },
+    { title: 'EXIT CODES', rows: exitCodeRows() },
+    {
+      text: 'A command that runs your command, such as "lock run", exits with the code of your command. If the code is its own, the last line on stderr starts with "zkd: ". --own-exit-base N adds N to the codes of zkd.',
+    },
+  ];
+}
+
+export const HELP_TOPICS: readonly HelpTopic[] = [
+  { name: 'connection', summary: 'Select a ZooKeeper and an engine, and log in', page: connectionPage },
+  { name: 'environment', summary: 'Environment variables that zkd reads', page: environmentPage },
+  { name: 'exit-codes', summary: 'Exit codes and their meanings', page: exitCodesPage },
+];
