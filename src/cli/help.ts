@@ -19,10 +19,15 @@ import { describeTerminal, widthOf } from './terminal/terminal.js';
 const DEFAULT_WIDTH = 80;
 const MAX_WIDTH = 120;
 
+/** Returns the arguments before `--`. The others belong to the command that zkd runs. */
+const ownArguments = (argv: readonly string[]): readonly string[] =>
+  argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
+
 /** Returns the words that name the subject. oclif passes a topic as one word with colons. */
 function subjectOf(argv: readonly string[]): string[] {
-  const ownArguments = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
-  const words = ownArguments.filter((arg) => !arg.startsWith('-')).flatMap((arg) => arg.split(':'));
+  const words = ownArguments(argv)
+    .filter((arg) => !arg.startsWith('-'))
+    .flatMap((arg) => arg.split(':'));
   return words[0] === 'help' && words.length > 1 ? words.slice(1) : words;
 }
 
@@ -63,7 +68,7 @@ export default class ZkdHelp extends HelpBase {
     const subject = words.join(' ');
     // The words after the name of a command are its arguments.
     const command = catalogue.commands.findLast(({ name }) => `${subject} `.startsWith(`${name} `));
-    if (command) return commandPage(command, catalogue, { showsAll: argv.includes('--help-all') });
+    if (command) return commandPage(command, catalogue, { showsAll: ownArguments(argv).includes('--help-all') });
     const topic = catalogue.topics.find(({ name }) => name === subject);
     if (topic) return topicPage(topic, catalogue);
     return HELP_TOPICS.find(({ name }) => name === subject)?.page(catalogue);

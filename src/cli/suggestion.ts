@@ -143,7 +143,7 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
  * Merges the flags from the command line with the implied values. A flag also overrides the implied value of its
  * alternative: for example, `--cluster` overrides ZKD_CONNECT.
  */
-function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
+export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
   const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
   const remaining = Object.entries(implied).filter(([name]) => !overridden.includes(name));
   return { ...Object.fromEntries(remaining), ...explicit };

@@ -48,6 +48,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     // Fail early for an invalid ensemble name or an unreadable file. Unavailable servers are not an error here, because
     // the web UI reports them.
     await this.connection(flags);
+    this.pinTarget();
     const uiContext: UiContext = withSecretFilter({
       name: name ?? remote?.name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
       managedCluster: name === undefined ? undefined : { name, engine: await this.engine(flags) },

@@ -20,6 +20,9 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     'denied',
     'refused',
   ];
+  // For its manifest, oclif stops collecting static properties at the first base class that has none.
+  static override enableJsonFlag = true;
+  static override baseFlags = SessionCommand.baseFlags;
   static override flags = { ...rootFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
   protected async deploymentContext(

@@ -8,7 +8,7 @@ import type { Remote } from '../../remotes/index.js';
 import type { Side } from '../flags/remote.js';
 import { withRemote, type CommandTarget } from '../flags/target.js';
 import type { EmptyList } from '../render/empty-list.js';
-import { renderSuggestion } from '../suggestion.js';
+import { renderSuggestion, withImplied } from '../suggestion.js';
 import { OutputCommand } from './output-command.js';
 
 export abstract class TargetCommand extends OutputCommand {
@@ -46,6 +46,14 @@ export abstract class TargetCommand extends OutputCommand {
   /** Sets the name of the target in prompts and summaries, such as `ensemble "zk"`. */
   protected setTargetName(name: string): void {
     this.#targetName = name;
+  }
+
+  /**
+   * Makes all later suggestions name the target, even if it came from a variable or was the only ensemble. This is for
+   * commands that are pasted into another shell, which may have other variables.
+   */
+  protected pinTarget(): void {
+    this.#target = { ...this.#target, explicit: withImplied(this.#target) };
   }
 
   /** Adds `--dry-run` to all later suggestions that repeat this command. */

@@ -4,6 +4,7 @@
  */
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { confirmLeaving } from './unsaved.js';
+import { readStored, writeStored } from './storage.js';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 type Target = Parameters<typeof linkTo>;
@@ -48,11 +49,11 @@ export function replaceAddress(...target: Target): boolean {
 /** Moves the token from the URL to local storage, because people copy and share URLs. Returns whether it had one. */
 function storeToken(): boolean {
   const [, token] = /^#token=([\w-]+)/.exec(location.hash) ?? [];
-  if (token) localStorage.setItem('token', token);
+  if (token) writeStored('token', token);
   return token !== undefined;
 }
 
-export const readToken = (): string => localStorage.getItem('token') ?? '';
+export const readToken = (): string => readStored('token') ?? '';
 
 /** Handles a link, Back, Forward or an entered URL. The browser has already moved, so cancelling means moving back. */
 function onHistoryMove(): void {
