@@ -1,4 +1,4 @@
-// Builds the web UI into a folder. Returns the paths of the modules in its script.
+// Builds the web UI into a folder. Returns the paths of the modules in its scripts.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,17 +11,25 @@ const STYLES = [
   'views/views.css',
   // The styles of single components follow, one file per line.
   'diff.css',
+  'editor/editor.css',
 ];
+/** The editor is a script of its own, so that the first view does not load it. */
+const SCRIPTS = { 'page.mjs': 'main.tsx', 'editor.mjs': 'editor/chunk/main.ts' };
 
-export async function buildPage(dir) {
+async function buildScript(dir, name, input) {
   const { output } = await build({
-    input: source('main.tsx'),
+    input: source(input),
     tsconfig: source('tsconfig.json'),
     platform: 'browser',
     // Files with the extension .js would get a code cache for Node.
-    output: { dir, entryFileNames: 'page.mjs', minify: true },
+    output: { dir, entryFileNames: name, minify: true },
   });
+  return output.flatMap(({ moduleIds }) => moduleIds);
+}
+
+export async function buildPage(dir) {
+  const modules = await Promise.all(Object.entries(SCRIPTS).map(([name, input]) => buildScript(dir, name, input)));
   for (const file of ['index.html', 'icon.svg']) copyFileSync(source(file), join(dir, file));
   writeFileSync(join(dir, 'page.css'), STYLES.map((file) => readFileSync(source(file), 'utf8')).join('\n'));
-  return output.flatMap(({ moduleIds }) => moduleIds);
+  return modules.flat();
 }

@@ -13,7 +13,7 @@ import { StatusMonitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
 import type { Greeting } from './protocol.js';
 import { problemOf, Tab, type ServerContext } from './tab.js';
-import { applyWrite, isWriteAction } from './write.js';
+import { handleChange } from './write.js';
 
 interface ServeOptions {
   /** The port to listen on, or 0 for any free port. */
@@ -35,16 +35,19 @@ const MAX_FEEDS = 500;
 const STATIC_FILES = new Map([
   ['/', { file: 'index.html', type: 'text/html' }],
   ['/page.mjs', { file: 'page.mjs', type: 'text/javascript' }],
+  ['/editor.mjs', { file: 'editor.mjs', type: 'text/javascript' }],
   ['/page.css', { file: 'page.css', type: 'text/css' }],
   ['/icon.svg', { file: 'icon.svg', type: 'image/svg+xml' }],
 ]);
-const CONTENT_SECURITY_POLICY = [
-  ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((kind) => `${kind} 'none'`),
-  ...['script', 'style', 'img', 'connect'].map((kind) => `${kind}-src 'self'`),
-  "require-trusted-types-for 'script'",
-];
+const formatSecurityPolicy = (styleSources: string): string =>
+  [
+    ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((kind) => `${kind} 'none'`),
+    ...['script', 'img', 'connect'].map((kind) => `${kind}-src 'self'`),
+    `style-src ${styleSources}`,
+    "require-trusted-types-for 'script'",
+  ].join('; ');
 const HEADERS = {
-  'content-security-policy': CONTENT_SECURITY_POLICY.join('; '),
+  'content-security-policy': formatSecurityPolicy("'self'"),
   'cross-origin-resource-policy': 'same-origin',
   'x-content-type-options': 'nosniff',
   'cache-control': 'no-store',
@@ -126,32 +129,42 @@ function checkContentLength(headers: IncomingHttpHeaders): void {
     });
 }
 
+/** Sends a file of the web UI. The document gets a new nonce each time, for the styles that the editor adds to it. */
+async function sendFile(response: ServerResponse, file: URL, type: string): Promise<void> {
+  const content = await readFile(file);
+  const headers = { ...HEADERS, 'content-type': `${type}; charset=utf-8` };
+  if (type !== 'text/html') {
+    response.writeHead(200, headers).end(content);
+    return;
+  }
+  const nonce = randomBytes(18).toString('base64');
+  const html = content.toString().replace('</head>', `<meta name="style-nonce" nonce="${nonce}" /></head>`);
+  const policy = formatSecurityPolicy(`'self' 'nonce-${nonce}'`);
+  response.writeHead(200, { ...headers, 'content-security-policy': policy }).end(html);
+}
+
 async function routeRequest(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
   const { url = '', method, headers } = request;
   checkHostAndOrigin(headers);
-  const staticFile = method === 'GET' || method === 'HEAD' ? STATIC_FILES.get(url) : undefined;
-  if (staticFile) {
-    const content = await readFile(new URL(staticFile.file, site.page));
-    response.writeHead(200, { ...HEADERS, 'content-type': `${staticFile.type}; charset=utf-8` }).end(content);
-    return;
-  }
+  const [pathname = ''] = url.split('?', 1);
+  const staticFile = method === 'GET' || method === 'HEAD' ? STATIC_FILES.get(pathname) : undefined;
+  if (staticFile) return sendFile(response, new URL(staticFile.file, site.page), staticFile.type);
   checkToken(headers, site.token);
   checkContentLength(headers);
   const body = parseStoredObject(await readAtMost(request, REQUEST_LIMIT)) ?? {};
   const action = method === 'POST' ? url.replace(/^\/api\//, '') : '';
   if (action === 'tab') return openTab(response, site);
-  if (isWriteAction(action)) await applyWrite(action, body, site.context);
-  else if (action === 'subscribe') subscribe(site.tabs, body);
-  else throw notFoundError();
-  response.writeHead(200, HEADERS).end('{}');
+  const result = action === 'subscribe' ? subscribe(site.tabs, body) : await handleChange(action, body, site.context);
+  response.writeHead(200, HEADERS).end(JSON.stringify(result));
 }
 
 const notFoundError = (): ZkdError => new ZkdError('not-found', 'The requested resource was not found');
 
-function subscribe(tabs: Site['tabs'], { tab: id, keys }: Readonly<Record<string, unknown>>): void {
+function subscribe(tabs: Site['tabs'], { tab: id, keys }: Readonly<Record<string, unknown>>): object {
   const tab = tabs.get(String(id));
   if (!tab || !Array.isArray(keys)) throw notFoundError();
   tab.subscribe(keys.slice(0, MAX_FEEDS).map(String));
+  return {};
 }
 
 async function openTab(response: ServerResponse, { context, tabs }: Site): Promise<void> {
@@ -166,9 +179,10 @@ async function openTab(response: ServerResponse, { context, tabs }: Site): Promi
   await send(JSON.stringify(greetingOf(id, context)));
 }
 
-function greetingOf(tab: string, { name, managedCluster, mayWrite, renderSuggestions }: UiContext): Greeting {
+function greetingOf(tab: string, context: UiContext): Greeting {
+  const { name, managedCluster, mayWrite, isProtected, renderSuggestions } = context;
   // To get the flags that select this ensemble, render an arbitrary command and remove the command's name.
   const sampleCommand = renderSuggestions([cmd`zkd doctor`]).join();
   const target = sampleCommand.replace('zkd doctor', '');
-  return { tab, name, target, isManaged: managedCluster !== undefined, mayWrite };
+  return { tab, name, target, isManaged: managedCluster !== undefined, mayWrite, isProtected };
 }

@@ -1,21 +1,23 @@
 /** The feed for a single znode. */
-import { dataDocument, renderHex, renderPretty } from '../../cli/render/znode.js';
+import { dataDocument, renderHex } from '../../cli/render/znode.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwners, type LookupContext } from '../../sessions/index.js';
 import { decompress } from '../../znodes/index.js';
-import { checkPath, formatAclEntry, type AclEntry, type NodeData } from '../../zookeeper/index.js';
+import { checkPath, formatAclEntry, type NodeData } from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';
-import { isHidden } from '../secret-filter.js';
+import { isDataHidden, isHidden } from '../secret-filter.js';
 
 const MAX_HEX_BYTES = 65_536;
 
-/** Removes the hash from a digest entry, because the password could be guessed from it. */
-const withoutPasswordHash = (entry: AclEntry): AclEntry =>
-  entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':…') } : entry;
-
-async function describeNode(path: string, { data, stat }: NodeData, lookup: LookupContext, context: FeedContext) {
-  const [{ acl }, isSecret] = await Promise.all([lookup.session.getAcl(path), isHidden(lookup.session, path, context)]);
+async function describeNode(path: string, read: NodeData, lookup: LookupContext, context: FeedContext) {
+  const { data, stat } = read;
+  const [{ acl }, isHiddenNow] = await Promise.all([
+    lookup.session.getAcl(path),
+    isHidden(lookup.session, path, context),
+  ]);
+  // If the ACL was opened after the read, the emptied data must not be taken for the real data.
+  const isSecret = isHiddenNow || isDataHidden(read);
   const declaration = isSecret ? null : readDeclaration(data);
   const findOwner = async (sessionId: string) => {
     const owners = await readOwners(lookup, [declaration]);
@@ -23,7 +25,7 @@ async function describeNode(path: string, { data, stat }: NodeData, lookup: Look
   };
   return {
     stat,
-    acl: acl.map((entry) => formatAclEntry(withoutPasswordHash(entry))),
+    acl: acl.map(formatAclEntry),
     owner: stat.ephemeralOwner === null ? null : await findOwner(stat.ephemeralOwner),
     content: isSecret ? null : describeData(path, data, lookup),
   };
@@ -36,13 +38,12 @@ function describeData(path: string, stored: Buffer, { warn }: LookupContext) {
   } catch (error) {
     warn(messageOf(error));
   }
-  const text = dataDocument(data).data;
-  const looksLikeJson = /^\s*[[{]/.test(text ?? '');
+  const { data: text, base64 } = dataDocument(data);
   const hexLines = [...renderHex(stored.subarray(0, MAX_HEX_BYTES))];
   if (stored.length > MAX_HEX_BYTES) hexLines.push('…');
   return {
     text,
-    json: looksLikeJson ? renderPretty(data).join('\n') : null,
+    base64,
     hex: hexLines.join('\n'),
     isCompressed: data !== stored,
   };

@@ -60,7 +60,7 @@ function kindOf({ added, removed }: { readonly added: boolean; readonly removed:
 }
 
 /** Compares two lists. With more than `maxEditLength` changes, all from the first change to the last is replaced. */
-function findRuns(before: readonly string[], after: readonly string[], maxEditLength: number) {
+export function findRuns(before: readonly string[], after: readonly string[], maxEditLength = MAX_CHANGED_LINES) {
   const { head, tail } = countCommonEnds(before, after);
   const removed = before.slice(head, before.length - tail);
   const added = after.slice(head, after.length - tail);
@@ -115,7 +115,7 @@ function collapse(lines: readonly DiffLine[], isFirst: boolean, isLast: boolean)
 }
 
 export function compareTexts(before: string, after: string): Comparison {
-  const { runs, isMinimal } = findRuns(splitLines(before), splitLines(after), MAX_CHANGED_LINES);
+  const { runs, isMinimal } = findRuns(splitLines(before), splitLines(after));
   const segments = compareReplacedLines(runs);
   let oldNumber = 1;
   let newNumber = 1;

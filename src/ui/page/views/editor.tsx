@@ -1,122 +1,122 @@
-/** The form that creates, edits or removes a znode. An edit or a removal requires the version that was read. */
+/** The form that creates or edits a znode. It stays open whatever happens to the znode or to the connection. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { joinPath, parentPath } from '../../../zookeeper/paths.js';
-import type { DataOf, Problem, WriteRequest } from '../../protocol.js';
-import { goTo } from '../address.js';
-import { post } from '../live.js';
-import { Alert } from '../components.js';
+import { Alert, Badge, Button } from '../components.js';
+import { CodeField } from '../editor/code-field.js';
+import { describeConflict, isSameVersion, labelWrite, ReviewStep, type Review } from '../editor/review.js';
+import { useDraft, useWrite, type Draft, type EditorProps } from '../editor/use-draft.js';
+import { useConnection } from '../live.js';
+import { ConfirmName, useMissingConfirmation } from './confirm-name.js';
 
-export type ZnodeData = NonNullable<DataOf<'node'>>;
-
-export interface Change {
-  readonly kind: 'create' | 'set' | 'remove';
-  readonly read: ZnodeData;
+/** Returns why the server cannot take a write. It may have been restarted with other flags since the form opened. */
+function useServerObstacle(): string | undefined {
+  const { greeting } = useConnection();
+  const [initial] = useState(greeting);
+  if (greeting?.target !== initial?.target || greeting?.name !== initial?.name)
+    return `zkd now serves another ZooKeeper. Start it again for "${initial?.name}".`;
+  return greeting?.mayWrite ? undefined : 'The web UI is now read-only. Start "zkd ui" again with --write.';
 }
 
-/** Whether the data can be edited as text. A text area normalizes line endings, so mixed ones would be lost. */
-export function isEditable({ content }: ZnodeData): boolean {
-  const text = content?.text;
-  if (typeof text !== 'string' || /\0|\r(?!\n)/.test(text)) return false;
-  const lineEndings = new Set(text.match(/\r?\n/g));
-  return lineEndings.size < 2;
+function findDraftObstacle({ editor, hasChanges }: Draft, { read, current }: EditorProps): string | undefined {
+  if (!editor) return 'The editor has not been loaded';
+  if (!read) return undefined;
+  if (current?.content === null && !isSameVersion(read, current))
+    return 'The new data is hidden, so it cannot be compared with yours. Start zkd again with --show-secrets.';
+  return hasChanges || !current ? undefined : 'You have not changed the text';
 }
 
-const SUBMIT_LABELS = { create: 'Create', set: 'Save', remove: 'Remove permanently' };
-const CONFLICT_MESSAGE = 'Nothing was written: another client has changed this znode since you started editing.';
-
-interface TextAreasProps {
-  readonly text: string;
-  readonly onInput: (text: string) => void;
-  /** The version that another client wrote meanwhile, which is shown next to the user's text. */
-  readonly conflicting: ZnodeData | null;
+function labelSubmit(review: Review | undefined, { read }: EditorProps): string {
+  if (review) return labelWrite(review, read);
+  return read ? 'Review changes' : 'Create';
 }
 
-const TextAreas = ({ text, onInput, conflicting }: TextAreasProps) => (
-  <div class="texts">
-    <label>
-      Your text
-      <textarea spellcheck={false} value={text} onInput={({ currentTarget }) => onInput(currentTarget.value)} />
-    </label>
-    {conflicting && (
-      <label>
-        Current data (version {conflicting.stat.version})
-        <textarea readOnly value={conflicting.content?.text ?? '(not shown)'} />
-      </label>
-    )}
-  </div>
-);
-
-interface EditorProps extends Change {
-  readonly path: string;
-  /** The znode as it is now, or null if it was deleted. */
-  readonly current: ZnodeData | null;
-  readonly onClose: () => void;
+interface FieldsProps extends EditorProps {
+  readonly draft: Draft;
+  readonly isShown: boolean;
+  /** Whether a write is in flight. Text that is entered meanwhile would be lost when the form closes. */
+  readonly isBusy: boolean;
 }
 
-/** Holds the state of the form, and sends its write request. */
-function useWriteForm({ kind, read, path, current, onClose }: EditorProps) {
-  const originalText = kind === 'create' ? '' : (read.content?.text ?? '');
-  const [text, setText] = useState(originalText);
-  const [name, setName] = useState('');
-  const [problem, setProblem] = useState<Problem>();
-  const [isBusy, setBusy] = useState(false);
-  const hasConflict = kind === 'set' && problem?.code === 'conflict' && current?.stat.mzxid !== read.stat.mzxid;
-  const conflicting = hasConflict ? current : null;
-  const submit = async (): Promise<void> => {
-    const { version, czxid } = (conflicting ?? read).stat;
-    const write: WriteRequest = {
-      path: kind === 'create' ? joinPath(path, name) : path,
-      text: originalText.includes('\r\n') ? text.replace(/\r?\n/g, '\r\n') : text,
-      version,
-      czxid,
-    };
-    setBusy(true);
-    const response = await post(kind, write);
-    setBusy(false);
-    if (!(response instanceof Response)) {
-      setProblem(response);
-      return;
-    }
-    onClose();
-    goTo('znodes', { path: kind === 'remove' ? (parentPath(path) ?? '/') : write.path });
-  };
-  return { text, setText, name, setName, problem, isBusy, conflicting, submit };
+function Fields({ draft, read, current, isShown, isBusy }: FieldsProps) {
+  const nameInput = useRef<HTMLInputElement>(null);
+  const conflict = isShown ? describeConflict(read, current) : undefined;
+  useLayoutEffect(() => nameInput.current?.focus(), [isShown]);
+  useLayoutEffect(() => {
+    if (read && isShown) draft.editor?.focus();
+  }, [draft.editor, isShown]);
+  // The fields are only hidden during the review, so that the cursor and the undo history survive it.
+  return (
+    <div class="editor-fields" hidden={!isShown} inert={isBusy}>
+      {conflict !== undefined && (
+        <p class="notice warn" role="alert">
+          {conflict} Your text is kept.
+        </p>
+      )}
+      {!read && (
+        <label class="editor-name">
+          Name
+          <input
+            ref={nameInput}
+            required
+            value={draft.name}
+            onInput={({ currentTarget }) => draft.setName(currentTarget.value)}
+          />
+        </label>
+      )}
+      <CodeField
+        text={draft.text}
+        language={draft.language}
+        editor={draft.editor}
+        onChange={draft.setText}
+        onLanguage={draft.setLanguage}
+        onLoad={draft.setEditor}
+      />
+    </div>
+  );
 }
 
 export function Editor(props: EditorProps) {
-  const { kind, read, onClose } = props;
-  const { text, setText, name, setName, problem, isBusy, conflicting, submit } = useWriteForm(props);
-  const form = useRef<HTMLFormElement>(null);
-  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, [type=button]')?.focus(), []);
+  const { read, encoding, onClose } = props;
+  const draft = useDraft(props);
+  const { review, closeReview, problem, confirmation, setConfirmation, isBusy, submit } = useWrite(draft, props);
+  const serverObstacle = useServerObstacle();
+  const missingConfirmation = useMissingConfirmation(confirmation);
+  const isLastStep = review !== undefined || !read;
+  const writeObstacle = isLastStep ? (serverObstacle ?? missingConfirmation) : undefined;
+  const obstacle = isBusy ? 'The write is in progress' : (findDraftObstacle(draft, props) ?? writeObstacle);
+  const isRisky = review && (review.syntaxError !== undefined || !isSameVersion(read, review.replaced));
+  const cancel = (): void => {
+    if (draft.confirmDiscard()) onClose();
+  };
+  const onKeyDown = ({ key, defaultPrevented, isComposing }: KeyboardEvent): void => {
+    if (key !== 'Escape' || defaultPrevented || isComposing) return;
+    if (review) closeReview();
+    else cancel();
+  };
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    if (obstacle === undefined) submit();
+  };
   return (
-    <form
-      ref={form}
-      class="editor"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void submit();
-      }}
-    >
-      {problem && <Alert message={conflicting ? CONFLICT_MESSAGE : problem.message} suggestions={[]} />}
-      {kind === 'create' && (
-        <label>
-          Name
-          <input required value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
-        </label>
-      )}
-      {kind === 'remove' ? (
-        <p>Remove this znode (version {read.stat.version})?</p>
-      ) : (
-        <TextAreas text={text} onInput={setText} conflicting={conflicting} />
-      )}
-      <p>
-        <button class={kind === 'remove' || conflicting ? 'danger' : 'primary'} disabled={isBusy}>
-          {conflicting ? `Replace version ${conflicting.stat.version}` : SUBMIT_LABELS[kind]}
-        </button>{' '}
-        <button type="button" onClick={onClose}>
-          Cancel
-        </button>
-      </p>
+    <form class="editor" onSubmit={onSubmit} onKeyDown={onKeyDown}>
+      {problem && <Alert message={problem.message} suggestions={problem.suggestions} />}
+      <Fields {...props} draft={draft} isShown={!review} isBusy={isBusy} />
+      {review && <ReviewStep review={review} read={read} encoding={encoding} />}
+      {isLastStep && <ConfirmName value={confirmation} onInput={setConfirmation} />}
+      <div class="editor-tools">
+        <Button
+          type="submit"
+          class={isRisky ? 'danger' : 'primary'}
+          disabledReason={obstacle}
+          // The second click of a double click would skip the review.
+          onClick={(event) => event.detail > 1 && event.preventDefault()}
+        >
+          {labelSubmit(review, props)}
+        </Button>
+        {review && <Button onClick={closeReview}>Keep editing</Button>}
+        <Button onClick={cancel}>Cancel</Button>
+        {encoding !== 'UTF-8' && <Badge>{encoding}</Badge>}
+        {read?.content?.isCompressed && <Badge>compressed</Badge>}
+      </div>
     </form>
   );
 }

@@ -1,66 +1,37 @@
 /** The details of one znode: its data, stat, ACL, owner and history. */
-import { useState } from 'preact/hooks';
-import { escapeLine } from '../../../runtime/text/encode-text.js';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parentPath } from '../../../zookeeper/paths.js';
 import { linkTo } from '../address.js';
+import { Button, Card, Empty, formatTime, OwnerLink, SessionLink } from '../components.js';
+import { findEditObstacle, type ZnodeData } from '../editor/content.js';
+import { DataPanel, useEncoding } from '../editor/data-panel.js';
+import type { Encoding } from '../editor/encodings.js';
+import type { EditorProps } from '../editor/use-draft.js';
 import { useFeed, useConnection } from '../live.js';
-import { Badge, Card, Empty, formatTime, OwnerLink, SessionLink, Table } from '../components.js';
-import { Editor, isEditable, type Change, type ZnodeData } from './editor.js';
+import { Actions } from './actions.js';
+import { Breadcrumbs } from './breadcrumbs.js';
+import { Editor } from './editor.js';
+import { History } from './history.js';
 
-const FORMAT_LABELS = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;
+type Edit = Pick<EditorProps, 'read' | 'encoding'>;
 
-function Content({ node, format }: { readonly node: ZnodeData; readonly format: keyof typeof FORMAT_LABELS }) {
-  if (node.stat.dataLength === 0) return <Empty>This znode has no data.</Empty>;
-  if (node.content) return <pre tabIndex={0}>{node.content[format]}</pre>;
-  return (
-    <Empty>
-      The data is hidden, because this znode or one of its parents is not readable by everyone. To see it, start zkd
-      with <code>--show-secrets</code>.
-    </Empty>
-  );
-}
-
-interface DataPanelProps {
+interface EditButtonsProps {
   readonly node: ZnodeData;
-  /** Opens the editor. It is undefined if the web UI is read-only. */
-  readonly onChange: ((kind: Change['kind']) => void) | undefined;
+  readonly encoding: Encoding;
+  readonly onEdit: (edit: Edit) => void;
 }
 
-function DataPanel({ node, onChange }: DataPanelProps) {
-  const { content, stat } = node;
-  const [selected, setSelected] = useState('');
-  const formats = (['json', 'text', 'hex'] as const).filter((candidate) => typeof content?.[candidate] === 'string');
-  const format = formats.find((candidate) => candidate === selected) ?? formats[0] ?? 'hex';
+function EditButtons({ node, encoding, onEdit }: EditButtonsProps) {
+  const editObstacle = useMemo(() => findEditObstacle(node.content, encoding), [node.content, encoding]);
+  const childObstacle = node.stat.kind === 'ephemeral' ? 'An ephemeral znode cannot have children' : undefined;
   return (
     <>
-      <div class="tools">
-        <span class="choice">
-          {formats.map((candidate) => (
-            <button aria-pressed={candidate === format} onClick={() => setSelected(candidate)}>
-              {FORMAT_LABELS[candidate]}
-            </button>
-          ))}
-        </span>
-        {content?.isCompressed && <Badge>compressed</Badge>}
-        {onChange && (
-          <>
-            <button disabled={!isEditable(node)} onClick={() => onChange('set')}>
-              Edit
-            </button>
-            <button disabled={stat.kind === 'ephemeral'} onClick={() => onChange('create')}>
-              New child
-            </button>
-            <button
-              disabled={stat.numChildren > 0}
-              title="Only a znode without children can be removed"
-              onClick={() => onChange('remove')}
-            >
-              Remove
-            </button>
-          </>
-        )}
-      </div>
-      <Content node={node} format={format} />
+      <Button disabledReason={editObstacle} onClick={() => onEdit({ read: node, encoding })}>
+        Edit
+      </Button>
+      <Button disabledReason={childObstacle} onClick={() => onEdit({ read: null, encoding: 'UTF-8' })}>
+        New child
+      </Button>
     </>
   );
 }
@@ -107,52 +78,42 @@ function Metadata({ path, node: { stat, acl, owner } }: { readonly path: string;
   );
 }
 
-const History = ({ path }: { readonly path: string }) => (
-  <Card title="History" feed={useFeed('history', path)}>
-    {(entries) => (
-      <Table
-        rows={entries}
-        empty={<Empty>The remaining transaction logs contain no changes to this znode.</Empty>}
-        columns={{
-          Time: ({ time }) => formatTime(time),
-          Change: ({ type }) => <Badge tone={type === 'deleted' ? 'bad' : 'plain'}>{type}</Badge>,
-          zxid: ({ zxid }) => <code>{zxid}</code>,
-          Bytes: ({ sizeBytes }) => sizeBytes,
-          By: ({ owner, session }) => (owner ? <OwnerLink owner={owner} /> : <SessionLink id={session} />),
-        }}
-      />
-    )}
-  </Card>
-);
+/** Returns a reference for an element that takes the focus when the editor closes, which would otherwise lose it. */
+function useFocusAfterEdit(isEditing: boolean) {
+  const element = useRef<HTMLDivElement>(null);
+  const wasEditing = useRef(false);
+  useLayoutEffect(() => {
+    if (wasEditing.current && !isEditing) element.current?.querySelector<HTMLElement>('.actions button')?.focus();
+    wasEditing.current = isEditing;
+  }, [isEditing]);
+  return element;
+}
 
 export function Znode({ path }: { readonly path: string }) {
   const feed = useFeed('node', path);
   const { greeting } = useConnection();
-  const [change, setChange] = useState<Change>();
-  const [showsHistory, setShowsHistory] = useState(false);
+  const [edit, setEdit] = useState<Edit>();
+  const [encoding, setEncoding] = useEncoding(feed.data?.content);
+  const details = useFocusAfterEdit(edit !== undefined);
   const body = (node: ZnodeData | null) => {
-    if (change) return <Editor {...change} path={path} current={node} onClose={() => setChange(undefined)} />;
+    if (edit) return <Editor {...edit} path={path} current={node} onClose={() => setEdit(undefined)} />;
     if (!node) return <Empty>This znode does not exist. It appears here as soon as it is created.</Empty>;
     return (
-      <>
-        <DataPanel node={node} onChange={greeting?.mayWrite ? (kind) => setChange({ kind, read: node }) : undefined} />
+      <div ref={details}>
+        <DataPanel node={node} encoding={encoding} onEncoding={setEncoding}>
+          {greeting?.mayWrite && <EditButtons node={node} encoding={encoding} onEdit={setEdit} />}
+          <Actions path={path} node={node} />
+        </DataPanel>
         <Metadata path={path} node={node} />
-      </>
+      </div>
     );
   };
   return (
     <>
-      <Card title={<code>{escapeLine(path)}</code>} feed={feed}>
+      <Card title={<Breadcrumbs path={path} />} feed={feed}>
         {body}
       </Card>
-      {showsHistory && <History path={path} />}
-      {greeting?.isManaged && (
-        <p>
-          <button onClick={() => setShowsHistory(!showsHistory)}>
-            {showsHistory ? 'Hide history' : 'Show history'}
-          </button>
-        </p>
-      )}
+      <History path={path} />
     </>
   );
 }
