@@ -2,22 +2,37 @@
 // Runs zkd from the TypeScript sources. Each state of the sources is built once, into its own folder, so that
 // a new build does not remove files that a running zkd still loads. The folder has no manifest: oclif reads the
 // commands themselves, and finds new ones.
-import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { stripVTControlCharacters } from 'node:util';
+const { createHash } = require('node:crypto');
+const {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} = require('node:fs');
+const { join } = require('node:path');
+const { stripVTControlCharacters } = require('node:util');
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(__dirname, '..');
 const builds = join(root, '.cache/dev');
 /** The number of builds to keep. Older ones are removed. */
 const MAX_BUILDS = 10;
+/** What a build depends on, besides `src`. */
+const BUILD_FILES = [
+  'package.json',
+  'package-lock.json',
+  '.config/rolldown.config.js',
+  'bin/lib/bundle.js',
+  'bin/lib/first-use.js',
+];
 
 function hashSources() {
   const sources = readdirSync(join(root, 'src'), { recursive: true }).map((path) => `src/${path}`);
   const hash = createHash('sha256');
-  for (const path of [...sources.sort(), 'package.json', 'package-lock.json', '.config/rolldown.config.js']) {
+  for (const path of [...sources.sort(), ...BUILD_FILES]) {
     const { mtimeMs, size } = statSync(join(root, path));
     hash.update(`${path} ${mtimeMs} ${size}\n`);
   }
@@ -44,11 +59,15 @@ async function build(folder) {
   for (const name of old.slice(MAX_BUILDS)) rmSync(join(builds, name), { recursive: true, force: true });
 }
 
-const folder = join(builds, hashSources());
-try {
-  if (!existsSync(folder)) await build(folder);
-} catch (error) {
-  process.stderr.write(`${process.stderr.isTTY ? error.message : stripVTControlCharacters(error.message)}\n`);
-  process.exit(1);
+async function main() {
+  const folder = join(builds, hashSources());
+  try {
+    if (!existsSync(folder)) await build(folder);
+  } catch (error) {
+    process.stderr.write(`${process.stderr.isTTY ? error.message : stripVTControlCharacters(error.message)}\n`);
+    process.exit(1);
+  }
+  await require(join(folder, 'dist/main.js')).execute();
 }
-await createRequire(import.meta.url)(join(folder, 'dist/main.js')).execute({ dir: folder });
+
+void main();

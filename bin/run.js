@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { createRequire } from 'node:module';
+// The package.json next to this file makes it CommonJS, because Node's loader for ES modules would delay every command.
+const { load } = require('./lib/compiled.cjs');
 
-const { load } = createRequire(import.meta.url)('./lib/compiled.cjs');
-await load('main.js').execute({ dir: import.meta.url });
+void load('main.js').execute();

@@ -1,5 +1,6 @@
 /** The entry point, which `bin/run.js` loads. */
 import { setMaxListeners } from 'node:events';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
 import { setAccountFallbacks } from './cli/account-variables.js';
@@ -15,13 +16,13 @@ setMaxListeners(0);
 // Otherwise oclif looks for TypeScript sources if NODE_ENV is `development` or `test`, as it is in users' CI jobs.
 settings.enableAutoTranspile = false;
 
-/**
- * Runs the command in `args`. `dir` is a path or `file:` URL inside the package. This replaces oclif's `execute`, which
- * fails after ten seconds if the output is still being read, as by a pager.
- */
-export async function execute({ args = process.argv.slice(2), dir }: { args?: string[]; dir: string }): Promise<void> {
+/** The folder of the package. This file is in its folder `dist`. */
+const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
+
+/** Runs the command in `args`. */
+export async function execute(args: readonly string[] = process.argv.slice(2)): Promise<void> {
+  // oclif reads these variables while it loads.
   setAccountFallbacks();
-  const [{ run }, { handle }] = await Promise.all([import('@oclif/core/run'), import('@oclif/core/handle')]);
-  const root = dir.startsWith('file:') ? fileURLToPath(dir) : dir;
-  await run(args, { root, userPlugins: false, devPlugins: false }).catch(handle);
+  const { startCommand } = await import('./cli/start.js');
+  await startCommand(ROOT, args);
 }

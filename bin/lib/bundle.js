@@ -1,12 +1,59 @@
 // Builds the sources into a folder. Returns the paths of all files that went into it.
 import { rolldown } from 'rolldown';
 import config from '../../.config/rolldown.config.js';
+import { loadAtFirstUse } from './first-use.js';
 
-const { output, ...input } = config;
+const { output, plugins, ...input } = config;
+
+/**
+ * The files that most commands load, from the lowest layer up. Each has the matching modules and all that these import,
+ * unless an earlier file has them. Otherwise a short command would spend much of its time on opening small files.
+ */
+const COMMON_FILES = {
+  // The watchdog loads only the first two.
+  basics: [
+    'src/runtime/ignore-error.ts',
+    'src/runtime/timestamp.ts',
+    'src/runtime/async/pause.ts',
+    'src/runtime/process/listen-to-signals.ts',
+    'src/cli/account-variables.ts',
+    'first-use:node:.+',
+  ],
+  processes: [
+    'src/runtime/process/process-tree.ts',
+    'src/runtime/process/other-user-processes.ts',
+    'src/runtime/process/run-child.ts',
+    'src/runtime/process/forward-signals.ts',
+    'src/runtime/watchdog/deadline.ts',
+  ],
+  oclif: [
+    '@oclif/core/lib/main.js',
+    '@oclif/core/lib/errors/handle.js',
+    '@oclif/core/lib/command.js',
+    '@oclif/core/lib/flags.js',
+    '@oclif/core/lib/args.js',
+    'wsl-utils/index.js',
+  ],
+  command: ['src/cli/base/base-command.ts'],
+  session: [
+    'src/cli/base/session-command.ts',
+    'src/cli/flags/znode.ts',
+    'src/cli/flags/super-user.ts',
+    'src/runtime/async/retry-during-outage.ts',
+    'src/runtime/async/retry-until.ts',
+  ],
+  client: ['src/zookeeper/session/connect.ts'],
+  protocol: ['src/zookeeper/protocol/open-protocol-client.ts'],
+};
+const groups = Object.entries(COMMON_FILES).map(([name, paths], index) => ({
+  name,
+  test: new RegExp(`(${paths.join('|').replaceAll('/', '[\\\\/]')})$`),
+  priority: Object.keys(COMMON_FILES).length - index,
+}));
 
 export async function bundleInto(dir, options = {}) {
-  const bundle = await rolldown({ ...input, ...options });
-  const written = await bundle.write({ ...output, dir });
+  const bundle = await rolldown({ ...input, plugins: [...plugins, loadAtFirstUse], ...options });
+  const written = await bundle.write({ ...output, codeSplitting: { groups }, comments: { jsdoc: false }, dir });
   await bundle.close();
   return written.output.flatMap(({ moduleIds = [] }) => moduleIds);
 }

@@ -11,7 +11,6 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
-import { pathToFileURL } from 'node:url';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 
@@ -125,10 +124,10 @@ export async function runInProcess(
     },
   });
   const program = createLoader(ownProcess, new Console(stdout, stderr))(join(DIST, 'main.js')) as {
-    execute(options: { readonly args: readonly string[]; readonly dir: string }): Promise<unknown>;
+    execute(args: readonly string[]): Promise<unknown>;
   };
   // A rejection here is the error that `exit` throws to stop the command.
-  const ended = program.execute({ args, dir: pathToFileURL(RUN).href }).catch(() => exited);
+  const ended = program.execute(args).catch(() => exited);
   await Promise.race([ended, exited]);
   return { exitCode: Number(own['exitCode'] ?? 0), stdout: stdout.text, stderr: stderr.text };
 }

@@ -13,6 +13,7 @@ const BUILD_FILES = [
   'bin/lib/build.js',
   'bin/lib/bundle.js',
   'bin/lib/compiled.cjs',
+  'bin/lib/first-use.js',
   'bin/lib/licences.js',
   'bin/lib/page.js',
   '.config/programs-as-text.js',

@@ -100,7 +100,14 @@ describe('an engine that the user may not access', () => {
     await chmod(socket, 0o000);
     // Copy zkd to a folder that this user can read.
     const copy = join(folder, 'zkd');
-    for (const part of ['bin/run.js', 'bin/lib/compiled.cjs', 'dist', 'package.json', 'oclif.manifest.json']) {
+    for (const part of [
+      'bin/run.js',
+      'bin/package.json',
+      'bin/lib/compiled.cjs',
+      'dist',
+      'package.json',
+      'oclif.manifest.json',
+    ]) {
       await cp(join(root, part), join(copy, part), { recursive: true });
     }
     await symlink(join(root, 'node_modules'), join(copy, 'node_modules'));

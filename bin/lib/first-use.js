@@ -1,0 +1,56 @@
+// A plugin for the bundler. It delays modules that every command imports, but few call, until their first use.
+
+/** Node's modules that take milliseconds to load. Only the imports of zkd and oclif are delayed. */
+const NODE_MODULES = [
+  'node:child_process',
+  'node:crypto',
+  'node:dns/promises',
+  'node:readline',
+  'node:tls',
+  'node:zlib',
+];
+/** Libraries that oclif needs only for help texts, for plugins, or without a manifest. */
+const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyglobby'];
+
+const STUB_PREFIX = '\0first-use:';
+const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
+const fileOf = (library) => `library-${library}.js`;
+
+function isDelayed(id, importer) {
+  if (importer.endsWith('.ts')) return NODE_MODULES.includes(id);
+  return /node_modules[\\/]@oclif[\\/]core[\\/]/.test(importer);
+}
+
+/**
+ * Returns a module that forwards each access. TypeScript's helpers read `__esModule` already at the import. For
+ * `import()` and `import *`, the bundler creates an object with the module's prototype.
+ */
+const stubOf = (expression) => `let loaded;
+const load = () => (loaded ??= ${expression});
+module.exports = new Proxy({}, {
+  get: (_, name) => (name === '__esModule' ? undefined : load()[name]),
+  getPrototypeOf: load,
+});`;
+
+export const loadAtFirstUse = {
+  name: 'load-at-first-use',
+  resolveId: {
+    filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES]), /^\.\/library-/] },
+    async handler(id, importer = '', { kind }) {
+      if (importer.startsWith(STUB_PREFIX)) return { id, external: true };
+      if (!isDelayed(id, importer)) return undefined;
+      if (OCLIF_LIBRARIES.includes(id)) {
+        const library = await this.resolve(id, importer, { kind });
+        this.emitFile({ type: 'chunk', id: library.id, fileName: `shared/${fileOf(id)}` });
+      }
+      return `${STUB_PREFIX}${id}`;
+    },
+  },
+  load: {
+    filter: { id: /^\0first-use:/ },
+    handler(stubId) {
+      const id = stubId.slice(STUB_PREFIX.length);
+      return stubOf(NODE_MODULES.includes(id) ? `require('${id}')` : `require('./${fileOf(id)}')`);
+    },
+  },
+};

@@ -1,0 +1,68 @@
+/** Starts the command that the arguments name. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Command } from '@oclif/core/command';
+import { Plugin } from '@oclif/core/config';
+import { handle } from '@oclif/core/handle';
+import type { PJSON } from '@oclif/core/interfaces';
+import { run } from '@oclif/core/run';
+import { handleOutputErrors } from './terminal/output-errors.js';
+
+/** These commands look up other commands in oclif's configuration. */
+const COMMANDS_WITH_MANIFEST = ['help', 'znode:shell', 'completion:candidates'];
+const MAX_COMMAND_WORDS = 3;
+
+interface DirectCommand {
+  /** The words of the command, joined by colons. */
+  readonly id: string;
+  readonly file: string;
+  readonly argv: readonly string[];
+}
+
+/**
+ * Runs a command of the package in `root`. This replaces oclif's `execute`, which fails after ten seconds if the output
+ * is still being read, as by a pager.
+ */
+export async function startCommand(root: string, args: readonly string[]): Promise<void> {
+  const command = findDirectCommand(root, args);
+  const running = command
+    ? startDirectly(root, command)
+    : run([...args], { root, userPlugins: false, devPlugins: false });
+  await running.catch(handle);
+}
+
+const isCommandWord = (word: string): boolean => /^[a-z][a-z-]*$/.test(word);
+
+/** Returns the command that the first words name, or undefined if oclif has to handle these arguments. */
+function findDirectCommand(root: string, args: readonly string[]): DirectCommand | undefined {
+  if (args.includes('--help')) return undefined;
+  for (let count = Math.min(args.length, MAX_COMMAND_WORDS); count > 0; count -= 1) {
+    const words = args.slice(0, count);
+    const file = `${join(root, 'dist/commands', ...words)}.js`;
+    if (!words.every(isCommandWord) || !existsSync(file)) continue;
+    const id = words.join(':');
+    return COMMANDS_WITH_MANIFEST.includes(id) ? undefined : { id, file, argv: args.slice(count) };
+  }
+  return undefined;
+}
+
+/**
+ * Runs a command without oclif's manifest, because reading and sorting the descriptions of all commands takes longer
+ * than a request to ZooKeeper. The command's configuration lists no commands, and oclif's hooks do not run.
+ */
+async function startDirectly(root: string, { id, file, argv }: DirectCommand): Promise<void> {
+  // The build is CommonJS, and `import()` would wrap its exports.
+  const command = (require(file) as { default: Command.Class }).default;
+  command.id = id;
+  handleOutputErrors();
+  const plugin = await loadPluginWithoutCommands(root);
+  await command.run([...argv], { root, plugins: new Map([[plugin.name, plugin]]) });
+}
+
+async function loadPluginWithoutCommands(root: string): Promise<Plugin> {
+  const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as PJSON;
+  delete pjson.oclif.commands;
+  const plugin = new Plugin({ root, pjson, isRoot: true, ignoreManifest: true });
+  await plugin.load();
+  return plugin;
+}
