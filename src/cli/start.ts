@@ -9,7 +9,7 @@ import { run } from '@oclif/core/run';
 import { handleOutputErrors } from './terminal/output-errors.js';
 
 /** These commands look up other commands in oclif's configuration. */
-const COMMANDS_WITH_MANIFEST = ['help', 'znode:shell', 'completion:candidates'];
+const COMMANDS_WITH_MANIFEST = ['help', 'znode:shell'];
 const MAX_COMMAND_WORDS = 3;
 
 interface DirectCommand {
@@ -51,7 +51,7 @@ function findDirectCommand(root: string, args: readonly string[]): DirectCommand
  * than a request to ZooKeeper. The command's configuration lists no commands, and oclif's hooks do not run.
  */
 async function startDirectly(root: string, { id, file, argv }: DirectCommand): Promise<void> {
-  // The build is CommonJS, and `import()` would wrap its exports.
+  // oxlint-disable-next-line typescript/no-require-imports -- The build is CommonJS, and `import()` wraps its exports.
   const command = (require(file) as { default: Command.Class }).default;
   command.id = id;
   handleOutputErrors();

@@ -10,7 +10,7 @@ interface CompletionResult {
 
 export default class Completion extends ZkdCommand<CompletionResult> {
   static override summary = 'Print the shell completion script for zkd.';
-  static override description = `Completes commands, flags, names of ensembles and IDs of members. For names and IDs it asks the container engine, for one second at most; without an engine it completes the rest.
+  static override description = `Completes commands, flags, paths of znodes, names of ensembles and remotes, and IDs of members. If the container engine or ZooKeeper does not respond, it silently completes the rest.
 The command only prints the script. Load it when your shell starts, as in the examples; in zsh after compinit.`;
   static override examples = [
     { description: 'For bash, for example in ~/.bashrc', command: 'source <(<%= config.bin %> completion bash)' },

@@ -10,6 +10,7 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { ZKD } from '../support/machines/machine.js';
 import { Shell, type ShellName } from '../support/shell.js';
 import { docker, useEnsembles } from '../support/scenario.js';
@@ -20,18 +21,25 @@ const SHELLS = ['bash', 'zsh'] as const satisfies readonly ShellName[];
 
 const RUN = `#!/bin/sh\nexec ${ZKD} "$@"\n`;
 
+const ODD_PATH = '/tab/odd a:b=c@d %s * $(touch ran) `touch ran` \\ ! é日本 "it\'';
+
 let folder: string;
 /** The working directory of the shells. */
 let cwd: string;
 /** The name of an ensemble with three members. */
 let cluster: string;
+let connect: string;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-completion-'));
   cwd = join(folder, 'here');
   await mkdir(cwd);
   await writeFile(join(cwd, "odd $(touch ran) 'file.yaml"), '');
-  cluster = (await ensembles.share(3)).cluster.name;
+  ({ name: cluster, connect } = (await ensembles.share(3)).cluster);
+  const session = await openSession({ servers: parseConnectString(connect).servers });
+  for (const path of ['/tab', '/tab/leaf', '/tab/twin a', '/tab/twin$b', ODD_PATH])
+    await session.create(path, Buffer.alloc(0));
+  await session.close();
   const labels = JSON.parse(
     await docker('inspect', '--format', '{{json .Config.Labels}}', `zkd-${cluster}-1`),
   ) as Record<string, string>;
@@ -67,6 +75,7 @@ describe.each(SHELLS)('%s', (name) => {
 
   it('completes commands, flags, values and paths', async () => {
     expect(await shell.completed('zkd clu')).toBe('zkd cluster ');
+    expect(await shell.completed('zkd cluster up --json')).toBe('zkd cluster up --json ');
     expect(await shell.completed('zkd cluster up --pull=al')).toBe('zkd cluster up --pull=always ');
     expect(await shell.candidates('zkd cluster up --no-')).toEqual([
       '--no-color',
@@ -94,6 +103,23 @@ describe.each(SHELLS)('%s', (name) => {
     await expectNothingRun();
   });
 
+  it('completes paths of znodes, with a slash and no space after a parent', async () => {
+    const line = `zkd znode ls --connect ${connect} `;
+    expect(await shell.completed(`${line}/ta`)).toBe(`${line}/tab/`);
+    expect(await shell.completed(`${line}/tab/le`)).toBe(`${line}/tab/leaf `);
+    // These names differ in a special character. zsh inserts the backslash before it, as it does for files.
+    expect(await shell.completed(`${line}/tab/tw`)).toBe(`${line}/tab/twin${name === 'zsh' ? '\\' : ''}`);
+  });
+
+  it.each(['/tab/o', '"/tab/o', "'/tab/o", String.raw`/tab/odd\ a:b=`])(
+    'completes %s to one argument, whatever characters the name has',
+    async (typed) => {
+      const words = await shell.completedWords(`zkd lock ls --connect=${connect} ${typed}`);
+      expect(words).toBe(`<zkd><lock><ls><--connect=${connect}><${ODD_PATH}>`);
+      await expectNothingRun();
+    },
+  );
+
   it('is silent without an engine', async () => {
     const input = 'zkd cluster status -H unix:///nowhere/docker.sock ';
     expect(await shell.completed(input)).toBe(input);
@@ -117,10 +143,9 @@ x"$(touch ran)'`;
     await answerBy(`#!/bin/sh\nprintf '%s\\n' "$*" >>'${command}.asked'\n`);
     await shell.completed('zkd cluster status $(touch ran) `touch ran` --cluster=');
     await shell.completed('zkd cluster status "$(touch ran)');
-    // zsh removes the quotes itself.
     expect((await readFile(`${command}.asked`, 'utf8')).replaceAll('"', '').split('\n')).toEqual([
-      'completion candidates -- cluster status $(touch ran) `touch ran` --cluster=',
-      'completion candidates -- cluster status $(touch ran)',
+      expect.stringContaining(' -- cluster status $(touch ran) `touch ran` --cluster='),
+      expect.stringContaining(' -- cluster status $(touch ran)'),
       '',
     ]);
     await expectNothingRun();

@@ -12,17 +12,22 @@ export type ShellName = 'bash' | 'zsh';
 const TAB = '\t';
 const ALL_MATCHES = '\u0018a';
 const REPORT_LINE = '\u0018p';
+const LINE_START = '\u0001';
 const CLEAR = '\u0015';
 const END_OF_INPUT = '\u0004';
 /** The shell prints this once its line editor runs. Keys sent before that would be handled by the terminal. */
 const PROMPT = 'ready> ';
 
-/** Startup files that bind two keys: one inserts all completions, and one appends the current line to a file. */
+/**
+ * Startup files that bind two keys: one inserts all completions, and one appends the current line to a file. The
+ * function `words` appends its arguments to that file.
+ */
 const SETTINGS: Readonly<Record<ShellName, (answers: string) => string>> = {
   bash: (answers) => `PS1='${PROMPT}'; set +o history
 source <(zkd completion bash)
 bind '"\\C-xa": insert-completions'
 tell() { printf '%s\\n' "$READLINE_LINE" >>'${answers}'; }
+words() { printf '<%s>' "$@" >>'${answers}'; echo >>'${answers}'; }
 bind -x '"\\C-xp": tell'
 bind '"\\C-u": kill-whole-line'
 `,
@@ -37,6 +42,7 @@ bindkey '^Xa' all-matches
 # Else zsh expands the word itself first, which runs what is quoted in it, whatever the command.
 bindkey '^I' complete-word
 tell() { print -r -- "$BUFFER" >>'${answers}'; }
+words() { printf '<%s>' "$@" >>'${answers}'; echo >>'${answers}'; }
 zle -N tell
 bindkey '^Xp' tell
 bindkey '^U' kill-whole-line
@@ -73,6 +79,7 @@ export class Shell {
       PATH: options.path,
       ZDOTDIR: folder,
       TERM: 'xterm',
+      LC_ALL: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8',
       INPUTRC: '/dev/null',
       ZKD_CLUSTER: '',
     };
@@ -84,12 +91,17 @@ export class Shell {
 
   /** Types the text, presses Tab, and returns the resulting line. */
   completed(typed: string): Promise<string> {
-    return this.#line(`${typed}${TAB}`);
+    return this.#answer(`${typed}${TAB}${REPORT_LINE}`);
+  }
+
+  /** Types the text, presses Tab and Enter, and returns the words that the shell would run, each as `<word>`. */
+  completedWords(typed: string): Promise<string> {
+    return this.#answer(`${typed}${TAB}${LINE_START}words \r`);
   }
 
   /** Returns all completions of the last word, as the shell inserts them into the line. */
   async candidates(typed: string): Promise<string[]> {
-    const line = await this.#line(`${typed}${ALL_MATCHES}`);
+    const line = await this.#answer(`${typed}${ALL_MATCHES}${REPORT_LINE}`);
     const words = line.slice(typed.lastIndexOf(' ') + 1).split(' ');
     return words.filter((word) => word !== '').sort();
   }
@@ -106,9 +118,9 @@ export class Shell {
     await rm(this.#folder, { recursive: true, force: true });
   }
 
-  async #line(keys: string): Promise<string> {
+  async #answer(keys: string): Promise<string> {
     const lineNumber = (this.#lineCount += 1);
-    this.#child.stdin?.write(`${CLEAR}${keys}${REPORT_LINE}`);
+    this.#child.stdin?.write(`${CLEAR}${keys}`);
     const poll = async () => (await readFile(this.#answers, 'utf8')).split('\n').slice(0, -1)[lineNumber - 1];
     return this.#until(poll, `no answer to ${JSON.stringify(keys)}`);
   }

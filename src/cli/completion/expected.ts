@@ -1,4 +1,4 @@
-/** Determines the possible completions at the cursor of a command line, without querying the engine. Pure. */
+/** Determines the possible completions at the cursor of a command line, without querying anything. Pure. */
 import {
   findCommand,
   findFlag,
@@ -17,19 +17,35 @@ export interface Candidate {
 
 /**
  * What can complete the word at the cursor. The type `words` means one of the listed words. `ensemble` and `member`
- * mean a name or an id that the engine knows. `file` and `folder` mean a path, which the shell completes itself.
+ * mean a name or an id that the engine knows, `remote` the name of a remote, and `target` an ensemble or a remote.
+ * `znode` means the path of a znode, and `other-znode` one on the side that the `--to-*` flags select. `file` and
+ * `folder` mean a path that the shell completes itself.
+ *
  * `prefix` is the fixed part of the word (`--cluster=`), and `partial` is the part between the prefix and the cursor.
  */
 export type Expectation = { readonly prefix: string; readonly partial: string; readonly line: ParsedLine } & (
   | { readonly type: 'words'; readonly words: readonly Candidate[] }
-  | { readonly type: 'ensemble' | 'member' | 'file' | 'folder' }
+  | { readonly type: 'znode' | 'other-znode'; readonly command: SurfaceCommand }
+  | { readonly type: 'ensemble' | 'remote' | 'target' | 'member' | 'file' | 'folder' }
 );
 
 type CandidateSource = Exclude<Expectation['type'], 'words'> | readonly Candidate[];
 
 const EMPTY_LINE: ParsedLine = { args: [], flags: new Map(), pending: undefined, isChild: false };
-/** The commands whose NAME argument must be a new name, so existing ensembles are not offered. */
-const COMMANDS_WITH_NEW_NAME = ['cluster:run'];
+/** The commands whose NAME argument is not an existing ensemble. */
+const COMMANDS_WITH_OTHER_NAME = ['cluster:run', 'cluster:user:add', 'cluster:user:rm'];
+/** What the arguments with these names are. */
+const ARGUMENT_SOURCES: ReadonlyMap<string, CandidateSource> = new Map([
+  ['path', 'znode'],
+  ['from', 'znode'],
+  ['to', 'other-znode'],
+  ['a', 'znode'],
+  ['b', 'other-znode'],
+  ['file', 'file'],
+  ['template', 'file'],
+  ['remote', 'remote'],
+]);
+const ZNODE_FLAGS = ['root', 'registry'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };
 const VERSION: Candidate = { value: '--version', description: 'Print the version.' };
 
@@ -39,27 +55,40 @@ export function expectationAt(surface: Surface, words: readonly string[]): Expec
   const partial = words.at(-1) ?? '';
   const match = findCommand(surface, previousWords);
   if (!match) {
-    const source = partial.startsWith('-') ? globalFlags(previousWords) : nextWords(surface, previousWords);
-    return toExpectation(source, '', partial, EMPTY_LINE);
+    const candidates = partial.startsWith('-') ? globalFlags(previousWords) : nextWords(surface, previousWords);
+    return { type: 'words', words: candidates, prefix: '', partial, line: EMPTY_LINE };
   }
   const { command, rest } = match;
   const line = parseLine(command, rest);
-  if (line.isChild) return toExpectation(command.takesChild ? 'file' : [], '', partial, line);
-  if (line.pending) return toExpectation(valuesOf(line.pending, line), '', partial, line);
+  const expect = (source: CandidateSource, prefix = ''): Expectation =>
+    toExpectation(source, command, { prefix, partial: partial.slice(prefix.length), line });
+  if (line.isChild) return expect(command.takesChild ? 'file' : []);
+  if (line.pending) return expect(valuesOf(command, line.pending, line));
   const equalsIndex = partial.startsWith('--') ? partial.indexOf('=') : -1;
   if (equalsIndex !== -1) {
     const { flag } = findFlag(command, partial);
-    const source = flag?.type === 'option' ? valuesOf(flag, line) : [];
-    return toExpectation(source, partial.slice(0, equalsIndex + 1), partial.slice(equalsIndex + 1), line);
+    return expect(flag?.type === 'option' ? valuesOf(command, flag, line) : [], partial.slice(0, equalsIndex + 1));
   }
-  const source = partial.startsWith('-') ? flagsOf(command, line) : argumentOf(surface, command, line);
-  return toExpectation(source, '', partial, line);
+  if (partial.startsWith('-')) return expect(flagsOf(command, line));
+  // `znode diff` takes everything but an absolute path as an export file.
+  if (command.id === 'znode:diff' && /^[^/]/.test(partial)) return expect('file');
+  return expect(argumentOf(surface, command, line));
 }
 
-function toExpectation(source: CandidateSource, prefix: string, partial: string, line: ParsedLine): Expectation {
-  if (typeof source === 'string') return { type: source, prefix, partial, line };
-  return { type: 'words', words: source, prefix, partial, line };
+function toExpectation(
+  source: CandidateSource,
+  command: SurfaceCommand,
+  position: Pick<Expectation, 'prefix' | 'partial' | 'line'>,
+): Expectation {
+  if (typeof source !== 'string') return { type: 'words', words: source, ...position };
+  if (source !== 'znode' && source !== 'other-znode') return { type: source, ...position };
+  return takesAnyServers(command) ? { type: source, command, ...position } : { type: 'words', words: [], ...position };
 }
+
+/** Whether the command has `--connect`. Such a command also accepts a remote. */
+const takesAnyServers = (command: SurfaceCommand): boolean => 'connect' in command.flags;
+
+const targetsOf = (command: SurfaceCommand): CandidateSource => (takesAnyServers(command) ? 'target' : 'ensemble');
 
 const globalFlags = (previousWords: readonly string[]): readonly Candidate[] =>
   previousWords.length === 0 ? [HELP, VERSION] : [HELP];
@@ -95,12 +124,14 @@ function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[
  * Returns the kind of values that a flag takes, derived from its name or its help value. Lower-case words in a help
  * value are literal values (`PORT|auto`).
  */
-function valuesOf({ name, options, helpValue }: SurfaceFlag, line: ParsedLine): CandidateSource {
-  if (name === 'cluster') return 'ensemble';
+function valuesOf(command: SurfaceCommand, flag: SurfaceFlag, line: ParsedLine): CandidateSource {
+  const { name, options, helpValue } = flag;
+  if (name === 'cluster' || name === 'to-cluster') return targetsOf(command);
+  if (ZNODE_FLAGS.includes(name)) return 'znode';
   if (name === 'member') return 'member';
   const help = (typeof helpValue === 'string' ? helpValue : '').split('|');
   if (name === 'file' || help.includes('FILE')) return 'file';
-  if (help.includes('DIR')) return 'folder';
+  if (help.includes('DIR') || help.includes('FOLDER')) return 'folder';
   const usedValues = line.flags.get(name) ?? [];
   const values = options ?? help.filter((word) => /^[a-z][a-z-]*$/.test(word));
   return toCandidates(values.filter((value) => !usedValues.includes(value)));
@@ -111,8 +142,11 @@ const toCandidates = (values: readonly string[]): readonly Candidate[] =>
 
 function argumentOf(surface: Surface, command: SurfaceCommand, line: ParsedLine): CandidateSource {
   if (command.id === 'help') return findCommand(surface, line.args) ? [] : nextWords(surface, line.args);
-  const argument = Object.values(command.args)[line.args.length];
-  if (argument?.options) return toCandidates(argument.options);
-  const isEnsemble = argument?.name === 'name' && command.id.startsWith('cluster:');
-  return isEnsemble && !COMMANDS_WITH_NEW_NAME.includes(command.id) ? 'ensemble' : [];
+  const all = Object.values(command.args);
+  const argument = all[line.args.length] ?? all.find(({ multiple }) => multiple);
+  if (!argument) return [];
+  if (argument.options) return toCandidates(argument.options);
+  const isEnsemble = argument.name === 'name' && command.id.startsWith('cluster:');
+  if (isEnsemble && !COMMANDS_WITH_OTHER_NAME.includes(command.id)) return targetsOf(command);
+  return ARGUMENT_SOURCES.get(argument.name) ?? [];
 }

@@ -2,7 +2,7 @@
 import { custom } from '@oclif/core/flags';
 import { CONFIGURATION_ROOT } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
-import { checkPath } from '../../zookeeper/index.js';
+import { parseNodePath } from './znode.js';
 
 export const configurationRootFlag = {
   root: custom({
@@ -15,9 +15,10 @@ export const configurationRootFlag = {
 };
 
 function parseRoot(input: string): string {
-  const [, top = ''] = checkPath(input).split('/');
+  const root = parseNodePath(input);
+  const [, top = ''] = root.split('/');
   const reason = RESERVED_ROOTS.get(top);
-  if (reason === undefined) return input;
+  if (reason === undefined) return root;
   throw new ZkdError('usage', `Configuration cannot be stored in "${input}": ${reason}`);
 }
 

@@ -3,7 +3,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
 import { invalidValue, ZkdError } from '../../errors.js';
 import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
-import { checkPath } from '../../zookeeper/index.js';
+import { parseNodePath } from './znode.js';
 import { repeatedValues } from './repeated.js';
 
 export const rootFlag = {
@@ -40,8 +40,9 @@ const tagFlag = {
 };
 
 function parseRoot(input: string): string {
-  const [, top] = checkPath(input).split('/');
-  if (top !== 'zkd' && top !== 'zookeeper') return input;
+  const root = parseNodePath(input);
+  const [, top] = root.split('/');
+  if (top !== 'zkd' && top !== 'zookeeper') return root;
   const owner = top === 'zkd' ? 'zkd' : 'ZooKeeper';
   throw new ZkdError('usage', `Services cannot be stored in "${input}": ${owner} keeps its own data there`);
 }

@@ -1,30 +1,37 @@
+import { string } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
+import { toBashReplies } from '../../cli/completion/bash-replies.js';
 import { expectationAt, type Candidate, type Expectation } from '../../cli/completion/expected.js';
+import { unquoteWord } from '../../cli/completion/shell-words.js';
+import { readSurface } from '../../cli/completion/surface.js';
 import { engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { clusterFlag } from '../../cli/flags/cluster.js';
+import { listRemotes } from '../../remotes/index.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** How long to wait for the engine. Users would not wait longer for a completion. */
 const ENGINE_TIMEOUT_MS = 1000;
 
 interface CandidatesResult {
-  readonly complete: 'words' | 'files' | 'folders';
+  readonly complete: 'words' | 'files' | 'folders' | 'znodes';
   readonly candidates: readonly Candidate[];
 }
 
 interface CandidateFlags extends EngineFlagValues {
   readonly cluster?: string | undefined;
+  readonly shell?: string | undefined;
 }
 
 /**
- * Whether a candidate is safe to offer to the shell. Candidates can come from labels, which other programs may have set
- * to any text.
+ * Whether a word is safe to offer to the shell without quotes. Words can come from labels, which other programs may
+ * have set to any text.
  */
 const isPlain = ({ value }: Candidate): boolean => /^[\w@%+=:,./-]+$/.test(value);
 
 /** Returns the first line of the output, which tells the shell's script what to complete. */
 function completionModeOf({ type }: Expectation): CandidatesResult['complete'] {
+  if (type === 'znode' || type === 'other-znode') return 'znodes';
   if (type === 'file') return 'files';
   return type === 'folder' ? 'folders' : 'words';
 }
@@ -33,31 +40,88 @@ export default class CompletionCandidates extends ZkdCommand<CandidatesResult> {
   static override hidden = true;
   static override takesChild = true;
   static override summary = 'Print the completions for a partly typed command line.';
-  static override description = `The words typed after zkd follow "--". The last one is the word at the cursor as far as it is typed, and may be empty.
-Prints "words", "files" or "folders", then one candidate per line: the word, a tab, its description. Asks the container engine for one second at most; a missing engine is not an error.`;
+  static override description = `The words typed after zkd follow "--". The last one is the word at the cursor as far as it is typed, and may be empty. With --shell bash, one more word follows: the end of that word, which bash will replace.
+Prints "words", "znodes", "files" or "folders", then one candidate per line: the word, a tab, its description. A missing engine or ZooKeeper is not an error.`;
   static override examples = [
     { description: 'Commands', command: '<%= config.bin %> completion candidates -- cluster s' },
     { description: 'Flags', command: '<%= config.bin %> completion candidates -- cluster up --s' },
   ];
-  static override flags = { ...clusterFlag, ...engineFlags };
+  static override flags = {
+    shell: string({
+      options: ['bash', 'zsh'],
+      summary: 'The shell that has passed the words with their quotes. Only with this flag are znodes completed.',
+    }),
+    ...clusterFlag,
+    ...engineFlags,
+  };
 
   async run(): Promise<CandidatesResult> {
     const { flags } = await this.parse(CompletionCandidates);
-    const expected = expectationAt(this.config, this.childArgv);
+    const typedWords = flags.shell === 'bash' ? this.childArgv.slice(0, -1) : this.childArgv;
+    const words = flags.shell === undefined ? typedWords : this.#unquote(typedWords);
+    const expected = expectationAt(await readSurface(this.config), words);
     const { prefix, partial } = expected;
     const complete = completionModeOf(expected);
     const all = await this.#candidates(expected, flags);
-    const candidates = all
+    const matches = all
       .filter(({ value }) => value.startsWith(partial))
       .map(({ value, description }) => ({ value: `${prefix}${value}`, description: description.replace(/\s+/g, ' ') }))
-      .filter(isPlain);
+      .filter((candidate) => complete === 'znodes' || isPlain(candidate));
+    const candidates = flags.shell === 'bash' ? this.#prepareForBash(matches) : matches;
     this.print([complete, ...candidates.map(({ value, description }) => `${value}\t${description}`)]);
     return { complete, candidates };
   }
 
+  /** Returns the words as the command will get them. Nothing is expanded in the last one, which stays on the line. */
+  #unquote(words: readonly string[]): string[] {
+    const previousWords = words.slice(0, -1).map((word) => unquoteWord(word, this.context.env).text);
+    return [...previousWords, unquoteWord(words.at(-1) ?? '').text];
+  }
+
+  #prepareForBash(candidates: readonly Candidate[]): Candidate[] {
+    const [word = '', replaced = ''] = this.childArgv.slice(-2);
+    const values = candidates.map(({ value }) => value);
+    return toBashReplies(values, word, replaced).map((value) => ({ value, description: '' }));
+  }
+
   async #candidates(expected: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
-    if (expected.type === 'words') return expected.words;
-    if (expected.type === 'file' || expected.type === 'folder') return [];
+    switch (expected.type) {
+      case 'words':
+        return expected.words;
+      case 'file':
+      case 'folder':
+        return [];
+      case 'znode':
+      case 'other-znode': {
+        // The scripts of earlier releases have no --shell, and would insert a path without quoting it.
+        if (flags.shell === undefined) return [];
+        const { lookUpPaths } = await import('../../cli/completion/path-lookup.js');
+        const request = { ...expected, partial: expected.partial || '/', isOtherSide: expected.type === 'other-znode' };
+        return (await lookUpPaths(request, this.config)).map((value) => ({ value, description: '' }));
+      }
+      case 'remote':
+        return this.#remotes();
+      case 'target':
+        return [...this.#remotes(), ...(await this.#tryEngine(expected, flags))];
+      case 'ensemble':
+      case 'member':
+        return this.#tryEngine(expected, flags);
+    }
+  }
+
+  #remotes(): readonly Candidate[] {
+    try {
+      return listRemotes(this.context.env).map(({ name, connect }) => ({
+        value: name,
+        description: `remote, ${connect}`,
+      }));
+    } catch (error) {
+      logIgnoredError('Completion also works without remotes', error);
+      return [];
+    }
+  }
+
+  async #tryEngine(expected: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
     const lookup = waitAtMost(ENGINE_TIMEOUT_MS, this.#queryEngine(expected, flags));
     return (await lookup.catch(ignoreError('Completion also works without an engine'))) ?? [];
   }
@@ -76,7 +140,7 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
     const engine = hasEngineOnLine
       ? await this.engine({ 'docker-host': dockerHost, context }, this.childArgv)
       : await this.engine(flags);
-    if (type === 'ensemble') {
+    if (type !== 'member') {
       const clusters = await listClusters(engine);
       return clusters.map(({ name, state, size }) => ({ value: name, description: `${state}, size ${size}` }));
     }

@@ -1,0 +1,110 @@
+/**
+ * Looks up znodes for Tab. This is a command of its own, so that it selects its target and opens its session exactly as
+ * the command on the line will. It prints nothing and never prompts.
+ */
+import type { Config } from '@oclif/core/config';
+import type { FlagInput } from '@oclif/core/interfaces';
+import { ZkdError } from '../../errors.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { Flags } from '../base/selecting-command.js';
+import { SessionCommand } from '../base/session-command.js';
+import { otherSideFlags, type OtherSideFlagValues } from '../flags/session.js';
+import { superUserFlag } from '../flags/super-user.js';
+import { readOnlyFlag } from '../flags/znode.js';
+import type { ParsedLine, SurfaceCommand } from './line.js';
+import { completePath } from './znode-paths.js';
+
+/** Users would not wait longer for a completion. */
+const TIMEOUT_MS = 2000;
+/** A tunnel has to log in first. */
+const TUNNEL_TIMEOUT_MS = 4000;
+/** These flags do not select the target. */
+const IGNORED_FLAGS = ['quiet', 'no-color', 'timeout', 'session-timeout'];
+
+export interface PathRequest {
+  readonly command: SurfaceCommand;
+  readonly line: ParsedLine;
+  readonly partial: string;
+  /** Whether the path is on the side that the `--to-*` flags select. */
+  readonly isOtherSide: boolean;
+}
+
+/** Returns the paths that complete the request. There are none after any failure. */
+export async function lookUpPaths(request: PathRequest, config: Config): Promise<readonly string[]> {
+  // Tab must not run a command that the user may still be editing, or has only pasted. The tunnel of a remote is run,
+  // because the user has saved it.
+  const { flags } = request.line;
+  if (flags.has('via-command') || (request.isOtherSide && flags.has('to-via-command'))) return [];
+  return new PathLookup(request, config).start();
+}
+
+class PathLookup extends SessionCommand<string[]> {
+  static override id = 'completion:candidates';
+  static override enableJsonFlag = false;
+
+  readonly #request: PathRequest;
+  readonly #deadline = new AbortController();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(request: PathRequest, config: Config) {
+    super(targetArguments(request), config);
+    this.#request = request;
+  }
+
+  async start(): Promise<string[]> {
+    return (await this._run<string[] | undefined>()) ?? [];
+  }
+
+  /** Discards all messages. Without a terminal on stderr, neither zkd nor ssh prompts. */
+  protected override openOutput(): Promise<void> {
+    this.context = { ...this.context, stderr: { write: () => true, isTTY: false } };
+    return super.openOutput();
+  }
+
+  protected override interruption(): AbortSignal {
+    return AbortSignal.any([super.interruption(), this.#deadline.signal]);
+  }
+
+  async run(): Promise<string[]> {
+    const parsed = await this.parse({ baseFlags: PathLookup.baseFlags, flags: ownFlagsOf(this.#request) });
+    const flags = parsed.flags as Flags & OtherSideFlagValues;
+    const timeoutMs = usesTunnel(parsed.flags) ? TUNNEL_TIMEOUT_MS : TIMEOUT_MS;
+    this.#timer = setTimeout(() => this.#deadline.abort(new ZkdError('timeout', 'The lookup timed out')), timeoutMs);
+    const lookup = this.#openSession(flags).then((session) => completePath(session, this.#request.partial));
+    return unlessAborted(lookup, this.interruption());
+  }
+
+  async #openSession(flags: Flags & OtherSideFlagValues): Promise<ZooKeeperSession> {
+    const otherSide = this.#request.isOtherSide ? await this.connectOtherSide(flags) : undefined;
+    return otherSide?.session ?? this.session(flags);
+  }
+
+  override async catch(error: Error): Promise<void> {
+    this.parsed = true;
+    logIgnoredError('Completion also works without ZooKeeper', error);
+  }
+
+  override async finally(): Promise<void> {
+    clearTimeout(this.#timer);
+    await super.finally();
+  }
+}
+
+const usesTunnel = (flags: Readonly<Record<string, unknown>>): boolean =>
+  ['via', 'via-command', 'to-via', 'to-via-command'].some((name) => flags[name] !== undefined);
+
+/** Returns the optional flags that the command on the line has. The variables of other flags must have no effect. */
+function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagInput {
+  const optional = { ...readOnlyFlag, ...superUserFlag, ...(isOtherSide && otherSideFlags) };
+  return Object.fromEntries(Object.entries(optional).filter(([name]) => name in command.flags));
+}
+
+/** Returns the flags on the line that select the target, as arguments. */
+function targetArguments(request: PathRequest): string[] {
+  const known = { ...SessionCommand.baseFlags, ...ownFlagsOf(request) };
+  return [...request.line.flags]
+    .filter(([name]) => name in known && !IGNORED_FLAGS.includes(name))
+    .map(([name, values]) => (values.length === 0 ? `--${name}` : `--${name}=${values.at(-1)}`));
+}
