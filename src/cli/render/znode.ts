@@ -8,7 +8,6 @@ import type { Difference, MissingParent, RemovalPlan } from '../../znodes/index.
 import type { Stat } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import { formatMaskedAcl } from './acl.js';
-import { formatJsonText } from '../../runtime/text/format-json-text.js';
 
 export interface DataDocument {
   /** The data as text, or null if it is binary. */
