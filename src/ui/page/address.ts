@@ -3,7 +3,6 @@
  * accepted address, so a navigation that the user cancels because of unsaved changes closes no form.
  */
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { readStored, writeStored } from './storage.js';
 import { confirmLeaving } from './unsaved.js';
 import { readStored, writeStored } from './storage.js';
 
