@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { encodeName } from '../../src/registry/records/registry-paths.js';
-import { isOneLine } from '../../src/runtime/text/encode-text.js';
+import { asShellWord, isOneLine } from '../../src/runtime/text/encode-text.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeHaproxy } from '../fakes/fake-haproxy.js';
 import { logOf, snapshotOf, stepsOf, writeFolder } from '../support/data-files.js';
@@ -54,6 +54,8 @@ interface Scenario {
   readonly changes?: readonly (() => unknown)[];
   /** A file that the command writes. */
   readonly file?: () => unknown;
+  /** The lines of a script, for a command that reads them from a pipe. */
+  readonly script?: string;
 }
 
 type Files = [string, string, string, string];
@@ -156,6 +158,11 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'znode:set': { argv: [`/app/${name}`, text] },
     'znode:edit': { argv: [`/app/${name}`] },
     'znode:watch': { argv: ['/app', '--recursive'], changes: [touch(`/app/${name}`)] },
+    // test/commands/znode/shell-terminal.test.ts covers the prompt.
+    'znode:shell': {
+      argv: [],
+      script: `cd ${asShellWord(`/app/${name}`)}\npwd\ncreate -e mine\ngetEphemerals\ndelete mine`,
+    },
     'znode:export': { argv: ['/app', tree], file: () => readFile(tree) },
     'znode:diff': { argv: [`file:${tree}`, '/config'] },
     'znode:import': { argv: [tree, '/copy', '--dry-run'] },
@@ -247,13 +254,14 @@ it('every command escapes the text that others have written', { timeout: 60_000 
     const world = await createUntrustedWorld(text);
     const scenarios = await scenariosOf(text, world);
     expect(Object.keys(scenarios).sort(), 'the commands that are looked at').toEqual(all);
-    for (const [id, { argv, changes, file }] of Object.entries(scenarios)) {
+    for (const [id, { argv, changes, file, script }] of Object.entries(scenarios)) {
       const send = signalsFromNow();
       const steps = changes ? stepByStep(...changes, () => send('SIGINT')) : {};
       const { stdout, stderr, exitCode } = await world.run(id, argv, {
         tty: true,
         env: { ZKD_YES: '1', EDITOR: 'true', XDG_CONFIG_HOME: folder },
         ...steps,
+        ...(script !== undefined && { tty: false, input: script }),
       });
       expect(exitCode, `${id}: ${stderr}`).not.toBe(2);
       expectHarmless(`${stdout}\n${stderr}`, id);

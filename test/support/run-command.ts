@@ -2,6 +2,7 @@
  * Runs a command class from `src` in this process, on fakes, which are injected through `src/cli/command-context.ts`.
  * The end-to-end tests cover what oclif does before a command runs.
  */
+import { EventEmitter } from 'node:events';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { Config } from '@oclif/core/config';
@@ -137,7 +138,8 @@ function sink(
     })();
     return true;
   };
-  const stream: CommandContext['stdout'] = { write, isTTY, columns, rows: 40 };
+  // A line editor listens for changes of the size.
+  const stream: CommandContext['stdout'] = Object.assign(new EventEmitter(), { write, isTTY, columns, rows: 40 });
   return { stream, bytes: () => Buffer.concat(chunks), text: () => Buffer.concat(chunks).toString() };
 }
 

@@ -72,13 +72,10 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   abstract override run(): Promise<Result>;
 
-  /** Runs the command as a line of `znode shell`, and returns its exit code. */
-  async runInShell(context: CommandContext): Promise<number> {
+  /** Runs the command as a line of `znode shell`. Like any command, it leaves its exit code in `process.exitCode`. */
+  async runInShell(context: CommandContext): Promise<void> {
     this.context = context;
     await this._run();
-    const exitCode = Number(process.exitCode ?? 0);
-    process.exitCode = undefined;
-    return exitCode;
   }
 
   override async init(): Promise<void> {

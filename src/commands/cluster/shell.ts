@@ -9,7 +9,8 @@ export default class ClusterShell extends ExecCommand {
   static override changes = true;
   static override summary = "Open ZooKeeper's own shell in a member.";
   static override description = `Runs zkCli.sh from the member's image, connected to that member. Ends with the exit code of zkCli.sh.
-At a terminal it is interactive; otherwise it reads commands from stdin, one per line. The output includes the log lines of zkCli.sh.`;
+At a terminal it is interactive; otherwise it reads commands from stdin, one per line. The output includes the log lines of zkCli.sh.
+For everyday work, use "zkd znode shell": it accepts the same spellings, works with any ZooKeeper, and has cd and Tab completion.`;
   static override examples = [
     { description: 'One command', command: "echo 'ls /' | <%= config.bin %> cluster shell zk" },
     {

@@ -1,0 +1,29 @@
+/** Runs an action of the shell as a command, so that it prints and fails like the `znode` commands. */
+import type { Config } from '@oclif/core/config';
+import type { Flags } from '../base/selecting-command.js';
+import { SessionCommand } from '../base/session-command.js';
+import type { Streamed } from '../base/output-command.js';
+import type { BuiltinContext, BuiltinResult } from './builtins.js';
+
+export type Action = (inSession: BuiltinContext['inSession']) => Promise<BuiltinResult> | BuiltinResult;
+
+export class ActionCommand extends SessionCommand<Streamed> {
+  protected override isStream = true;
+  readonly #action: Action;
+
+  /** `flags` are those for the output, such as `--json`. */
+  constructor(name: string, flags: readonly string[], config: Config, action: Action) {
+    super([...flags], config);
+    this.id = `znode:${name}`;
+    this.#action = action;
+  }
+
+  async run(): Promise<Streamed> {
+    const { flags } = await this.parse(ActionCommand);
+    const { lines, isProse, document } = await this.#action((work) => this.inSession(flags as Flags, work));
+    if (this.jsonEnabled()) this.logJson(document);
+    else if (isProse) this.printReport(lines);
+    else this.print(lines);
+    return {};
+  }
+}

@@ -1,0 +1,158 @@
+/** Runs the lines of a shell, each as a command on the shell's session. */
+import type { Config } from '@oclif/core/config';
+import type { ConnectedSession } from '../../connection/index.js';
+import { unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ZkdCommand } from '../base/base-command.js';
+import type { CommandContext } from '../command-context.js';
+import type { Failure } from '../failure.js';
+import { ActionCommand, type Action } from './action-command.js';
+import type { ShellState } from './builtins.js';
+import { TrackedOutput, unreadableInput } from './command-streams.js';
+import { withRelativePaths } from './paths.js';
+import { planLine, type LineRules, type Step } from './plan-line.js';
+import { findSecrets, maskSecrets } from './secrets.js';
+import type { ShellContext, ShellTarget } from './shell-context.js';
+import type { ShellSession } from './shell-session.js';
+
+export interface InterpreterOptions {
+  readonly config: Config;
+  readonly context: CommandContext;
+  readonly target: ShellTarget;
+  readonly session: ShellSession;
+  readonly rules: LineRules;
+  /** The shell's flags that apply to the output of every command, such as `--json`. */
+  readonly outputFlags: readonly string[];
+}
+
+export interface Line {
+  readonly text: string;
+  /** Its number in a script. */
+  readonly number?: number;
+  readonly history?: readonly string[];
+  readonly interruption: Interruption;
+  /** Aborts if the shell stops waiting for a command that does not react to the interruption. */
+  readonly abandonment: AbortSignal;
+}
+
+/** The servers keep a watch as long as its session, so these commands get a session that ends with them. */
+const COMMANDS_WITH_OWN_SESSION = ['watch'];
+
+export class Interpreter {
+  readonly state: ShellState = { currentPath: '/', previousPath: undefined, hasExited: false };
+  readonly stdout: TrackedOutput;
+  readonly #options: InterpreterOptions;
+  readonly #context: CommandContext;
+
+  constructor(options: InterpreterOptions) {
+    const { context } = options;
+    this.#options = options;
+    this.stdout = new TrackedOutput(context.stdout);
+    this.#context = { ...context, stdin: unreadableInput(context.stdin.isTTY === true), stdout: this.stdout };
+  }
+
+  /** Runs a line, reports its failure, and returns its exit code. Rejects only if the line is abandoned. */
+  async run(line: Line): Promise<number> {
+    let steps: Step[];
+    try {
+      steps = planLine(line.text, this.#options.rules);
+    } catch (error) {
+      return this.fail(line, error);
+    }
+    for (const step of steps) {
+      const exitCode = await this.#runStep(step, line);
+      if (exitCode !== 0) return exitCode;
+    }
+    return 0;
+  }
+
+  /** Reports an error as the failure of a line, and returns its exit code. */
+  fail(line: Line, error: unknown): Promise<number> {
+    const flags = /\s--json(\s|$)/.test(line.text) ? ['--json'] : [];
+    return this.#runAction('help', flags, line, () => {
+      throw error;
+    });
+  }
+
+  async #runStep(step: Step, line: Line): Promise<number> {
+    const { config, outputFlags, rules, session } = this.#options;
+    if ('command' in step) {
+      const { command, argv } = step;
+      const Command = await rules.catalog.load(command);
+      return this.#execute(new Command([...outputFlags, ...argv], config), command.id, line);
+    }
+    const help = async (words: readonly string[]): Promise<string[]> =>
+      (await import('./help.js')).renderHelp(words, rules.catalog);
+    const { history = [], interruption } = line;
+    return this.#runAction(step.name, step.flags, line, (inSession) =>
+      step.builtin.run(step.args, {
+        state: this.state,
+        session,
+        history,
+        signal: interruption.signal,
+        inSession,
+        help,
+      }),
+    );
+  }
+
+  #runAction(name: string, flags: readonly string[], line: Line, action: Action): Promise<number> {
+    const { config, outputFlags } = this.#options;
+    return this.#execute(new ActionCommand(name, [...outputFlags, ...flags], config, action), name, line);
+  }
+
+  async #execute(command: ZkdCommand<object>, id: string, line: Line): Promise<number> {
+    const { session, target } = this.#options;
+    const { interruption } = line;
+    const sessions: ZooKeeperSession[] = [];
+    const connect = async (): Promise<ConnectedSession> => {
+      const { signal } = interruption;
+      const connected = await (COMMANDS_WITH_OWN_SESSION.includes(id)
+        ? session.openSeparate(signal)
+        : session.lease(signal));
+      sessions.push(connected.session);
+      return connected;
+    };
+    const shell: ShellContext = {
+      target,
+      interruption,
+      credentials: session.credentials,
+      connect,
+      adaptArguments: (args) => withRelativePaths(args, id, command.argv, this.state.currentPath),
+      adaptFailure: (failure) => adaptFailure(failure, line),
+    };
+    const env = id === 'edit' ? this.#editorEnvironment() : this.#context.env;
+    process.exitCode = undefined;
+    try {
+      await unlessAborted(command.runInShell({ ...this.#context, env, shell }), line.abandonment);
+      return Number(process.exitCode ?? 0);
+    } finally {
+      process.exitCode = undefined;
+      this.stdout.endLine(id === 'get');
+      for (const used of sessions) await used.close();
+    }
+  }
+
+  /** Keeps the editor, which is a command of a system shell, from reading the rest of a script. */
+  #editorEnvironment(): NodeJS.ProcessEnv {
+    const { env, stdin } = this.#context;
+    if (stdin.isTTY) return env;
+    return { ...env, VISUAL: `exec </dev/null; ${env['VISUAL'] || env['EDITOR'] || 'vi'}` };
+  }
+}
+
+function adaptFailure(failure: Failure, { text, number }: Line): Failure {
+  const secrets = findSecrets(text);
+  const mask = (value: string): string => maskSecrets(value, secrets);
+  const { path } = failure.details;
+  return {
+    ...failure,
+    message: mask(failure.message),
+    suggestions: failure.suggestions.map(mask),
+    details: {
+      ...failure.details,
+      ...(typeof path === 'string' && { path: mask(path) }),
+      ...(number !== undefined && { line: number }),
+    },
+  };
+}

@@ -1,0 +1,57 @@
+/** Resolves the paths on a line of the shell against its current znode. */
+import { existsSync, statSync } from 'node:fs';
+import type { Arg, ArgInput } from '@oclif/core/interfaces';
+import { joinPath } from '../../zookeeper/index.js';
+import { znodePath } from '../flags/znode.js';
+
+/** All arguments that `znodePath` defines share this function. */
+const { parse: parsePathArgument } = znodePath();
+
+/**
+ * Returns the absolute form of a path, without "." and "..". It keeps what makes a path invalid, such as "//", so that
+ * the command reports it. In particular, an empty path does not become the current znode.
+ */
+export function resolvePath(currentPath: string, path: string): string {
+  if (path === '') return path;
+  const absolute = path.startsWith('/') ? path : joinPath(currentPath, path);
+  const names: string[] = [];
+  for (const name of absolute.slice(1).split('/')) {
+    if (name === '..') names.pop();
+    else if (name !== '.') names.push(name);
+  }
+  return `/${names.join('/')}`;
+}
+
+/** Returns the definitions of a command's arguments, changed so that its znode paths start at the current znode. */
+export function withRelativePaths(
+  args: ArgInput,
+  command: string,
+  argv: readonly string[],
+  currentPath: string,
+): ArgInput {
+  const adapt = (argument: Arg<unknown>): Arg<unknown> => {
+    if (command === 'diff') return { ...argument, parse: async (input) => resolveTreeOrFile(currentPath, input) };
+    if (argument.parse !== parsePathArgument) return argument;
+    return {
+      ...argument,
+      ...(argument.default === '/' && { default: currentPath }),
+      parse: async (input, ...rest) => {
+        const path = await parsePathArgument(resolvePath(currentPath, input), ...(rest as [never, never]));
+        // As in zkCli.sh, `create -s /queue/` creates a child whose name is only the number.
+        const isNumberedChild = command === 'create' && input.endsWith('/') && path !== '/' && isSequential(argv);
+        return isNumberedChild ? `${path}/` : path;
+      },
+    };
+  };
+  return Object.fromEntries(Object.entries(args).map(([name, argument]) => [name, adapt(argument as Arg<unknown>)]));
+}
+
+const isSequential = (argv: readonly string[]): boolean =>
+  argv.some((word) => /^(--sequential|-[ep]*s[eps]*)$/.test(word));
+
+/** Resolves an argument of `diff`, which is an export if a file has that name, and otherwise a znode. */
+function resolveTreeOrFile(currentPath: string, input: string): string {
+  if (input === '-' || input.startsWith('file:')) return input;
+  const isFile = !input.startsWith('/') && existsSync(input) && !statSync(input).isDirectory();
+  return isFile ? input : resolvePath(currentPath, input);
+}

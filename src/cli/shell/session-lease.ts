@@ -1,0 +1,92 @@
+/** Lends the shell's session to one command. */
+import { ZkdError } from '../../errors.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import type { CreateOptions, ZooKeeperSession } from '../../zookeeper/index.js';
+
+export interface Lender {
+  readonly session: ZooKeeperSession;
+  /** Opens another session with the same identities. */
+  readonly openSeparate: () => Promise<ZooKeeperSession>;
+  readonly onEphemeral: (path: string) => void;
+}
+
+type Request = (...args: unknown[]) => Promise<unknown>;
+
+/** How long the end of a lease waits for requests in flight, like the end of a session. */
+const DRAIN_TIMEOUT_MS = 2000;
+
+/**
+ * Returns a session whose `close` ends only the lease. Later requests are rejected, so the work of a cancelled command
+ * stops although the session stays open.
+ */
+export function leaseSession(lender: Lender): ZooKeeperSession {
+  return new Proxy(new Lease(lender), LEASE_HANDLER) as unknown as ZooKeeperSession;
+}
+
+/** Forwards every member, so that a new request of sessions needs no change here. */
+const LEASE_HANDLER: ProxyHandler<Lease> = {
+  get(lease, name: keyof ZooKeeperSession) {
+    if (name === 'close') return () => lease.close();
+    if (name === 'state' && lease.isClosed) return 'closed';
+    const member = lease.session[name];
+    return typeof member === 'function' ? (...args: unknown[]) => lease.request(name, args) : member;
+  },
+};
+
+class Lease {
+  session: ZooKeeperSession;
+  isClosed = false;
+  readonly #lender: Lender;
+  readonly #inFlight = new Set<Promise<unknown>>();
+
+  constructor(lender: Lender) {
+    this.#lender = lender;
+    this.session = lender.session;
+  }
+
+  async request(name: keyof ZooKeeperSession, args: unknown[]): Promise<unknown> {
+    this.#rejectIfClosed();
+    if (name === 'authenticate') await this.#moveToSeparateSession();
+    const reply = (this.session[name] as Request).apply(this.session, args);
+    this.#inFlight.add(reply);
+    try {
+      const result = await reply;
+      if (name === 'create' && (args[2] as CreateOptions | undefined)?.mode?.startsWith('ephemeral'))
+        this.#lender.onEphemeral(result as string);
+      return result;
+    } finally {
+      this.#inFlight.delete(reply);
+    }
+  }
+
+  async close(): Promise<void> {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    if (this.#inFlight.size > 0) await waitAtMost(DRAIN_TIMEOUT_MS, Promise.allSettled(this.#inFlight));
+    if (this.session === this.#lender.session) return;
+    await this.session.close();
+    await this.#lender.session.sync('/').catch(ignoreError('The next command reports a lost session'));
+  }
+
+  #rejectIfClosed(): void {
+    if (this.isClosed) throw new ZkdError('failure', 'The command has ended', { details: { reason: 'closed' } });
+  }
+
+  /**
+   * A session cannot drop an identity. The one that `import` adds for its temporary ACLs would become part of every
+   * later `auth` entry in the shell.
+   */
+  async #moveToSeparateSession(): Promise<void> {
+    if (this.session !== this.#lender.session) return;
+    const separate = await this.#lender.openSeparate();
+    try {
+      await separate.sync('/');
+      this.#rejectIfClosed();
+    } catch (error) {
+      await separate.close();
+      throw error;
+    }
+    this.session = separate;
+  }
+}

@@ -1,0 +1,97 @@
+/** The session of a shell, with its identities and ephemeral znodes. */
+import type { ConnectedSession, Connection, Credentials } from '../../connection/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { compare } from '../../runtime/compare.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { listPaths } from '../render/znode.js';
+import { leaseSession } from './session-lease.js';
+
+/** Opens a session on the shell's connection. The shell closes it at the latest when it exits. */
+export type OpenOnConnection = (auth: Credentials, signal: AbortSignal) => Promise<ZooKeeperSession>;
+
+export class ShellSession {
+  readonly connection: Connection;
+  readonly #open: OpenOnConnection;
+  /** Undefined after its end has been reported, until a command needs a new session. */
+  #session: ZooKeeperSession | undefined;
+  #addedCredentials: Credentials = [];
+  /** The ephemeral znodes that the session has created. They may have been removed since. */
+  readonly #ephemerals = new Set<string>();
+
+  constructor({ session, connection }: ConnectedSession, open: OpenOnConnection) {
+    this.#session = session;
+    this.connection = connection;
+    this.#open = open;
+  }
+
+  get credentials(): Credentials {
+    return [...this.connection.credentials, ...this.#addedCredentials];
+  }
+
+  /** The session if it is connected now. */
+  get connected(): ZooKeeperSession | undefined {
+    return this.#session?.state === 'connected' ? this.#session : undefined;
+  }
+
+  /** If the session has ended, returns an error that says so, once. The next command then opens a new session. */
+  takeLoss(): ZkdError | undefined {
+    const state = this.#session?.state;
+    if (state !== 'expired' && state !== 'closed') return undefined;
+    const ephemerals = [...this.#ephemerals];
+    this.#ephemerals.clear();
+    this.#session = undefined;
+    const cause = state === 'expired' ? 'The session has expired' : 'The servers have ended the session';
+    const effect = ephemerals.length > 0 ? `, and its ephemeral znodes are gone: ${listPaths(ephemerals)}` : '';
+    return new ZkdError('zookeeper-unavailable', `${cause}${effect}`, {
+      details: { reason: 'session-expired', ephemerals },
+    });
+  }
+
+  /** Returns the session for one command, which has to close it. */
+  async lease(signal: AbortSignal): Promise<ConnectedSession> {
+    const session = leaseSession({
+      session: await this.#current(signal),
+      openSeparate: () => this.#open(this.credentials, signal),
+      onEphemeral: (path) => this.#ephemerals.add(path),
+    });
+    return { session, connection: this.connection };
+  }
+
+  /** Opens another session with the same identities, which the caller has to close. */
+  async openSeparate(signal: AbortSignal): Promise<ConnectedSession> {
+    return { session: await this.#open(this.credentials, signal), connection: this.connection };
+  }
+
+  /** Adds an identity to this session and to all later ones. */
+  async authenticate(scheme: string, credential: string, signal: AbortSignal): Promise<void> {
+    const credentials = [...this.credentials, { scheme, credential }];
+    // The servers end a session whose credential they reject, so try it on another one first. They accept any digest.
+    if (scheme !== 'digest') await (await this.#open(credentials, signal)).close();
+    const session = await this.#current(signal);
+    // The session sends the credential again after a reconnect, even if this request fails.
+    this.#addedCredentials = [...this.#addedCredentials, { scheme, credential }];
+    await session.authenticate(scheme, credential);
+  }
+
+  /** Returns the ephemeral znodes that the session owns now. */
+  async listEphemerals(session: ZooKeeperSession): Promise<string[]> {
+    for (const path of this.#ephemerals) if (!(await isOwned(session, path))) this.#ephemerals.delete(path);
+    return [...this.#ephemerals].sort(compare);
+  }
+
+  async #current(signal: AbortSignal): Promise<ZooKeeperSession> {
+    signal.throwIfAborted();
+    this.#session ??= await this.#open(this.credentials, signal);
+    return this.#session;
+  }
+}
+
+async function isOwned(session: ZooKeeperSession, path: string): Promise<boolean> {
+  try {
+    return (await session.exists(path))?.ephemeralOwner === session.id;
+  } catch (error) {
+    // The znode exists, but its ACL hides the owner.
+    if (hasReason(error, 'no-auth')) return true;
+    throw error;
+  }
+}

@@ -1,0 +1,168 @@
+/** Translates the spellings of ZooKeeper's zkCli.sh into `znode` commands. Pure. */
+import { ZkdError } from '../../errors.js';
+import { literalText, type Word } from './words.js';
+
+/** A `znode` command without `zkd znode`. */
+export interface Translation {
+  readonly words: readonly string[];
+  /** Whether zkd would ask a question that zkCli.sh does not ask. */
+  readonly isUnaskedInZkCli?: boolean;
+}
+
+interface Spelling {
+  /** The arguments in zkCli.sh, for the help. */
+  readonly usage: string;
+  /** The words of the `znode` command. */
+  readonly command: readonly string[];
+  /** The letters of zkCli's options without a value, each with the flags that replace it. */
+  readonly switches?: Readonly<Record<string, readonly string[]>>;
+  /** The letters of zkCli's options with a value, each with a function that returns the flags for that value. */
+  readonly options?: Readonly<Record<string, (value: string) => string[]>>;
+  /** Whether `-s` also prints the znode's stat. */
+  readonly hasStatSwitch?: boolean;
+  /** Rewrites the arguments, which have the path first. */
+  readonly rewriteArguments?: (args: readonly Word[]) => string[];
+}
+
+/** Returns whether a flag of a `znode` command takes a value. */
+export type TakesValue = (command: readonly string[], flag: string) => boolean;
+
+const textsOf = (words: readonly Word[]): string[] => words.map(({ text }) => text);
+const renamed = (flag: string) => (value: string) => [flag, value];
+/** In zkCli.sh, the version -1 matches any version. */
+const version = (value: string): string[] => (value === '-1' ? [] : ['--version', value]);
+const ttl = (value: string): string[] => ['--ttl', /^\d+$/.test(value) ? `${value}ms` : value];
+/** The servers ignore the id of an `auth` entry, but many scripts have a password there. */
+const withoutAuthIds = (acl: string): string => acl.replace(/(^|,)auth:[^,]*:/g, '$1auth::');
+
+const withData = (args: readonly Word[]): string[] =>
+  args.map((word, index) => (index === 1 ? literalText(word) : word.text));
+
+function withDataAndAcl(args: readonly Word[]): string[] {
+  const [acl, ...extra] = textsOf(args.slice(2));
+  // Other words are more likely data without quotes, which the command reports as unexpected arguments.
+  if (!acl?.includes(':')) return withData(args);
+  return [...withData(args.slice(0, 2)), ...extra, '--acl', withoutAuthIds(acl)];
+}
+
+const REMOVE_TREE: Spelling = { usage: 'PATH', command: ['rm', '--recursive'], options: { b: () => [] } };
+
+export const SPELLINGS: ReadonlyMap<string, Spelling> = new Map(
+  Object.entries<Spelling>({
+    create: {
+      usage: '[-s] [-e] [-c] [-t MILLISECONDS] PATH [DATA] [ACL]',
+      command: ['create'],
+      switches: { c: ['--container'] },
+      options: { t: ttl },
+      rewriteArguments: withDataAndAcl,
+    },
+    set: {
+      usage: '[-s] [-v VERSION] PATH DATA',
+      command: ['set'],
+      options: { v: version },
+      hasStatSwitch: true,
+      rewriteArguments: withData,
+    },
+    ls: { usage: '[-s] [-R] PATH', command: ['ls'], hasStatSwitch: true },
+    delete: { usage: '[-v VERSION] PATH', command: ['rm'], options: { v: version } },
+    deleteall: REMOVE_TREE,
+    rmr: REMOVE_TREE,
+    getAcl: { usage: '[-s] PATH', command: ['acl', 'get'], hasStatSwitch: true },
+    setAcl: {
+      usage: '[-s] [-v VERSION] [-R] PATH ACL',
+      command: ['acl', 'set'],
+      switches: { R: ['--recursive'] },
+      options: { v: version },
+      hasStatSwitch: true,
+      rewriteArguments: (args) => textsOf(args).map((text, index) => (index === 1 ? withoutAuthIds(text) : text)),
+    },
+    setquota: {
+      usage: '-n|-b|-N|-B LIMIT PATH',
+      command: ['quota', 'set'],
+      options: { n: renamed('--count'), b: renamed('--bytes'), N: renamed('--hard-count'), B: renamed('--hard-bytes') },
+    },
+    listquota: { usage: 'PATH', command: ['quota', 'get'] },
+    delquota: {
+      usage: '[-n|-b|-N|-B] PATH',
+      command: ['quota', 'rm'],
+      switches: { n: ['--count'], b: ['--bytes'], N: ['--hard-count'], B: ['--hard-bytes'] },
+    },
+  }),
+);
+
+const USE_WATCH = 'To see changes until Ctrl-C: watch PATH [--recursive]';
+const OTHER_SERVERS = 'Exit, and run: zkd znode shell --connect HOST:PORT';
+
+/** What to use instead of the commands of zkCli.sh that the shell does not have, by their names in lower case. */
+export const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
+  ['connect', OTHER_SERVERS],
+  ['close', 'To end the session: exit'],
+  ['reconfig', 'To add or remove members of an ensemble of zkd, run outside the shell: zkd cluster up NAME --size N'],
+  ['config', 'get /zookeeper/config'],
+  ['addwatch', USE_WATCH],
+  ['removewatches', 'A watch ends with Ctrl-C, and leaves nothing to remove'],
+  ['printwatches', USE_WATCH],
+  ['redo', 'Press the Up key to repeat a line'],
+  ['version', 'Run outside the shell: zkd --version'],
+  ['ls2', 'ls -s PATH'],
+]);
+
+/** What to use instead of the options of zkCli.sh that the shell does not have. */
+const OPTION_REPLACEMENTS: ReadonlyMap<string, string> = new Map([
+  ['get -w', USE_WATCH],
+  ['ls -w', USE_WATCH],
+  ['stat -w', USE_WATCH],
+  ['get -b', 'get PATH --json, which has binary data in the field "base64"'],
+  ['get -x', 'get PATH --pretty, which shows binary data in hex'],
+  ['set -b', 'To write binary data: set PATH --file FILE'],
+]);
+
+/** Returns the commands that a line stands for. A line without any spelling of zkCli.sh is returned as it is. */
+export function translate(line: readonly Word[], takesValue: TakesValue): Translation[] {
+  const [name = '', ...rest] = textsOf(line);
+  for (const word of rest) rejectMissingOption(`${name} ${word}`);
+  const spelling = SPELLINGS.get(name);
+  if (!spelling) return [{ words: [name, ...rest] }];
+  const { args, flags, hasStat } = readOptions(line.slice(1), spelling, takesValue);
+  const words = [...spelling.command, ...(spelling.rewriteArguments ?? textsOf)(args), ...flags];
+  const isUnaskedInZkCli = spelling === REMOVE_TREE || name === 'setAcl' || name === 'delquota';
+  const translation = { words, isUnaskedInZkCli };
+  if (!hasStat) return [translation];
+  const format = flags.filter((flag) => flag === '--json');
+  return [translation, { words: ['stat', args[0]?.text ?? '.', ...format] }];
+}
+
+function rejectMissingOption(option: string): void {
+  const replacement = OPTION_REPLACEMENTS.get(option);
+  if (replacement === undefined) return;
+  throw new ZkdError('usage', `zkCli's "${option}" is not supported`, { suggestions: [replacement] });
+}
+
+/** Separates the arguments from the flags, and replaces the options of zkCli.sh. zkd's own flags are kept. */
+function readOptions(
+  words: readonly Word[],
+  { command, switches = {}, options = {}, hasStatSwitch = false }: Spelling,
+  takesValue: TakesValue,
+): { readonly args: Word[]; readonly flags: string[]; readonly hasStat: boolean } {
+  const args: Word[] = [];
+  const flags: string[] = [];
+  let hasStat = false;
+  const remaining = [...words];
+  for (let word = remaining.shift(); word; word = remaining.shift()) {
+    const { text } = word;
+    const letter = text.length === 2 ? text.slice(1) : '';
+    const option = options[letter];
+    if (!/^-\D/.test(text)) args.push(word);
+    else if (text === '-s' && hasStatSwitch) hasStat = true;
+    else if (option) flags.push(...option(takeValue(text, remaining)));
+    else if (takesValue(command, text)) flags.push(text, takeValue(text, remaining));
+    else flags.push(...(switches[letter] ?? [text]));
+  }
+  return { args, flags, hasStat };
+}
+
+function takeValue(flag: string, remaining: Word[]): string {
+  const value = remaining.shift();
+  if (!value) throw new ZkdError('usage', `Flag ${flag} expects a value`, { suggestions: ['help'] });
+  return value.text;
+}

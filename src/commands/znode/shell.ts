@@ -1,0 +1,173 @@
+import { boolean } from '@oclif/core/flags';
+import { ZkdCommand } from '../../cli/base/base-command.js';
+import type { Streamed } from '../../cli/base/output-command.js';
+import { firstSide, type Flags } from '../../cli/base/selecting-command.js';
+import { SessionCommand } from '../../cli/base/session-command.js';
+import { engineChoice } from '../../cli/flags/engine.js';
+import { superUserFlag } from '../../cli/flags/super-user.js';
+import { readOnlyFlag } from '../../cli/flags/znode.js';
+import { Catalog } from '../../cli/shell/catalog.js';
+import { Interpreter } from '../../cli/shell/interpreter.js';
+import type { LineEditor } from '../../cli/shell/line-editor.js';
+import { runScript } from '../../cli/shell/run-script.js';
+import type { ShellTarget } from '../../cli/shell/shell-context.js';
+import { ShellSession } from '../../cli/shell/shell-session.js';
+import { asLine } from '../../cli/terminal/style.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import type { Interruption } from '../../runtime/process/interruption.js';
+import { formatServer } from '../../zookeeper/index.js';
+
+/** How long the shell waits for the running command after a signal, before it closes the session. */
+const COMMAND_STOP_TIMEOUT_MS = 3000;
+
+interface Shell {
+  readonly interpreter: Interpreter;
+  readonly session: ShellSession;
+  readonly catalog: Catalog;
+  readonly abandonment: AbortSignal;
+}
+
+export default class ZnodeShell extends SessionCommand<Streamed> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'partial',
+    'negative',
+    'denied',
+    'refused',
+  ];
+  static override summary = 'Explore and change znodes in a shell that keeps one session.';
+  static override description = `Runs the "znode" commands with their flags, and accepts the spellings of zkCli.sh, such as deleteall, getAcl and addauth. It has cd, relative paths, a history and Tab completion. Ephemeral znodes last until it exits. Enter "help" for the commands, and see docs/shell.md.
+With piped input, it prints only the results, and stops at the first error with that exit code. With --json, each result is a document on one line.`;
+  static override examples = [
+    { description: 'At a terminal', command: '<%= config.bin %> znode shell' },
+    {
+      description: 'Several commands on one session',
+      command: "printf 'cd /app\\nls\\nget config\\n' | <%= config.bin %> znode shell",
+    },
+  ];
+  static override flags = {
+    yes: boolean({ char: 'y', summary: 'Confirm all changes in advance, also on a protected remote.' }),
+    ...readOnlyFlag,
+    ...superUserFlag,
+  };
+
+  protected override isStream = true;
+  #hasParsedFlags = false;
+  #editor: LineEditor | undefined;
+
+  /** Each line confirms its own changes. But the shell selects their target, so variables that disagree are an error. */
+  protected override get isChanging(): boolean {
+    return this.#hasParsedFlags;
+  }
+
+  async run(): Promise<Streamed> {
+    const { flags } = await this.parse(ZnodeShell);
+    this.#hasParsedFlags = true;
+    const shell = await this.#open(flags);
+    this.runsUntilInterrupted = true;
+    if (this.context.stdin.isTTY === true) await this.#runAtTerminal(shell, flags);
+    else process.exitCode = await this.#runScript(shell);
+    return {};
+  }
+
+  async #open(flags: Flags & { readonly yes: boolean }): Promise<Shell> {
+    const { config, context } = this;
+    const connected = await this.connect(flags);
+    const onOutage = (cause: string): void => this.printWarning(`${cause}; retrying`);
+    const session = new ShellSession(connected, async (auth, signal) => {
+      return (await this.sessions.open(connected.connection, { auth, signal, onOutage })).session;
+    });
+    const definitions = targetFlagDefinitions();
+    const names = definitions.map(([name]) => name);
+    const catalog = new Catalog(config, context, names);
+    const rules = {
+      catalog,
+      targetFlags: new Set(definitions.flatMap(([name, { char }]) => (char ? [`--${name}`, `-${char}`] : `--${name}`))),
+      yes: flags.yes,
+      trustsZkCli: context.stdin.isTTY !== true && flags.remote?.isProtected !== true,
+    };
+    const outputFlags = this.argv.filter((word) => ['--json', '--no-color'].includes(word));
+    if (this.isExplicit('quiet', 'q')) outputFlags.push('--quiet');
+    const target = this.#describeTarget(flags, names);
+    const interpreter = new Interpreter({ config, context, target, session, rules, outputFlags });
+    return { interpreter, session, catalog, abandonment: delayed(this.interruption(), COMMAND_STOP_TIMEOUT_MS) };
+  }
+
+  #describeTarget(flags: Flags, names: readonly string[]): ShellTarget {
+    const cluster = this.chosenCluster(firstSide(flags));
+    const { dockerHost, context } = engineChoice(flags, this.argv);
+    return {
+      flags: {
+        ...Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name))),
+        ...(cluster !== undefined && { cluster, connect: undefined }),
+        remote: flags.remote,
+        'docker-host': dockerHost,
+        context,
+      },
+      explicitFlags: new Set(names.filter((name) => this.isExplicit(name))),
+      forSuggestions: this.target.flags,
+      name: this.target.name ?? '',
+    };
+  }
+
+  #runScript(shell: Shell): Promise<number> {
+    const interruption: Interruption = {
+      signal: this.interruption(),
+      ignoreTerminalSignals: (work) => this.withForegroundProgram(work),
+      release: () => undefined,
+    };
+    return runScript({
+      ...shell,
+      input: this.context.stdin,
+      interruption,
+      printError: (text) => this.printError(text),
+    });
+  }
+
+  async #runAtTerminal(shell: Shell, flags: Flags): Promise<void> {
+    const { TerminalShell } = await import('../../cli/shell/run-terminal.js');
+    const label = this.#label(flags);
+    const terminal = new TerminalShell({
+      ...shell,
+      context: this.context,
+      termination: this.interruption(),
+      promptFor: (path) => asLine(`${label} ${path}> `),
+      warn: (text) => this.printWarning(text),
+    });
+    this.#editor = terminal.editor;
+    this.printInfo(`Connected to ${this.target.name}. Enter "help" for the commands, and Ctrl-D to exit.`);
+    // Ctrl-C cancels a command, not the shell.
+    await this.withForegroundProgram(() => terminal.run());
+  }
+
+  /** Returns the short name of the target for the prompt. */
+  #label(flags: Flags): string {
+    const { strong, bad } = this.style.stderr;
+    const { remote, connect } = flags;
+    if (remote) return remote.isProtected ? bad(`${remote.name} (protected)`) : strong(remote.name);
+    const cluster = this.chosenCluster(firstSide(flags));
+    if (cluster !== undefined || !connect) return strong(cluster ?? '');
+    const [first, ...others] = connect.servers.map(formatServer);
+    return strong(`${first}${others.length > 0 ? ',...' : ''}${connect.chroot ?? ''}`);
+  }
+
+  protected override printInfo(text: string): void {
+    if (this.#editor) this.#editor.printAbove(() => super.printInfo(text));
+    else super.printInfo(text);
+  }
+}
+
+/** Returns the flags that select the target and set up the session. */
+function targetFlagDefinitions(): [name: string, { readonly char?: string | undefined }][] {
+  const flags = { ...ZnodeShell.baseFlags, ...readOnlyFlag, ...superUserFlag };
+  return Object.entries(flags).filter(([name]) => !(name in ZkdCommand.baseFlags));
+}
+
+/** Returns a signal that aborts some time after another one. */
+function delayed(signal: AbortSignal, delayMs: number): AbortSignal {
+  const controller = new AbortController();
+  signal.addEventListener('abort', () => setTimeout(() => controller.abort(signal.reason), delayMs).unref());
+  return controller.signal;
+}
