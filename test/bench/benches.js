@@ -6,6 +6,7 @@ import { deliveryBenches } from './delivery.js';
 import { doctorBenches } from './doctor.js';
 import { drillBenches } from './drills.js';
 import { ensembleBenches } from './ensembles.js';
+import { explorationBenches } from './exploration.js';
 import { historyBenches } from './history.js';
 import { PREFIX } from './leftovers.js';
 import { lockBenches } from './locks.js';
@@ -44,6 +45,7 @@ export function allBenches({ image, ...options }) {
     doctorBenches,
     drillBenches,
     znodeBenches,
+    explorationBenches,
     registryBenches,
     lockBenches,
     configBenches,

@@ -7,18 +7,28 @@ import { join } from 'node:path';
 /** Omits the extra certificates, because reading them takes Node longer than the rest of its startup. */
 const BASE_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
-/** Returns the run time of a process in milliseconds. Rejects unless the process exits with code 0. */
-export function timeProcess(command, args, env = {}) {
+/**
+ * Returns the run time of a process in milliseconds. Rejects unless the process exits with code 0. `input` is its
+ * stdin. `isComplete` checks its stdout, for programs whose exit code does not show that they have done their work.
+ */
+export function timeProcess(command, args, env = {}, { input, isComplete } = {}) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
-    const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], env: { ...BASE_ENV, ...env } });
+    const stdio = [input ? 'pipe' : 'ignore', isComplete ? 'pipe' : 'ignore', 'pipe'];
+    const child = spawn(command, args, { stdio, env: { ...BASE_ENV, ...env } });
+    let stdout = '';
     let stderr = '';
+    child.stdin?.on('error', reject).end(input);
+    child.stdout?.on('data', (chunk) => (stdout += chunk));
     child.stderr.on('data', (chunk) => (stderr += chunk));
     child.on('error', reject);
     child.on('close', (code) => {
       const tookMs = performance.now() - startedAt;
-      if (code === 0) resolve(tookMs);
-      else reject(new Error(`${command} ${args.join(' ')} ended with ${code}\n${stderr}`));
+      const line = `${command} ${args.join(' ')}`;
+      if (code !== 0) reject(new Error(`${line} ended with ${code}\n${stderr}`));
+      else if (isComplete?.(stdout) === false)
+        reject(new Error(`${line} did not print the expected result\n${stderr}`));
+      else resolve(tookMs);
     });
   });
 }

@@ -8,24 +8,16 @@ import { join } from 'node:path';
 import { timeProcess } from './measure.js';
 
 /**
- * Prepares zkCli.sh for a running member that listens on `port`. `get` returns its duration in milliseconds, and
- * `close` removes the copied files.
+ * Prepares zkCli.sh for a running member that listens on `port`. `run` takes the arguments and the options of
+ * `timeProcess`, and returns the duration in milliseconds. `close` removes the copied files.
  */
-export function openZkCli(container, port) {
+export function openZkCli(container, port, hosts) {
+  const argsFor = (servers, args) => ['-waitforconnection', '-server', servers, ...args];
   if (spawnSync('java', ['-version']).status !== 0) {
+    const exec = ['exec', '--interactive', container, 'zkCli.sh'];
     return {
-      name: 'zkCli.sh get, in a container',
-      get: (path) =>
-        timeProcess('docker', [
-          'exec',
-          container,
-          'zkCli.sh',
-          '-waitforconnection',
-          '-server',
-          `${container}:${port}`,
-          'get',
-          path,
-        ]),
+      location: 'in a container',
+      run: (args, options) => timeProcess('docker', [...exec, ...argsFor(`${container}:${port}`, args)], {}, options),
       close: () => undefined,
     };
   }
@@ -33,12 +25,10 @@ export function openZkCli(container, port) {
   const home = docker('exec', container, 'bash', '-c', 'dirname "$(dirname "$(type -P zkCli.sh)")"').trim();
   for (const part of ['bin', 'lib']) docker('cp', `${container}:${home}/${part}`, folder);
   docker('cp', `${container}:/conf/logback.xml`, folder);
+  const script = join(folder, 'bin/zkCli.sh');
   return {
-    name: 'zkCli.sh get, with the Java of this machine',
-    get: (path, hosts) =>
-      timeProcess(join(folder, 'bin/zkCli.sh'), ['-waitforconnection', '-server', hosts, 'get', path], {
-        ZOOCFGDIR: folder,
-      }),
+    location: 'with the Java of this machine',
+    run: (args, options) => timeProcess(script, argsFor(hosts, args), { ZOOCFGDIR: folder }, options),
     close: () => rmSync(folder, { recursive: true }),
   };
 }

@@ -101,21 +101,20 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       within(async ({ kazoo, seed }) => {
         await seed(TREE, 1000);
         const path = `${TREE}/app-00/service-000/instance-000000`;
-        const zkCli = openZkCli(ensemble.containers[0], 24181);
+        const zkCli = openZkCli(ensemble.containers[0], 24181, HOSTS);
         const common = { name: 'zkd znode get', rounds: rounds(10), measureSubject: () => zkd('get', path) };
         try {
           return [
             await compare({
               ...common,
-              baseline: zkCli.name,
+              baseline: `zkCli.sh get, ${zkCli.location}`,
               limit: 0.35,
-              measureBaseline: () => zkCli.get(path, HOSTS),
+              measureBaseline: () => zkCli.run(['get', path]),
             }),
             await compare({
               ...common,
               baseline: 'a kazoo script',
-              limit: 1.4,
-              startMs: 50,
+              limit: 0.9,
               measureBaseline: () => kazoo.get(HOSTS, path),
             }),
           ];
