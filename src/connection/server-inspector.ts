@@ -36,6 +36,8 @@ export class ServerInspector {
   readonly #admins = new Map<string, AdminServer>();
   readonly #verifications = new WorkPool(1);
   readonly #warnings = new Set<string>();
+  /** The words that the whitelist of each server has rejected. */
+  readonly #rejectedWords = new Map<string, Set<string>>();
 
   constructor(
     private readonly connection: Connection,
@@ -61,6 +63,7 @@ export class ServerInspector {
     try {
       return await this.connection.probe(server, word, options);
     } catch (error) {
+      if (hasReason(error, 'not-whitelisted')) memoize(this.#rejectedWords, server, () => new Set<string>()).add(word);
       if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
       // If the client port rejects connections, zkd cannot verify that the AdminServer belongs to the same server.
       const verifiesServer = !isAnyServer && !hasReason(error, 'closed');
@@ -68,6 +71,11 @@ export class ServerInspector {
       if (response === undefined) throw error;
       return response;
     }
+  }
+
+  /** Returns whether the whitelist of a server has rejected this word, even if the AdminServer has then responded. */
+  hasRejected(server: ServerAddress, word: string): boolean {
+    return this.#rejectedWords.get(formatServer(server))?.has(word) === true;
   }
 
   /** Returns the container of a server. `id` is the id of that container, if the caller knows it. */

@@ -2,7 +2,7 @@
 import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails } from '../engine/index.js';
-import { hasCode, hasReason } from '../errors.js';
+import { hasCode } from '../errors.js';
 import {
   KEEPER_VERSION,
   parsePairs,
@@ -70,6 +70,7 @@ export async function examineServer(
     ...responses,
     settings: new Map([...(containerFacts ?? []), ...settings]),
     container,
+    isBehindTunnel: address.tunnel !== undefined,
     disks: containerFacts && parseDisks(containerFacts),
     log,
     listensOnLoopback: containerFacts?.has(`loopback ${containerPortOf(address, container)}`) === true,
@@ -87,43 +88,30 @@ async function queryServer(
   isExposed: boolean | undefined,
   context: ExaminationContext,
 ): Promise<ServerResponses> {
-  const { probeSessions, queryEngine, signal } = context;
+  const { inspector, probeSessions, queryEngine, signal } = context;
   const canWrite = roundTrip?.outcome === 'done';
-  const query = async (word: string): Promise<string | undefined> =>
-    status || probeFailure === 'closed' ? tryProbe(address, word, context) : undefined;
-  const srvr = await query('srvr');
+  // No word is sent only to learn what the response to an earlier one already shows.
+  const responses = new Map<string, string | undefined>();
+  const query = async (word: string): Promise<string | undefined> => {
+    const response = status || probeFailure === 'closed' ? await tryProbe(address, word, context) : undefined;
+    responses.set(word, response ?? responses.get(word));
+    return response;
+  };
   const conf = await query('conf');
   const envi = await query('envi');
-  const rejectedWords = status ? await findRejectedWords(address, context) : [];
   const timeOwnSession = async () => (canWrite ? probeSessions.time(address, conf === undefined) : undefined);
   const activity = await examineActivity({ query, timeOwnSession, queryEngine, signal });
+  for (const word of MONITORING_WORDS) if (status && !responses.has(word)) await query(word);
   const mayAllowAnonymousWrites = canWrite && isExposed !== false;
   return {
     ...activity,
     settings: parsePairs(`${conf ?? ''}\n${envi ?? ''}`),
-    isKeeper: KEEPER_VERSION.test(srvr ?? ''),
-    rejectedWords,
+    isKeeper: KEEPER_VERSION.test(responses.get('srvr') ?? ''),
+    rejectedWords: MONITORING_WORDS.filter((word) => inspector.hasRejected(address, word)),
     allowsAnonymousWrites: mayAllowAnonymousWrites
       ? await probeSessions.runExclusively(() => checkAnonymousWrites(address, context))
       : undefined,
   };
-}
-
-/**
- * Returns the four-letter words of monitoring tools that the client port rejects. Queries the port directly, without
- * falling back to the AdminServer.
- */
-async function findRejectedWords(address: Address, { connection, signal }: ExaminationContext): Promise<string[]> {
-  const rejected: string[] = [];
-  for (const word of MONITORING_WORDS) {
-    try {
-      await connection.probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
-    } catch (error) {
-      if (hasReason(error, 'not-whitelisted')) rejected.push(word);
-      else logIgnoredError('Only a rejection by the whitelist matters here', error);
-    }
-  }
-  return rejected;
 }
 
 /**

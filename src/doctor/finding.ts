@@ -165,13 +165,14 @@ export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
 }
 
 /** Returns the finding of a check that has no access to the server's container. */
-export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
-  container && container.state !== 'running'
-    ? unknown(`its container ${describeState(container.state)}`)
-    : unknown(
-        "requires access to the server's container",
-        "If it runs in a container that has bash, set --docker-host to that container's engine",
-      );
+export function unknownWithoutContainer({ container, isBehindTunnel }: ServerFacts): Finding {
+  if (container && container.state !== 'running') return unknown(`its container ${describeState(container.state)}`);
+  if (isBehindTunnel) return unknown("requires access to the server's container, which a tunnel does not provide");
+  return unknown(
+    "requires access to the server's container",
+    "If it runs in a container that has bash, set --docker-host to that container's engine",
+  );
+}
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
 export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {

@@ -70,6 +70,8 @@ export interface ServerFacts extends Activity {
   readonly container:
     | Pick<ContainerDetails, 'name' | 'state' | 'env' | 'labels' | 'volumes' | 'memoryBytes' | 'outOfMemory'>
     | undefined;
+  /** Whether the server is reached through a tunnel. Its container is then not looked for. */
+  readonly isBehindTunnel?: boolean;
   /** The disks of the data folders, or undefined if no command could be run in the container. */
   readonly disks: readonly Disk[] | undefined;
   readonly log: ServerLog | undefined;

@@ -52,27 +52,20 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return { servers, tunnel, ...(chroot !== null && { chroot }), ...(tls && { tls }) };
   }
 
-  /** Addresses behind a tunnel belong to no ensemble of this engine, even if one has the same addresses. */
+  /** Servers behind the second side's tunnel belong to no ensemble of this engine, even if one has their addresses. */
   protected override async ownersOf(
     flags: Flags & OtherSideFlagValues,
     servers: ConnectTarget['servers'],
   ): Promise<AddressOwner[]> {
-    const route = parseVia(flags, servers === flags['to-connect']?.servers ? 'to-via' : 'via');
-    return route ? [] : super.ownersOf(flags, servers);
+    const isBehindTunnel = servers === flags['to-connect']?.servers && parseVia(flags, 'to-via') !== undefined;
+    return isBehindTunnel ? [] : super.ownersOf(flags, servers);
   }
 
   protected override async findOwnCluster(flags: Flags): Promise<string | undefined> {
-    return this.#isBehindTunnel(flags) ? undefined : super.findOwnCluster(flags);
-  }
-
-  protected override async identifyCluster(flags: Flags): Promise<string | undefined> {
-    return this.#isBehindTunnel(flags) ? undefined : super.identifyCluster(flags);
-  }
-
-  #isBehindTunnel(flags: Flags): boolean {
     const route = parseVia(flags);
-    if (route && !flags.connect) throw missingConnectError(route, 'connect');
-    return route !== undefined;
+    if (!route) return super.findOwnCluster(flags);
+    if (!flags.connect) throw missingConnectError(route, 'connect');
+    return undefined;
   }
 
   protected override async preferClusterForNetwork<Values extends Flags & { readonly network?: string | undefined }>(

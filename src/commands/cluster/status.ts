@@ -27,7 +27,7 @@ type Check = Parameters<typeof watchStatus>[0];
 const WAIT_LONGER = 'if the members are only busy, run the same command with --timeout 20s';
 
 export default class ClusterStatus extends ClusterCommand<StatusResult<string>> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'negative', 'refused'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
   static override summary = 'Show the members as ZooKeeper sees them.';
   static override description = `Asks every member on its client port for its mode, version, zxid, lag, connections and latency. Then sends a write through each member that changes no znode, and compares their data. Prints one cause for each member that is not healthy, and the commands that help. Warns of servers that follow the leader without being members.
 Exit 0 if the ensemble is healthy: a write succeeds through every member, all have the same data, and none keeps crashing. Exit 10 otherwise.

@@ -12,7 +12,7 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterWait extends ClusterCommand<WaitResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'timeout', 'refused'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'timeout', 'refused'];
   static override summary = 'Wait until an ensemble is ready, stopped or gone.';
   static override description = `Only waits, and changes no container and no znode.
 ready: a write succeeds through every member and all have the same data. It also waits for members that are not running, but a crash loop ends the wait at once (exit 7).

@@ -24,6 +24,8 @@ export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(serve
 const NOTHING_FOUND = `no known problem was logged in the last ${RECENT_LOG_MS / 60_000} minutes`;
 
 export const checkLog = checkEachServer((server, facts) => {
+  if (!server.log && server.isBehindTunnel)
+    return unknown("requires the server's log", 'Save the log to a file, and pass it with --log');
   if (!server.log)
     return unknown(
       "requires the server's log",
