@@ -5,6 +5,7 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import { rootFlag } from '../flags/registry.js';
 import type { SessionFlagValues } from '../flags/session.js';
+import { parseVia } from '../flags/via.js';
 import { timeoutFlag } from '../flags/wait.js';
 import { verboseFlag } from '../flags/verbose.js';
 import { SessionCommand } from './session-command.js';
@@ -35,7 +36,9 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
       this.observer(),
     ]);
     const cluster = await this.identifyCluster(flags);
-    const connect = (await this.selectedCluster(flags)) === undefined ? flags.connect : undefined;
+    // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.
+    const isDirect = (await this.selectedCluster(flags)) === undefined && parseVia(flags) === undefined;
+    const connect = isDirect ? flags.connect : undefined;
     // A change is planned twice, before and after zkd acquires the lease for it. Without `warnOnce`, each warning would
     // appear twice.
     return {

@@ -28,7 +28,7 @@ export class GuardedProcess {
       stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
       env,
-    }) as ChildProcessWithoutNullStreams;
+    });
     this.#guard = this.child.stdio[3] as Duplex;
     this.#guard.on('error', ignoreError('The guard has already exited')).resume();
     this.#closed = new Promise((resolve) => this.child.once('close', () => resolve(true)));

@@ -13,7 +13,7 @@ export class TunnelSocket extends VirtualSocket {
     super({ allowHalfOpen: false });
     this.#attached = opening.then(
       (channel) => this.#attach(channel),
-      (error: Error) => void this.destroy(error),
+      (error: unknown) => void this.destroy(error as Error),
     );
   }
 

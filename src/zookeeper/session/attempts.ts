@@ -4,7 +4,7 @@ import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Client, EndReason, ResolvedAddress, OpenClient, ResumeToken } from '../client.js';
 import { formatServer } from '../connect-string.js';
-import type { ServerAddress, SessionOptions } from '../port.js';
+import type { SessionOptions } from '../port.js';
 import { setupMsOf } from '../server-socket.js';
 import type { ServerDiagnosis } from './probe-server.js';
 import { resolveServers, probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
