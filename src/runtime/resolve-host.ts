@@ -1,5 +1,6 @@
 /** Finds the IP addresses of a host. */
 import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { ignoreError } from './ignore-error.js';
 
 /**
@@ -10,6 +11,8 @@ const pendingLookups = new Map<string, Promise<string[]>>();
 
 /** Returns the IP addresses of a host, or an empty list if it does not resolve. Never rejects. */
 export function resolveHost(host: string): Promise<string[]> {
+  // A lookup would return the same, but only after Node's resolver has been loaded.
+  if (isIP(host)) return Promise.resolve([host]);
   const pending = pendingLookups.get(host);
   if (pending) return pending;
   const addresses = lookup(host, { all: true })

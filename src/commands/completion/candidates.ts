@@ -59,7 +59,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
     const { flags } = await this.parse(CompletionCandidates);
     const typedWords = flags.shell === 'bash' ? this.childArgv.slice(0, -1) : this.childArgv;
     const words = flags.shell === undefined ? typedWords : this.#unquote(typedWords);
-    const expected = expectationAt(await readSurface(this.config), words);
+    const expected = expectationAt(await readSurface(this.config, words.slice(0, -1)), words);
     const { prefix, partial } = expected;
     const complete = completionModeOf(expected);
     const all = await this.#candidates(expected, flags);
