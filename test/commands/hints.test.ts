@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from '@oclif/core/parser';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ARGUMENT_HINTS, COMMAND_HINTS, FLAG_HINTS } from '../../src/cli/hints/table.js';
+import { ARGUMENT_HINTS, COMMAND_HINTS, EXTRA_PATH_HINTS, FLAG_HINTS } from '../../src/cli/hints/table.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
@@ -71,6 +71,13 @@ describe('a rejected flag or argument', () => {
     ['znode create /a -server zoo:2181', '--connect HOST:PORT'],
     ['doctor zoo', '--connect HOST:PORT'],
     ['znode ls -s /a', 'zkd znode stat PATH'],
+    ['znode rm -rf /a', '--yes'],
+    ['znode rm -r /a /b', '--delete'],
+    ['znode get /a /b', '--data'],
+    ['znode cp zk://a/x zk://b/x', '--to-connect HOST:PORT'],
+    ['znode ls zk://a/x', '--connect HOST:PORT'],
+    ['znode find / -name a', '--name REGEX'],
+    ['znode find / -mtime +30', '--older-than'],
     ['containers run --size 3 web', '--replicas N'],
   ])('in "%s" gets exactly one hint, with %s', async (line, pointer) => {
     const result = await run(line);
@@ -210,6 +217,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   ACL: 'world:anyone:r',
   DATA: 'text',
   DURATION: '5s',
+  FROM: '/a',
   HOST: 'zoo',
   ID: '1',
   N: '3',
@@ -217,6 +225,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   PATH: '/app',
   PORT: '2181',
   SIZE: '1g',
+  TO: '/b',
   WORD: 'mntr',
 };
 const withSamples = (text: string): string =>
@@ -239,6 +248,7 @@ describe('the hints', () => {
   const scoped = [
     ...FLAG_HINTS.map(({ appliesTo, suggest }) => ({ appliesTo, suggestion: suggest('-x') })),
     ...ARGUMENT_HINTS,
+    ...EXTRA_PATH_HINTS,
   ];
   const all = [
     ...COMMAND_HINTS.flatMap(({ suggestions }) => suggestions),

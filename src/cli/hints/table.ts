@@ -51,13 +51,22 @@ const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[
   words.split(' ').map((word) => ensemble(word, `zkd cluster query ${word}`, ...alternatives));
 
 const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file PATH';
+const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
+const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
 const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
 const COMPOSE = 'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper';
 
 export const COMMAND_HINTS: readonly CommandHint[] = [
   topLevel('version -v -version', 'zkd --version', 'For the version of the servers: zkd cluster status'),
-  topLevel('-server --server connect', 'Pass the servers to each command: zkd znode ls / --connect HOST:PORT'),
+  topLevel(
+    '-server --server connect',
+    'Pass the servers to each command: zkd znode ls / --connect HOST:PORT',
+    ZNODE_SHELL,
+  ),
+  topLevel('context contexts profile use', ADD_REMOTE, 'To use it: zkd znode ls / --cluster NAME'),
+  hintsFor('remote')('use switch select', 'Pass --cluster NAME to each command, or set ZKD_CLUSTER=NAME'),
+  topLevel('shell', ZNODE_SHELL, SHELL),
   topLevel('compose docker-compose', COMPOSE),
 
   zkCli('ls ls2', 'zkd znode ls PATH'),
@@ -69,14 +78,20 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('stat', 'zkd znode stat PATH'),
   zkCli('getAcl', 'zkd znode acl get PATH'),
   zkCli('setAcl', 'zkd znode acl set PATH ACL'),
-  zkCli('addauth', `To authenticate a command, ${USE_AUTH}`),
+  zkCli('addauth', `To authenticate a command, ${USE_AUTH}`, ZNODE_SHELL),
   zkCli('addWatch printwatches removewatches', 'zkd znode watch PATH'),
   zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
   zkCli('getAllChildrenNumber', 'zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
-  zkCli('sync setquota listquota delquota whoami', SHELL),
+  zkCli('cd pwd whoami repl', ZNODE_SHELL),
+  zkCli('sync setquota listquota delquota', SHELL),
   hintsFor('znode')('config', 'zkd znode get /zookeeper/config'),
-  hintsFor('', 'cluster', 'znode')('zkCli zkCli.sh cli', SHELL),
+  hintsFor('', 'cluster', 'znode')('zkCli zkCli.sh cli zk-shell zk_shell', ZNODE_SHELL, SHELL),
+
+  // zk_shell, zookeepercli, ClickHouse's client and Solr.
+  zkCli('lsr', 'zkd znode ls PATH --recursive'),
+  zkCli('creater', 'zkd znode create PATH DATA --parents'),
+  zkCli('grep igrep search', 'zkd znode find PATH --data REGEX --lines'),
 
   // Four-letter words.
   ...fourLetterWords('ruok srvr stat isro', 'To check the health of the ensemble: zkd cluster status'),
@@ -108,6 +123,7 @@ const hasFlag =
     flags.includes(flag);
 
 const createsEnsemble = isCommand('cluster up', 'cluster run');
+const isZnodeCommand: Scope = ({ name, flags }) => name.startsWith('znode ') && flags.includes('connect');
 const isForManagedEnsembles: Scope = ({ name, flags }) => name.startsWith('cluster ') && !flags.includes('connect');
 
 function instead(flags: string, appliesTo: Scope, advice: string): FlagHint {
@@ -181,12 +197,38 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     'this command works only on ensembles managed by zkd. To list them: zkd cluster ls',
   ),
   instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
-  instead('-s', isCommand('znode ls', 'znode set'), 'run: zkd znode stat PATH'),
+  instead('-s', isCommand('znode ls'), 'use --long, or run: zkd znode stat PATH'),
+  instead('-s', isCommand('znode set'), 'run: zkd znode stat PATH'),
   instead('-w', isCommand('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
   instead('-f', isCommand('znode rm', 'config rm'), 'use --yes'),
   instead('-v', hasFlag('version'), 'use --version N'),
   instead('-c', isCommand('znode create'), 'use --container'),
   instead('-t', isCommand('znode create'), 'use --ttl DURATION'),
+
+  // Commands for files
+  omit(
+    '-r -R --recursive',
+    isCommand('znode cp', 'znode import', 'znode export'),
+    'this command always works on a whole tree',
+  ),
+  instead('-name -iname -regex', isCommand('znode find'), 'use --name REGEX'),
+  instead('-maxdepth --maxdepth --max-depth', isCommand('znode find'), 'use --depth N'),
+  instead('-mtime -mmin --mtime', isCommand('znode find'), 'use --older-than DURATION or --newer-than DURATION'),
+  instead('-delete', isCommand('znode find'), 'use --delete'),
+];
+
+/** The hints for a second path, in commands that take one. */
+export const EXTRA_PATH_HINTS: readonly ArgumentHint[] = [
+  {
+    pattern: /^\//,
+    appliesTo: isCommand('znode get'),
+    suggestion: 'To read all children of a znode: zkd znode ls PATH --data',
+  },
+  {
+    pattern: /^\//,
+    appliesTo: isCommand('znode rm'),
+    suggestion: 'To remove several znodes: zkd znode find PATH --depth 1 --name REGEX --delete',
+  },
 ];
 
 /** The hints for rejected arguments. For each argument, the first entry that applies is used. */
@@ -210,6 +252,16 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     suggestion: 'Pass each saved log with its own --log FILE',
   },
   { pattern: /./, appliesTo: isCommand('doctor'), suggestion: 'Use --connect HOST:PORT or --cluster NAME' },
+  {
+    pattern: /^zk:\/\//,
+    appliesTo: isCommand('znode cp', 'znode diff'),
+    suggestion: 'Pass only the paths, and the servers with --connect HOST:PORT and --to-connect HOST:PORT',
+  },
+  {
+    pattern: /^zk:\/\//,
+    appliesTo: isZnodeCommand,
+    suggestion: 'Pass only the path, and the servers with --connect HOST:PORT',
+  },
   { pattern: /zkCli/, appliesTo: isCommand('cluster exec'), suggestion: SHELL },
   {
     pattern: /./,

@@ -1,8 +1,9 @@
 /** Finds the hints for the flags and arguments that a command has rejected. */
 import { InvalidClusterNameError } from '../../cluster/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
-import { ARGUMENT_HINTS, FLAG_HINTS, type FailedCommand, type FlagHint } from './table.js';
+import { ARGUMENT_HINTS, EXTRA_PATH_HINTS, FLAG_HINTS, type FailedCommand, type FlagHint } from './table.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
@@ -14,8 +15,10 @@ export function findHints(error: unknown, command: FailedCommand, argv: readonly
     const hint = findFlagHint(flag, command);
     if (hint) hints.set(flag, hint.suggest(flag));
   }
+  // With an unknown flag, the only path is a suspect, too.
+  const argumentHints = unknownFlagsOf(error).length > 0 ? ARGUMENT_HINTS : [...EXTRA_PATH_HINTS, ...ARGUMENT_HINTS];
   for (const argument of suspectArguments(error, argv)) {
-    const hint = ARGUMENT_HINTS.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
+    const hint = argumentHints.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
     if (hint) hints.set(argument, hint.suggestion);
   }
   return hints;
@@ -38,6 +41,8 @@ function splitFlags(word: string, command: FailedCommand): string[] {
  */
 function suspectArguments(error: unknown, argv: readonly string[]): string[] {
   if (error instanceof InvalidClusterNameError) return argv.filter((word) => maskValue(word) === error.value);
+  if (error instanceof ZkdError && hasReason(error, 'invalid-path'))
+    return argv.filter((word) => word === error.details['path'] && !word.startsWith('/'));
   if (!isParseError(error)) return [];
   const unknown = unknownFlagsOf(error);
   if (unknown.length === 0) return (error.args ?? []).filter((argument) => typeof argument === 'string');
