@@ -121,7 +121,7 @@ describe('--via', () => {
     const [ssh] = listProcesses().filter(({ command }) => command.startsWith('/usr/bin/ssh'));
     process.kill(ssh?.pid ?? NaN, 'SIGKILL');
     await succeed(['znode', 'set', '/watched', 'second', '--connect', cluster.connect]);
-    await waitFor('second');
+    await waitFor('"type":"changed"');
     child.kill('SIGKILL');
   });
 
