@@ -9,6 +9,8 @@ const STYLES = [
   '../../../node_modules/uplot/dist/uPlot.min.css',
   'frame.css',
   'views/views.css',
+  'views/overview.css',
+  'views/wait-graph.css',
   // The styles of single components follow, one file per line.
   'diff.css',
   'editor/editor.css',

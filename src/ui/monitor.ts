@@ -1,88 +1,87 @@
-/**
- * Follows the ensemble's status for all tabs. It also keeps recent metrics, because ZooKeeper has no history of them.
- */
-import { EventEmitter, once } from 'node:events';
+/** Follows the ensemble's status and load for all tabs, as `cluster status --watch` and `cluster top` do. */
 import {
   checkExternalServers,
   checkStatus,
   watchStatus,
+  type Cluster,
   type StatusCheck,
   type StatusResult,
 } from '../cluster/index.js';
-import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
+import { ignoreError } from '../runtime/ignore-error.js';
+import { watchLoad, type LoadReport } from '../top/index.js';
 import type { UiContext } from './context.js';
+import { SampleHistory } from './samples.js';
+import { SharedWatch, type Pace } from './shared-watch.js';
 
-export interface Sample {
-  readonly timeMs: number;
-  /** The epoch that has started since the previous sample, or null. */
-  readonly newEpoch: number | null;
-  /** The metrics by member id. `requests` is a rate per second. */
-  readonly members: Readonly<Record<number, Readonly<Record<'latency' | 'requests' | 'connections', number | null>>>>;
-}
-
-const POLL_INTERVAL_MS = 1000;
-const MAX_SAMPLES = 900;
+const DIRECT_PACE: Pace = { activeMs: 1000, idleMs: 10_000 };
+/** Through a tunnel, each query may start a process. */
+const TUNNEL_PACE: Pace = { activeMs: 5000, idleMs: 60_000 };
+/** The interval of `cluster top`. A slower pace makes it longer. */
+const LOAD_INTERVAL_MS = 2000;
+const PROBE_TIMEOUT_MS = 10_000;
+/** This is more than the overview shows, because it leaves out the web UI's own sessions. */
+const MAX_RANKED = 20;
 
 export class StatusMonitor {
-  readonly samples: Sample[] = [];
+  readonly status = new SharedWatch<StatusResult>();
+  readonly load = new SharedWatch<LoadReport>();
+  readonly history = new SampleHistory();
   /** Increases whenever the status changes, except for changes that affect only its counters. */
   revision = 0;
-  readonly #events = new EventEmitter().setMaxListeners(0);
-  #latest: { readonly status: StatusResult } | { readonly error: unknown } | undefined;
-  #received = new Map<number, number | undefined>();
-  #epoch: number | null = null;
+  usesTunnel = false;
+  #cluster: Cluster | undefined;
 
-  async run({ managedCluster, probe, connection }: UiContext, signal: AbortSignal): Promise<void> {
-    let view: StatusCheck['view'] = { members: [] };
+  async run(context: UiContext, signal: AbortSignal): Promise<void> {
+    const paceOf = (): Pace => (this.usesTunnel ? TUNNEL_PACE : DIRECT_PACE);
+    const followLoad = async (): Promise<void> => {
+      // The first view needs the status, so nothing else competes with its first check.
+      await this.status.read(signal).catch(ignoreError('The load is measured even without a status'));
+      await this.load.run(() => this.#watchLoad(context, signal), paceOf, signal);
+    };
+    await Promise.all([this.status.run(() => this.#watchStatus(context, signal), paceOf, signal), followLoad()]);
+  }
+
+  async *#watchStatus(
+    { managedCluster, probe, connection }: UiContext,
+    signal: AbortSignal,
+  ): AsyncGenerator<StatusResult> {
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
-      const checked = managedCluster
-        ? await checkStatus(managedCluster.engine, managedCluster.name, probe, after)
-        : await checkExternalServers(await connection(), { probe, after, signal });
-      view = checked.view;
-      return checked;
+      if (managedCluster) return checkStatus(managedCluster.engine, managedCluster.name, probe, after);
+      const servers = await connection();
+      this.usesTunnel = servers.tunnel !== undefined;
+      return checkExternalServers(servers, { probe, after, signal });
     };
-    const onOutage = (error: unknown): void => {
-      this.#latest = { error };
-      this.#events.emit('update');
-    };
-    await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const update of watchStatus(check, { intervalMs: POLL_INTERVAL_MS, signal, until: signal })) {
-        recovered();
-        if (update.kind === 'back') continue;
-        this.#latest = update;
-        if (update.kind === 'status') {
-          this.#addSample(update.status, view);
-          if (update.isNew) this.revision += 1;
-        }
-        this.#events.emit('update');
+    // The shared watch makes the pauses.
+    for await (const update of watchStatus(check, { intervalMs: 0, signal, until: signal })) {
+      if (update.kind === 'lost') throw update.error;
+      if (update.kind !== 'status') continue;
+      if (update.isNew) this.revision += 1;
+      this.#cluster = update.status.cluster;
+      yield update.status;
+    }
+  }
+
+  async *#watchLoad(context: UiContext, signal: AbortSignal): AsyncGenerator<LoadReport> {
+    const finished = new AbortController();
+    try {
+      const reports = await watchLoad({
+        ...context.inspectorOptions,
+        findEnsemble: async () => ({ connection: await context.connection(), own: context.managedCluster }),
+        intervalMs: LOAD_INTERVAL_MS,
+        count: Infinity,
+        limit: MAX_RANKED,
+        timeoutMs: PROBE_TIMEOUT_MS,
+        signal: AbortSignal.any([signal, finished.signal]),
+      });
+      for await (const report of reports) {
+        this.history.add(Date.parse(report.time), report.members, this.#cluster);
+        yield report;
       }
-    });
-  }
-
-  async read(signal: AbortSignal): Promise<StatusResult> {
-    while (!this.#latest) await this.next(signal);
-    if ('error' in this.#latest) throw this.#latest.error;
-    return this.#latest.status;
-  }
-
-  async next(signal: AbortSignal): Promise<void> {
-    await once(this.#events, 'update', { signal });
-  }
-
-  #addSample({ cluster: { epoch, members } }: StatusResult, view: StatusCheck['view']): void {
-    const timeMs = Date.now();
-    const seconds = (timeMs - (this.samples.at(-1)?.timeMs ?? 0)) / 1000;
-    const received = new Map(view.members.map(({ id, health }) => [id, health.status?.received]));
-    const metrics = members.map(({ id, latencyMs, connections }) => {
-      // A server's counter restarts at 0 after each election, which makes the difference negative.
-      const count = (received.get(id) ?? NaN) - (this.#received.get(id) ?? NaN);
-      const requests = count >= 0 ? Math.round(count / seconds) : null;
-      return [id, { latency: latencyMs?.avg ?? null, connections, requests }] as const;
-    });
-    const newEpoch = this.#epoch !== null && epoch !== this.#epoch ? epoch : null;
-    this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(metrics) });
-    if (this.samples.length > MAX_SAMPLES) this.samples.shift();
-    this.#received = received;
-    this.#epoch = epoch ?? this.#epoch;
+    } catch (error) {
+      this.history.add(Date.now(), [], this.#cluster);
+      throw error;
+    } finally {
+      finished.abort();
+    }
   }
 }

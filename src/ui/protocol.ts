@@ -5,8 +5,9 @@
  * - `/api/create`, `/api/set` and `/api/remove` take a `WriteRequest`.
  */
 import type { Feed } from './feeds/feed.js';
-import { leaders, locks, sessions } from './feeds/holders.js';
-import { doctor, election, samples, status } from './feeds/overview.js';
+import { doctor } from './feeds/doctor.js';
+import { deadlocks, leaders, locks, sessions } from './feeds/holders.js';
+import { election, load, samples, security, status } from './feeds/overview.js';
 import { balancers, deliveries, instances } from './feeds/services.js';
 import { history } from './feeds/history.js';
 import { node } from './feeds/node.js';
@@ -16,6 +17,9 @@ import { children, rows } from './feeds/tree.js';
 export const FEEDS = {
   status,
   samples,
+  load,
+  security,
+  deadlocks,
   doctor,
   election,
   children,

@@ -7,7 +7,7 @@ import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
-export type ServerContext = Omit<FeedContext, 'openLookup' | 'signal'>;
+export type ServerContext = Omit<FeedContext, 'openLookup' | 'signal' | 'onSlowRead'>;
 
 export const problemOf = (error: unknown, { renderSuggestions }: UiContext): Problem => ({
   code: error instanceof ZkdError ? error.code : 'failure',
@@ -17,15 +17,25 @@ export const problemOf = (error: unknown, { renderSuggestions }: UiContext): Pro
 
 const FEEDS_BY_NAME: ReadonlyMap<string, Feed<unknown>> = new Map(Object.entries(FEEDS));
 
+/** The browser takes a longer silence for a server that hangs. */
+const HEARTBEAT_INTERVAL_MS = 5000;
+const SLOW_READ: Problem = {
+  code: 'slow',
+  message: 'ZooKeeper or the container engine is slow to respond. zkd is still waiting.',
+  suggestions: [],
+};
+
 export class Tab {
   readonly #context: ServerContext;
   readonly #send: (line: string) => Promise<unknown>;
   readonly #runningFeeds = new Map<string, AbortController>();
+  readonly #heartbeat: NodeJS.Timeout;
   #connecting: Promise<ConnectedSession> | undefined;
 
   constructor(context: ServerContext, send: (line: string) => Promise<unknown>) {
     this.#context = context;
     this.#send = send;
+    this.#heartbeat = setInterval(() => void send(JSON.stringify({ key: 'heartbeat' })), HEARTBEAT_INTERVAL_MS).unref();
   }
 
   subscribe(keys: readonly string[]): void {
@@ -45,6 +55,7 @@ export class Tab {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#heartbeat);
     this.subscribe([]);
     const connected = await this.#connecting?.catch(ignoreError('A session that never opened needs no closing'));
     await connected?.session.close();
@@ -55,7 +66,7 @@ export class Tab {
     const warnings = new Set<string>();
     const inspectorOptions = { ...context.inspectorOptions, warn: (text: string) => void warnings.add(text) };
     const openLookup = async () => ({ ...(await this.#connect(signal)), ...inspectorOptions, signal, onPartial() {} });
-    const [command = ''] = context.renderSuggestions([feed.command(argument, context)]);
+    let command = '';
     let lastLine = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
       const line = JSON.stringify({ key, command, ...update });
@@ -64,8 +75,16 @@ export class Tab {
       await this.#send(line);
     };
     const onOutage = (error: unknown): void => void send({ problem: problemOf(error, context) });
+    const onSlowRead = (): void => void send({ problem: SLOW_READ });
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const data of feed.follow(argument, { ...context, inspectorOptions, openLookup, signal })) {
+      command = context.renderSuggestions([feed.command(argument, context)])[0] ?? '';
+      for await (const data of feed.follow(argument, {
+        ...context,
+        inspectorOptions,
+        openLookup,
+        signal,
+        onSlowRead,
+      })) {
         recovered();
         await send({ data, warnings: [...warnings], problem: null });
         warnings.clear();

@@ -14,7 +14,7 @@ import {
 } from '../../src/zookeeper/index.js';
 import { examplesOf, withNames } from '../support/scenarios/help-examples.js';
 import { succeed, useEnsembles, type Cluster } from '../support/scenario.js';
-import { dropNext, launchBrowser, load, openUi, press, see, startUi } from '../support/web-ui.js';
+import { dropNext, launchBrowser, load, openUi, see, startUi } from '../support/web-ui.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
@@ -106,41 +106,14 @@ it('shows markup as text, hides secrets, follows changes, and leaves no watch', 
   await page.getByRole('link', { name: markup }).click();
   await load(page, page.url());
   await see(page, `<b>${markup}</b>`);
-  expect(await page.locator('main img, main b, :text-is("Edit")').count()).toBe(0);
+  expect(await page.locator('main img, main pre b').count()).toBe(0);
   await put('/a/later', 'by keyboard');
   await see(page, 'later');
   await page.getByRole('tree').press('ArrowDown');
   await see(page, 'by keyboard');
-  await press(page, 'Show history');
-  await see(page, /History[^]*created/);
   expect(await watches()).toBeGreaterThan(0);
   await page.close();
   await expect.poll(watches).toBeLessThanOrEqual(before);
-});
-
-it('creates, edits and removes with --write, and shows both texts in a conflict', async () => {
-  const page = await open(WRITING, 'znodes');
-  await press(page, 'New child');
-  await page.getByLabel('Name').fill('edited');
-  await page.getByLabel('Your text').fill('first');
-  await dropNext(page, 'create');
-  await press(page, 'Create');
-  await see(page, /get \/edited[^]*first/);
-  await press(page, 'Edit');
-  await page.getByLabel('Your text').fill('mine');
-  await session.set('/edited', Buffer.from('theirs'));
-  await press(page, 'Save');
-  expect([
-    await page.getByLabel('Current data').inputValue(),
-    await page.getByLabel('Your text').inputValue(),
-    await read('/edited'),
-  ]).toEqual(['theirs', 'mine', 'theirs']);
-  await press(page, 'Replace version 1');
-  await see(page, 'data 2,');
-  expect(await read('/edited')).toBe('mine');
-  await press(page, 'Remove');
-  await press(page, 'Remove permanently');
-  await expect.poll(() => session.exists('/edited')).toBeNull();
 });
 
 it('marks a deadlock when it occurs, and links to its sessions', async () => {
@@ -159,7 +132,7 @@ it('marks a deadlock when it occurs, and links to its sessions', async () => {
       mode: 'ephemeral-sequential',
     });
   await see(page, 'Deadlock: ');
-  await page.locator('.box.stuck', { hasText: other.id }).click();
+  await page.locator('.holders .stuck', { hasText: other.id }).click();
   await see(page, /holds\s+\/locks\/b/);
   await dropNext(page, 'subscribe');
   await page.getByRole('link', { name: 'Services' }).click();

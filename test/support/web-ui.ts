@@ -55,7 +55,8 @@ export async function load(page: Page, url: string): Promise<void> {
   });
   page.off('requestfailed', recordFailure);
   if (failures.some((text) => text.includes('ERR_NETWORK_CHANGED'))) return load(page, url);
-  expect(failures).toEqual([]);
+  // Chromium aborts a script or a style that has an error status, which some tests arrange.
+  expect(failures.filter((text) => text !== 'net::ERR_ABORTED')).toEqual([]);
 }
 
 /** Goes to a view of the web UI that is open in this tab, such as `znodes?path=/app`. */

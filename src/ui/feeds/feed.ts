@@ -15,6 +15,8 @@ export interface FeedContext extends UiContext {
   readonly openLookup: () => Promise<LookupContext>;
   /** Returns the ids of the sessions that this process has opened. */
   readonly listOwnSessions: () => Promise<string[]>;
+  /** Marks the data in the browser as stale until the feed yields again. */
+  readonly onSlowRead: () => void;
 }
 
 export interface Feed<Data> {
@@ -30,30 +32,48 @@ const PAUSE_FACTOR = 4;
 const IDLE_PAUSE_FACTOR = 20;
 /** The longest pause after a read, in addition to the time that the read took. */
 const MAX_PAUSE_MS = 5000;
+const SLOW_READ_MS = 15_000;
 
 interface PollOptions {
   readonly signal: AbortSignal;
   readonly intervalMs: number;
   /** Returns a number that changes whenever the data may have changed. */
   readonly revision?: () => number;
+  /** Returns true to read again before `intervalMs` has passed. */
+  readonly isDue?: () => boolean;
+  readonly onSlowRead?: () => void;
 }
 
 /** Yields the result of `read` at once, and again after `intervalMs` or as soon as `revision` changes. */
 export async function* poll<Data>(
   read: () => Promise<Data>,
-  { signal, intervalMs, revision = () => 0 }: PollOptions,
+  { signal, intervalMs, revision = () => 0, isDue = () => false, onSlowRead }: PollOptions,
 ): AsyncGenerator<Data, never, undefined> {
   for (;;) {
     const startedAt = performance.now();
     const lastRevision = revision();
-    const data = await read();
+    const slowReadTimer = setTimeout(() => onSlowRead?.(), SLOW_READ_MS).unref();
+    const data = await read().finally(() => clearTimeout(slowReadTimer));
     const durationMs = performance.now() - startedAt;
     yield data;
     const pauseMs = Math.max(POLL_INTERVAL_MS, PAUSE_FACTOR * durationMs);
     await systemClock.sleep(Math.min(pauseMs, MAX_PAUSE_MS + durationMs), signal);
     const dueAt = startedAt + Math.max(intervalMs, IDLE_PAUSE_FACTOR * durationMs);
-    while (revision() === lastRevision && performance.now() < dueAt) await systemClock.sleep(POLL_INTERVAL_MS, signal);
+    while (revision() === lastRevision && !isDue() && performance.now() < dueAt)
+      await systemClock.sleep(POLL_INTERVAL_MS, signal);
   }
+}
+
+/**
+ * Polls `read`, and reads again when the status changes. Polling starts only after the first status has arrived,
+ * because `read` would delay that status.
+ */
+export async function* pollOnStatusChange<Data>(
+  read: () => Promise<Data>,
+  { monitor, ...options }: PollOptions & Pick<FeedContext, 'monitor'>,
+): AsyncGenerator<Data, void, undefined> {
+  await monitor.status.read(options.signal);
+  yield* poll(read, { ...options, revision: () => monitor.revision });
 }
 
 /** Counts watch events. `revision` throws after a lost connection, so that the data is marked as stale. */
@@ -92,14 +112,14 @@ export class ChangeCounter {
 export async function* pollOnTreeChange<Data>(
   root: string,
   read: () => Promise<Data>,
-  { connect, signal }: FeedContext,
+  { connect, signal, onSlowRead }: FeedContext,
 ): AsyncGenerator<Data, void, undefined> {
   const changes = new ChangeCounter();
   const { session } = await connect();
   try {
     const watch = await session.watchTree(root, () => changes.increment());
     if (watch) changes.follow(watch.connection);
-    yield* poll(read, { signal, intervalMs: watch ? 5000 : 1000, revision: changes.revision });
+    yield* poll(read, { signal, onSlowRead, intervalMs: watch ? 5000 : 1000, revision: changes.revision });
   } finally {
     void closeWhenReconnected(session);
   }

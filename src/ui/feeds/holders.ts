@@ -1,20 +1,55 @@
 /** The feeds for locks, elections and sessions. */
 import { loadInspection } from '../../recipes/index.js';
+import { systemClock } from '../../runtime/async/retry-until.js';
 import { reportSessions } from '../../sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
+/** The overview searches for deadlocks by itself only in a tree of at most this many znodes. */
+const MAX_SEARCHED_NODES = 5000;
+const MIN_SEARCH_INTERVAL_MS = 15_000;
+/** Limits the searches of the overview to 100 znodes per second on average. */
+const SEARCH_INTERVAL_PER_NODE_MS = 10;
+
+async function readLocks(root: string, { openLookup }: FeedContext) {
+  const { reportLocks, buildWaitGraph } = await loadInspection();
+  const found = await reportLocks(await openLookup(), root);
+  return { locks: found, deadlocks: buildWaitGraph(found).deadlocks };
+}
+
+/**
+ * The deadlocks for the overview. It sets no watch, because a watch on the whole tree gets an event for each write. A
+ * large tree is searched only if the argument is `requested`, and then only once.
+ */
+export const deadlocks = {
+  command: () => cmd`zkd lock graph /`,
+  async *follow(argument: string, context: FeedContext) {
+    const { monitor, openLookup, signal } = context;
+    await monitor.status.read(signal);
+    for (;;) {
+      const { session } = await openLookup();
+      const nodeCount = await session.countBelow('/');
+      const isLarge = nodeCount === null || nodeCount > MAX_SEARCHED_NODES;
+      if (isLarge && argument !== 'requested') {
+        yield { nodeCount, search: null };
+        return;
+      }
+      const found = await readLocks('/', context);
+      const stuck = new Set(found.deadlocks.flat());
+      const involved = found.locks.filter(({ waiters }) => waiters.some((waiter) => stuck.has(waiter.session ?? '')));
+      const time = new Date().toISOString();
+      yield { nodeCount, search: { time, lockCount: found.locks.length, locks: involved, deadlocks: found.deadlocks } };
+      if (isLarge) return;
+      await systemClock.sleep(Math.max(MIN_SEARCH_INTERVAL_MS, SEARCH_INTERVAL_PER_NODE_MS * nodeCount), signal);
+    }
+  },
+};
+
 export const locks = {
   command: (root: string) => cmd`zkd lock ls ${root}`,
-  follow(root: string, context: FeedContext) {
-    const read = async () => {
-      const { reportLocks, buildWaitGraph } = await loadInspection();
-      const found = await reportLocks(await context.openLookup(), root);
-      return { locks: found, graph: buildWaitGraph(found) };
-    };
-    return pollOnTreeChange(checkPath(root), read, context);
-  },
+  follow: (root: string, context: FeedContext) =>
+    pollOnTreeChange(checkPath(root), () => readLocks(root, context), context),
 };
 
 export const leaders = {
@@ -30,7 +65,7 @@ export const leaders = {
 
 export const sessions = {
   command: () => cmd`zkd session ls`,
-  follow(_: string, { openLookup, signal, listOwnSessions }: FeedContext) {
+  follow(_: string, { openLookup, signal, listOwnSessions, onSlowRead }: FeedContext) {
     const read = async () => {
       const { sessions: allSessions, view } = await reportSessions(await openLookup(), false);
       const ownIds = await listOwnSessions();
@@ -39,6 +74,6 @@ export const sessions = {
         .filter(({ id }) => !ownIds.includes(id))
         .map((session) => ({ ...session, paths: ephemeralPathsOf(session.id) }));
     };
-    return poll(read, { signal, intervalMs: 1000 });
+    return poll(read, { signal, onSlowRead, intervalMs: 1000 });
   },
 };

@@ -1,59 +1,54 @@
-/** The feeds for the status, the metrics over time, the doctor's findings and the last election. */
-import { traceEnsemble, type TraceEvent, withRenderedSuggestions } from '../../cluster/index.js';
-import { diagnose, examine } from '../../doctor/index.js';
-import { poll, type FeedContext } from './feed.js';
+/** The feeds for the status, the load, the security and the last election. */
+import { listUsers, traceEnsemble, type TraceEvent, withRenderedSuggestions } from '../../cluster/index.js';
+import { pollOnStatusChange, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { UiContext } from '../context.js';
+
+const MAX_BUSIEST = 5;
 
 export const status = {
   command: () => cmd`zkd cluster status`,
   async *follow(_: string, { monitor, signal, renderSuggestions }: FeedContext) {
-    for (;;) {
-      const latest = await monitor.read(signal);
-      yield withRenderedSuggestions(latest, renderSuggestions);
-      await monitor.next(signal);
-    }
+    for await (const latest of monitor.status.follow(signal)) yield withRenderedSuggestions(latest, renderSuggestions);
   },
 };
 
 export const samples = {
-  command: () => cmd`zkd doctor --output prometheus`,
+  command: () => cmd`zkd cluster top`,
   async *follow(_: string, { monitor, signal }: FeedContext) {
-    for (;;) {
-      yield monitor.samples;
-      await monitor.next(signal);
+    // The history stays on the screen even if the load cannot be measured now.
+    if (monitor.history.samples.length > 0) yield monitor.history.samples;
+    for await (const _report of monitor.load.follow(signal)) yield monitor.history.samples;
+  },
+};
+
+export const load = {
+  command: () => cmd`zkd cluster top`,
+  async *follow(_: string, { monitor, signal, listOwnSessions }: FeedContext) {
+    for await (const { sessions, paths, notes } of monitor.load.follow(signal)) {
+      const ownIds = await listOwnSessions();
+      const otherSessions = sessions?.filter(({ id }) => !ownIds.includes(id));
+      yield { sessions: otherSessions?.slice(0, MAX_BUSIEST), paths: paths?.slice(0, MAX_BUSIEST), notes };
     }
   },
 };
 
-/**
- * Polls `read`, and reads again when the status changes. Polling starts only after the first status has arrived,
- * because `read` would delay that status.
- */
-async function* pollOnStatusChange<Data>(
-  read: () => Promise<Data>,
-  intervalMs: number,
-  { monitor, signal }: FeedContext,
-) {
-  await monitor.read(signal);
-  yield* poll(read, { signal, intervalMs, revision: () => monitor.revision });
-}
-
-export const doctor = {
-  command: () => cmd`zkd doctor`,
+export const security = {
+  command: (_: string, { managedCluster }: UiContext) => (managedCluster ? cmd`zkd cluster status` : cmd`zkd doctor`),
   follow(_: string, context: FeedContext) {
-    const { inspectorOptions, managedCluster, probe, signal, connection, renderSuggestions } = context;
+    const { managedCluster, monitor, signal, connection, renderSuggestions } = context;
     const read = async () => {
-      const facts = await examine({
-        ...inspectorOptions,
-        own: managedCluster,
-        probe,
-        signal,
-        connection: await connection(),
-        onTreeProgress: undefined,
-      });
-      return diagnose(facts).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
+      const state = managedCluster ? (await monitor.status.read(signal)).cluster.security : null;
+      const { addresses } = await connection();
+      const hasUsers = managedCluster !== undefined && state !== null && state !== 'plain';
+      return {
+        state,
+        usesTls: addresses.some(({ tls }) => tls),
+        users: hasUsers ? await listUsers(managedCluster.engine, managedCluster.name) : null,
+        usersCommand: hasUsers ? renderSuggestions([cmd`zkd cluster user ls --cluster ${managedCluster.name}`]) : [],
+      };
     };
-    return pollOnStatusChange(read, 60_000, context);
+    return pollOnStatusChange(read, { ...context, intervalMs: 30_000 });
   },
 };
 
@@ -77,7 +72,7 @@ export const election = {
       );
       return lastElection;
     };
-    return pollOnStatusChange(read, Infinity, context);
+    return pollOnStatusChange(read, { ...context, intervalMs: Infinity });
   },
 };
 

@@ -1,33 +1,55 @@
-/** The feeds for searches. */
+/** The feeds for searches. They ignore case. */
 import { hasCode, messageOf } from '../../errors.js';
-import { escapeRegExp } from '../../runtime/text/escape-regexp.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { findNodes } from '../../znodes/index.js';
+import { findNodes, type FindQuery } from '../../znodes/index.js';
+import { parseNameSearch, toPattern } from '../search-text.js';
 import type { FeedContext } from './feed.js';
-import { isHidden } from '../secret-filter.js';
 
 const MAX_RESULTS = 200;
 
-const createSearchFeed = (field: 'name' | 'data') => ({
-  command: (text: string) => cmd`zkd znode find / --${field} ${escapeRegExp(text)}`,
-  async *follow(text: string, context: FeedContext) {
-    const { session, warn } = await context.openLookup();
-    const paths: string[] = [];
-    try {
-      for await (const { path } of findNodes(session, '/', { [field]: new RegExp(escapeRegExp(text)) }, context)) {
-        if (field === 'data' && (await isHidden(session, path, context))) continue;
-        paths.push(path);
-        if (paths.length < MAX_RESULTS) continue;
+async function findPaths(
+  query: FindQuery,
+  isMatch: (path: string) => boolean,
+  context: FeedContext,
+): Promise<string[]> {
+  const { session, warn } = await context.openLookup();
+  const paths: string[] = [];
+  try {
+    for await (const { path } of findNodes(session, '/', query, { signal: context.signal })) {
+      if (!isMatch(path)) continue;
+      if (paths.length === MAX_RESULTS) {
         warn(`Only the first ${MAX_RESULTS} matches are shown`);
         break;
       }
-    } catch (error) {
-      if (!hasCode(error, 'partial')) throw error;
-      warn(messageOf(error));
+      paths.push(path);
     }
-    yield paths;
-  },
-});
+  } catch (error) {
+    if (!hasCode(error, 'partial')) throw error;
+    warn(messageOf(error));
+  }
+  return paths;
+}
 
-export const findName = createSearchFeed('name');
-export const findData = createSearchFeed('data');
+export const findName = {
+  command(text: string) {
+    const { lastName, decodesNames } = parseNameSearch(text);
+    return cmd`zkd znode find / --name ${toPattern(lastName)} ${decodesNames ? ['--decode'] : []}`;
+  },
+  async *follow(text: string, context: FeedContext) {
+    const { lastName, decodesNames, isPath, matchesPath } = parseNameSearch(text);
+    const paths = await findPaths({ name: new RegExp(toPattern(lastName), 'u'), decodesNames }, matchesPath, context);
+    const difference = isPath
+      ? `The command cannot match paths, so it lists each name that contains “${lastName}”.`
+      : null;
+    yield { paths, difference };
+  },
+};
+
+export const findData = {
+  command: (text: string) => cmd`zkd znode find / --data ${toPattern(text)}`,
+  async *follow(text: string, context: FeedContext) {
+    const paths = await findPaths({ data: new RegExp(toPattern(text), 'u') }, () => true, context);
+    const difference = context.showsSecrets ? null : 'Hidden data is not searched here, but the command searches it.';
+    yield { paths, difference };
+  },
+};

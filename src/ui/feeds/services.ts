@@ -25,15 +25,15 @@ export const instances = {
 
 export const balancers = {
   command: () => cmd`zkd lb ls`,
-  follow(_: string, { engine, inspectorOptions, signal }: FeedContext) {
+  follow(_: string, { engine, inspectorOptions, signal, onSlowRead }: FeedContext) {
     const read = async () => listBalancers(await engine(), ({ message }) => inspectorOptions.warn(message));
-    return poll(read, { signal, intervalMs: 2000 });
+    return poll(read, { signal, onSlowRead, intervalMs: 2000 });
   },
 };
 
 export const deliveries = {
   command: () => cmd`zkd config status`,
-  follow(_: string, { openLookup, signal }: FeedContext) {
+  follow(_: string, { openLookup, signal, onSlowRead }: FeedContext) {
     const read = async () => {
       const { session, queryEngine, warn } = await openLookup();
       const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
@@ -42,6 +42,6 @@ export const deliveries = {
       for (const target of denied) warn(`No permission to read the record of "${target}"`);
       return targets;
     };
-    return poll(read, { signal, intervalMs: 2000 });
+    return poll(read, { signal, onSlowRead, intervalMs: 2000 });
   },
 };

@@ -3,6 +3,8 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { urlDecodeName } from '../../runtime/text/url-decode.js';
+import { sortNaturally } from '../natural-order.js';
 
 const MAX_RESULTS = 200;
 
@@ -14,7 +16,7 @@ export const children = {
     const read = async (): Promise<readonly string[]> => {
       const found = await session.watchChildren(checkPath(path));
       changes.follow(found.watch);
-      return found.children;
+      return sortNaturally(found.children, urlDecodeName);
     };
     yield* poll(read, { signal, intervalMs: Infinity, revision: changes.revision });
   },

@@ -1,17 +1,22 @@
 /** Components that several views share. */
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { describeOwner } from '../../cli/render/owner.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
+import { urlDecodePath } from '../../runtime/text/url-decode.js';
 import type { Owner } from '../../sessions/index.js';
 import type { Problem, Update } from '../protocol.js';
 import { linkTo } from './address.js';
+import { ErrorBoundary } from './error-boundary.js';
 import { useConnection } from './live.js';
+import type { Column } from './table.js';
 
 export { Button } from './button.js';
 export { Table, useTruncatedList } from './table.js';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
+
+const SLOW_LOADING_MS = 10_000;
 
 interface WithChildren {
   readonly children: ComponentChildren;
@@ -21,12 +26,18 @@ export const Badge = ({ tone = 'plain', children }: WithChildren & { readonly to
   <span class={`badge ${tone}`}>{children}</span>
 );
 
+const COPY_SYMBOLS = { ready: '$', copied: '✓', failed: 'The browser did not allow copying:' } as const;
+
 export function Command({ text }: { readonly text: string }) {
-  const [isCopied, setCopied] = useState(false);
-  const copy = (): void => void navigator.clipboard.writeText(text).then(() => setCopied(true));
+  const [state, setState] = useState<keyof typeof COPY_SYMBOLS>('ready');
+  const copy = (): void =>
+    void navigator.clipboard.writeText(text).then(
+      () => setState('copied'),
+      () => setState('failed'),
+    );
   return (
-    <button type="button" class="command" title={`Copy: ${text}`} onClick={copy} onBlur={() => setCopied(false)}>
-      {isCopied ? '✓' : '$'} {text}
+    <button type="button" class="command" title={`Copy: ${text}`} onClick={copy} onBlur={() => setState('ready')}>
+      {COPY_SYMBOLS[state]} {text}
     </button>
   );
 }
@@ -60,8 +71,33 @@ interface CardProps<Data> {
   readonly children: (data: Data) => ComponentChildren;
 }
 
+function Loading() {
+  const [isSlow, setSlow] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setSlow(true), SLOW_LOADING_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  if (!isSlow) return <Empty>Loading…</Empty>;
+  return (
+    <Empty>Still loading. The tree may be large, or ZooKeeper or the container engine may be slow to respond.</Empty>
+  );
+}
+
+/** Shows why a feed has no current data: it has failed, or it is still loading. */
+export function FeedStatus({ feed: { data, problem } }: Pick<CardProps<unknown>, 'feed'>) {
+  if (!problem) return data === undefined ? <Loading /> : null;
+  const message = problem.code === 'slow' ? problem.message : `${problem.message}. Retrying.`;
+  return <Alert message={message} suggestions={problem.suggestions} />;
+}
+
+/** Renders in a component of its own, so that the card's error boundary catches its exceptions. */
+const CardBody = <Data,>({ data, render }: { readonly data: Data; readonly render: CardProps<Data>['children'] }) => (
+  <>{render(data)}</>
+);
+
 /** Shows the data of a feed with its equivalent command, and whether the feed is loading, has failed or is stale. */
-export function Card<Data>({ title, feed: { data, problem, warnings = [], command }, children }: CardProps<Data>) {
+export function Card<Data>({ title, feed, children }: CardProps<Data>) {
+  const { data, problem, warnings = [], command } = feed;
   return (
     <section class="card">
       <header>
@@ -69,12 +105,17 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
         {problem && data !== undefined && <Badge tone="warn">stale data</Badge>}
         {command && <Command text={command} />}
       </header>
-      {problem && <Alert message={`${problem.message}. Retrying.`} suggestions={problem.suggestions} />}
+      <FeedStatus feed={feed} />
       {warnings.map((text) => (
         <p class="notice warn">{text}</p>
       ))}
-      {data === undefined && !problem && <Empty>Loading…</Empty>}
-      {data !== undefined && <div class={problem ? 'body stale' : 'body'}>{children(data)}</div>}
+      {data !== undefined && (
+        <div class={problem ? 'body stale' : 'body'}>
+          <ErrorBoundary>
+            <CardBody data={data} render={children} />
+          </ErrorBoundary>
+        </div>
+      )}
     </section>
   );
 }
@@ -82,16 +123,36 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
 /** Shows the active filter of a view, with a link that clears it. */
 export const Filter = ({ view, text }: { readonly view: string; readonly text: string | undefined }) =>
   text === undefined ? null : (
-    <p>
+    <p class="view-filter">
       Showing only <code>{escapeLine(text)}</code> · <a href={linkTo(view)}>Show all</a>
     </p>
   );
 
 export const PathLink = ({ path }: { readonly path: string }) => (
-  <a class="mono" href={linkTo('znodes', { path })}>
-    {escapeLine(path)}
+  <a class="mono" href={linkTo('znodes', { path })} title={escapeLine(path)}>
+    {escapeLine(urlDecodePath(path))}
   </a>
 );
+
+export const pathColumn = <Row,>(pathOf: (row: Row) => string): Column<Row> => ({
+  value: (row) => urlDecodePath(pathOf(row)),
+  render: (row) => <PathLink path={pathOf(row)} />,
+});
+
+/** Returns a column that shows formatted numbers, and sorts by the numbers themselves. */
+export function numberColumn<Row>(
+  numberOf: (row: Row) => number | null,
+  format: (value: number) => string,
+): Column<Row> {
+  const value = (row: Row): string | null => {
+    const number = numberOf(row);
+    return number === null ? null : format(number);
+  };
+  return { value, sortBy: numberOf };
+}
+
+export const formatNumber = (value: number): string =>
+  value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
 export const SessionLink = ({ id }: { readonly id: string | null }) =>
   id === null ? (

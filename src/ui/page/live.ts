@@ -5,13 +5,10 @@ import { readToken } from './address.js';
 
 export type FeedState<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>;
 
-const SERVER_UNREACHABLE: Problem = {
-  code: 'gone',
-  message: 'zkd is not responding. Start it again, and open the URL that it prints.',
-  suggestions: ['zkd ui'],
-};
 const CONNECTION_KEY = 'link';
 const MAX_ATTEMPTS = 5;
+/** The server sends a line every five seconds, even if no feed has news. */
+const MAX_SILENCE_MS = 15_000;
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
@@ -19,10 +16,25 @@ const connection: { greeting?: Greeting; problem?: Problem | undefined } = {};
 let lastSubscription = '';
 let subscriptionQueue = Promise.resolve();
 
+/** Ends the current stream. A new one starts all feeds again. */
+let failStream: (problem: Problem) => void = () => undefined;
+
+const unreachableProblem = (): Problem => ({
+  code: 'gone',
+  message: 'zkd is not responding. If it has exited, start it again, and open the URL that it prints.',
+  suggestions: [`zkd ui${connection.greeting?.target ?? ''}`],
+});
+
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 function notifyListeners(key: string): void {
   for (const [listener, keys] of listeners) if (keys.includes(key)) listener();
+}
+
+function setProblem(problem: Problem | undefined): void {
+  if (connection.problem === problem) return;
+  connection.problem = problem;
+  notifyListeners(CONNECTION_KEY);
 }
 
 /**
@@ -44,7 +56,7 @@ export async function post(
       });
       return response.ok ? response : ((await response.json()) as Problem);
     } catch {
-      if (attempt === MAX_ATTEMPTS || signal?.aborted) return SERVER_UNREACHABLE;
+      if (attempt === MAX_ATTEMPTS || signal?.aborted) return unreachableProblem();
       await sleep(100);
     }
   }
@@ -61,7 +73,10 @@ function subscribe(): void {
     if (!tab || subscription === lastSubscription) return;
     lastSubscription = subscription;
     for (const key of updates.keys()) if (!keys.includes(key)) updates.delete(key);
-    await post('subscribe', { tab, keys });
+    const response = await post('subscribe', { tab, keys }, AbortSignal.timeout(MAX_SILENCE_MS));
+    if (tab !== connection.greeting?.tab) return;
+    if (response instanceof Response) setProblem(undefined);
+    else failStream({ ...response, message: `The data for this view could not be requested: ${response.message}` });
   });
 }
 
@@ -72,23 +87,39 @@ function receive(message: Greeting | Update): void {
     return;
   }
   connection.greeting = message;
-  connection.problem = undefined;
   subscribe();
   notifyListeners(CONNECTION_KEY);
 }
 
-async function listen(signal: AbortSignal): Promise<Problem> {
+async function listen(signal: AbortSignal, onData: () => void): Promise<Problem> {
   const response = await post('tab', {}, signal);
   if (!(response instanceof Response)) return response;
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (let part = await reader?.read(); part && !part.done; part = await reader?.read()) {
+    onData();
     const [first = '', ...others] = part.value.split('\n');
     const lines = [rest + first, ...others];
     rest = lines.pop() ?? '';
     for (const line of lines) receive(JSON.parse(line) as Greeting | Update);
   }
-  return SERVER_UNREACHABLE;
+  return unreachableProblem();
+}
+
+/** Listens until the stream ends or falls silent, or until a subscription fails. Returns the reason. */
+async function listenUntilFailure(signal: AbortSignal): Promise<Problem> {
+  const failure = new Promise<Problem>((resolve) => {
+    failStream = resolve;
+  });
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const restartTimer = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(() => failStream(unreachableProblem()), MAX_SILENCE_MS);
+  };
+  restartTimer();
+  const problem = await Promise.race([listen(signal, restartTimer).catch(unreachableProblem), failure]);
+  clearTimeout(timer);
+  return problem;
 }
 
 /**
@@ -101,11 +132,10 @@ export async function stayConnected(): Promise<never> {
       await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
     const controller = new AbortController();
     document.addEventListener('visibilitychange', () => controller.abort(), { signal: controller.signal });
-    const problem = await listen(controller.signal).catch(() => SERVER_UNREACHABLE);
+    const problem = await listenUntilFailure(controller.signal);
     if (controller.signal.aborted) continue;
     controller.abort();
-    connection.problem = problem;
-    notifyListeners(CONNECTION_KEY);
+    setProblem(problem);
     await sleep(1000);
   }
 }

@@ -3,7 +3,9 @@ import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';
 import { stayConnected, useFeed, useConnection } from './live.js';
-import { Alert, Badge } from './components.js';
+import { Alert, Badge, Empty } from './components.js';
+import { ErrorBoundary } from './error-boundary.js';
+import { isStorageBlocked, readStored, writeStored } from './storage.js';
 import { Locks } from './views/locks.js';
 import { Overview } from './views/overview.js';
 import { Services } from './views/services.js';
@@ -19,10 +21,10 @@ const VIEWS = [
 ] as const;
 
 function ThemeButton() {
-  const [theme, setTheme] = useState(localStorage.getItem('theme'));
+  const [theme, setTheme] = useState(readStored('theme'));
   useLayoutEffect(() => {
     document.documentElement.style.colorScheme = theme ?? '';
-    if (theme) localStorage.setItem('theme', theme);
+    if (theme) writeStored('theme', theme);
   }, [theme]);
   const isDark = (): boolean => (theme ? theme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches);
   return (
@@ -39,6 +41,23 @@ function ThemeButton() {
 function HealthBadge({ isHealthy }: { readonly isHealthy: boolean | undefined }) {
   if (isHealthy === undefined) return <Badge>unknown</Badge>;
   return isHealthy ? <Badge tone="good">healthy</Badge> : <Badge tone="bad">unhealthy</Badge>;
+}
+
+/** Explains what the browser has kept from working. */
+function BrowserProblems() {
+  const [hasStyles] = useState(() => getComputedStyle(document.documentElement).getPropertyValue('--ink') !== '');
+  const [hasNoStorage] = useState(isStorageBlocked);
+  return (
+    <>
+      {!hasStyles && <Alert message="The styles could not be loaded. Reload this tab." suggestions={[]} />}
+      {hasNoStorage && (
+        <p class="notice warn">
+          The browser blocks local storage, so the token lasts only until this tab is reloaded. After that, open the URL
+          that zkd printed again.
+        </p>
+      )}
+    </>
+  );
 }
 
 function Page() {
@@ -60,7 +79,7 @@ function Page() {
         <span class="health" role="status">
           <HealthBadge isHealthy={currentStatus?.healthy} />
         </span>
-        <nav>
+        <nav aria-label="Views">
           {VIEWS.map((entry) => (
             <a href={linkTo(entry.id)} aria-current={entry.id === id && 'page'}>
               {entry.title}
@@ -73,6 +92,7 @@ function Page() {
         <ThemeButton />
       </header>
       <main class={problem || isEnsembleDown ? 'disconnected' : ''}>
+        <BrowserProblems />
         {problem && <Alert {...problem} message={`${greeting ? 'The data shown is stale. ' : ''}${problem.message}`} />}
         {isEnsembleDown && (
           <Alert
@@ -80,11 +100,18 @@ function Page() {
             suggestions={currentStatus.suggestions}
           />
         )}
-        {greeting && <View query={query} />}
+        {!greeting && !problem && <Empty>Connecting to zkd…</Empty>}
+        <ErrorBoundary key={id}>{greeting && <View query={query} />}</ErrorBoundary>
       </main>
     </>
   );
 }
 
 void stayConnected();
-render(<Page />, document.body);
+document.querySelector('#start-failure')?.remove();
+render(
+  <ErrorBoundary>
+    <Page />
+  </ErrorBoundary>,
+  document.body,
+);

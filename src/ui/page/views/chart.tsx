@@ -1,20 +1,21 @@
 /** A chart of one metric for all members over time, with a mark at each new epoch. */
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { Sample } from '../../monitor.js';
+import type { Metric, Sample } from '../../samples.js';
+import { formatNumber } from '../components.js';
 
 /** The members' colours, which are legible in both the light and the dark theme. */
 const COLOURS = ['#3b82f6', '#e0860a', '#14a38b', '#b45fd6', '#e0567c', '#7d9b1e', '#8a7f72'];
 const AXIS_COLOUR = '#7b8594';
 const GRID_COLOUR = '#7b859426';
 const Y_AXIS_STEPS = [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]);
-const HEIGHT_PX = 140;
+const HEIGHT_PX = 130;
 
 export const colourOf = (id: number): string => COLOURS.at((id - 1) % COLOURS.length) ?? AXIS_COLOUR;
 
 interface ChartProps {
   readonly title: string;
-  readonly metric: keyof Sample['members'][number];
+  readonly metric: Metric;
   readonly ids: readonly number[];
   readonly samples: readonly Sample[];
 }
@@ -32,7 +33,13 @@ function markElections(plot: uPlot, samples: readonly Sample[]): void {
   ctx.restore();
 }
 
-function createPlot(element: HTMLElement, ids: readonly number[], onDraw: (plot: uPlot) => void): uPlot {
+/** Returns the indexes of the values between two gaps. No line passes through them, so they are drawn as points. */
+function findIsolatedValues({ data }: uPlot, series: number): number[] {
+  const isKnown = Array.from(data[series] ?? [], (value) => typeof value === 'number');
+  return [...isKnown.keys()].filter((index) => isKnown[index] && !isKnown[index - 1] && !isKnown[index + 1]);
+}
+
+function createPlot(element: HTMLElement, ids: readonly number[], hooks: uPlot.Hooks.Arrays): uPlot {
   const axis = {
     stroke: AXIS_COLOUR,
     font: '11px system-ui, sans-serif',
@@ -43,7 +50,7 @@ function createPlot(element: HTMLElement, ids: readonly number[], onDraw: (plot:
     width: element.clientWidth,
     height: HEIGHT_PX,
     padding: [16, 24, 0, 0],
-    cursor: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'metrics' } },
     legend: { show: false },
     scales: {
       x: { range: (_, min, max) => [Math.min(min, max - 30), max] },
@@ -53,8 +60,15 @@ function createPlot(element: HTMLElement, ids: readonly number[], onDraw: (plot:
       { ...axis, size: 22, space: 80, values: '{HH}:{mm}:{ss}' },
       { ...axis, size: 42, incrs: Y_AXIS_STEPS },
     ],
-    series: [{}, ...ids.map((id) => ({ stroke: colourOf(id), width: 1.5, points: { show: false } }))],
-    hooks: { draw: [onDraw] },
+    series: [
+      {},
+      ...ids.map((id) => ({
+        stroke: colourOf(id),
+        width: 1.5,
+        points: { show: false, size: 4, fill: colourOf(id), filter: findIsolatedValues },
+      })),
+    ],
+    hooks,
   };
   return new uPlot(options, [[], ...ids.map(() => [])], element);
 }
@@ -63,10 +77,14 @@ export function Chart({ title, metric, ids, samples }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const latestSamples = useRef(samples);
+  const [hoveredIndex, setHoveredIndex] = useState<number | null>(null);
   useEffect(() => {
     const element = container.current;
     if (!element) return undefined;
-    const chart = createPlot(element, ids, (drawn) => markElections(drawn, latestSamples.current));
+    const chart = createPlot(element, ids, {
+      draw: [(drawn) => markElections(drawn, latestSamples.current)],
+      setCursor: [({ cursor }) => setHoveredIndex(cursor.idx ?? null)],
+    });
     plot.current = chart;
     const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
     resizeObserver.observe(element);
@@ -82,15 +100,21 @@ export function Chart({ title, metric, ids, samples }: ChartProps) {
       ...ids.map((id) => samples.map(({ members }) => members[id]?.[metric] ?? null)),
     ]);
   }, [samples]);
-  const formatLatest = (id: number): string =>
-    samples.at(-1)?.members[id]?.[metric]?.toLocaleString('en', { maximumFractionDigits: 1 }) ?? '–';
+  const hovered = hoveredIndex === null ? undefined : samples[hoveredIndex];
+  const formatValue = (id: number): string => {
+    const value = (hovered ?? samples.at(-1))?.members[id]?.[metric] ?? null;
+    return value === null ? '–' : formatNumber(value);
+  };
   return (
     <figure>
       <figcaption>
-        <span>{title}</span>
+        <span>
+          {title}
+          {hovered && <b> at {new Date(hovered.timeMs).toLocaleTimeString('sv')}</b>}
+        </span>
         {ids.map((id) => (
-          <b title={`Current value of member ${id}`}>
-            <i class="dot" style={{ background: colourOf(id) }} /> {formatLatest(id)}
+          <b title={`Member ${id}`}>
+            <i class="dot" style={{ background: colourOf(id) }} /> {formatValue(id)}
           </b>
         ))}
       </figcaption>

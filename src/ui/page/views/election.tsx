@@ -1,7 +1,7 @@
 /** The timeline of an election, with one lane of phases for each member. */
 import type { TraceEvent } from '../../../cluster/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { formatTime, Table } from '../components.js';
+import { formatTime, numberColumn, Table } from '../components.js';
 
 const PHASES: readonly TraceEvent['kind'][] = ['fault', 'election', 'discovery', 'synchronization', 'broadcast'];
 
@@ -107,7 +107,7 @@ export function Election({ events, ids }: { readonly events: readonly TraceEvent
         <Table
           rows={events}
           columns={{
-            After: (event) => `${offsetMs(event)} ms`,
+            After: numberColumn(offsetMs, (ms) => `${ms} ms`),
             Member: ({ member }) => member,
             Event: ({ text }) => text,
           }}

@@ -1,5 +1,6 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
-import type { Contender, ElectionState } from '../../../recipes/index.js';
+import type { Contender, ElectionState, LockState } from '../../../recipes/index.js';
+import { describeOwner } from '../../../cli/render/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
@@ -14,6 +15,7 @@ import {
   Table,
   useTruncatedList,
 } from '../components.js';
+import type { Column } from '../table.js';
 import { WaitGraph } from './wait-graph.js';
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {
@@ -54,13 +56,35 @@ const renderPathCell = ({ path, recipe, warnings }: Pick<ElectionState, 'path' |
   </>
 );
 
+const PATH_COLUMN: Column<Parameters<typeof renderPathCell>[0]> = {
+  value: ({ path, recipe }) => `${path} ${recipe}`,
+  render: renderPathCell,
+};
+
+const describeContenders = (contenders: readonly Contender[]): string =>
+  contenders
+    .map(({ owner, data, session }) => [describeOwner(owner), owner.declared ? '' : data, session].join(' '))
+    .join(' ');
+
+const holdersColumn = <Row,>(holdersOf: (row: Row) => readonly Contender[]): Column<Row> => ({
+  value: (row) => describeContenders(holdersOf(row)),
+  render: (row) => <Queue holds contenders={holdersOf(row)} />,
+});
+
+/** Returns a column that sorts by the length of a queue. */
+const queueColumn = <Row,>(queueOf: (row: Row) => readonly Contender[]): Column<Row> => ({
+  value: (row) => describeContenders(queueOf(row)),
+  sortBy: (row) => queueOf(row).length,
+  render: (row) => <Queue contenders={queueOf(row)} />,
+});
+
 export function Locks({ query: { path } }: { readonly query: Query }) {
   const locks = useFeed('locks', path ?? '/');
   const leaders = useFeed('leaders', path ?? '/');
   return (
     <div class="stack queues">
       <Filter view="locks" text={path} />
-      {locks.data?.graph.edges[0] && (
+      {locks.data?.locks.some(({ waiters }) => waiters.length > 0) && (
         <Card
           title="Who waits for whom"
           feed={{ ...locks, warnings: [], command: locks.command?.replace('lock ls', 'lock graph') ?? '' }}
@@ -70,32 +94,34 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
       )}
       <Card title="Locks" feed={locks}>
         {(data) => (
-          <Table
+          <Table<LockState>
             rows={data.locks}
             empty={
               <Empty command="zkd lock run /locks/demo -- sleep 60">No locks were found. To acquire one, run:</Empty>
             }
+            keyOf={({ path, recipe }) => `${path} ${recipe}`}
             columns={{
-              Lock: renderPathCell,
-              'Held by': ({ holders }) => <Queue holds contenders={holders} />,
-              Waiting: ({ waiters }) => <Queue contenders={waiters} />,
+              Lock: PATH_COLUMN,
+              'Held by': holdersColumn(({ holders }) => holders),
+              Waiting: queueColumn(({ waiters }) => waiters),
             }}
           />
         )}
       </Card>
       <Card title="Leaders" feed={leaders}>
         {(elections) => (
-          <Table
+          <Table<ElectionState>
             rows={elections.filter((election) => !locks.data?.locks.some((lock) => lock.path === election.path))}
             empty={
               <Empty command="zkd leader run /leaders/demo -- sleep 60">
                 No elections were found. To start one, run:
               </Empty>
             }
+            keyOf={({ path, recipe }) => `${path} ${recipe}`}
             columns={{
-              Election: renderPathCell,
-              'Led by': ({ leader }) => <Queue holds contenders={leader ? [leader] : []} />,
-              Candidates: ({ candidates }) => <Queue contenders={candidates} />,
+              Election: PATH_COLUMN,
+              'Led by': holdersColumn(({ leader }) => (leader ? [leader] : [])),
+              Candidates: queueColumn(({ candidates }) => candidates),
             }}
           />
         )}

@@ -1,10 +1,13 @@
-/** The overview: the members, their metrics over time, the last election, and the doctor's findings. */
+/** The overview: the members, deadlocks, security, the load, the last election, and the doctor's findings. */
 import type { Member } from '../../../cluster/index.js';
-import type { CheckResult } from '../../../doctor/index.js';
 import { useFeed, useConnection } from '../live.js';
 import { Badge, Card, Empty, Suggestions, type Tone } from '../components.js';
+import { Busiest } from './busiest.js';
 import { Chart, colourOf } from './chart.js';
+import { DeadlocksCard } from './deadlocks.js';
+import { Findings } from './doctor.js';
 import { Election } from './election.js';
+import { SecurityCard } from './security.js';
 
 function toneOf({ error }: Member, isLeader: boolean): Tone {
   if (error) return 'bad';
@@ -37,42 +40,10 @@ function MemberTile({ member, isLeader }: { readonly member: Member; readonly is
   );
 }
 
-const TONES = { fail: 'bad', warn: 'warn', unknown: 'plain', pass: 'good' } as const;
-
-function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] }) {
-  const renderFindings = (status: CheckResult['status']) =>
-    checks
-      .filter((check) => check.status === status)
-      .map(({ id, message, cures }) => (
-        <div class="finding">
-          <span>
-            <Badge tone={TONES[status]}>{status}</Badge>
-          </span>
-          <b>{id}</b>
-          <div>
-            <p>{message}</p>
-            <Suggestions texts={cures} />
-          </div>
-        </div>
-      ));
-  return (
-    <>
-      {renderFindings('fail')}
-      {renderFindings('warn')}
-      <details>
-        <summary>
-          {renderFindings('pass').length} checks passed, {renderFindings('unknown').length} could not be run
-        </summary>
-        {renderFindings('unknown')}
-        {renderFindings('pass')}
-      </details>
-    </>
-  );
-}
-
 export function Overview() {
   const status = useFeed('status');
   const samples = useFeed('samples');
+  const load = useFeed('load');
   const election = useFeed('election');
   const doctor = useFeed('doctor');
   const { greeting } = useConnection();
@@ -96,15 +67,21 @@ export function Overview() {
           </>
         )}
       </Card>
-      <Card title="Over time" feed={samples}>
+      <div class="pair">
+        <DeadlocksCard />
+        <SecurityCard />
+      </div>
+      <Card title="Over time" feed={{ ...samples, warnings: load.data?.notes ?? [] }}>
         {(all) => (
           <div class="charts" key={ids.join()}>
-            <Chart title="Mean latency, ms" metric="latency" ids={ids} samples={all} />
-            <Chart title="Requests per second" metric="requests" ids={ids} samples={all} />
+            <Chart title="Requests per second" metric="requestsPerSecond" ids={ids} samples={all} />
             <Chart title="Connections" metric="connections" ids={ids} samples={all} />
+            <Chart title="Read latency, ms" metric="readLatencyMs" ids={ids} samples={all} />
+            <Chart title="Write latency, ms" metric="writeLatencyMs" ids={ids} samples={all} />
           </div>
         )}
       </Card>
+      <Busiest />
       {greeting?.isManaged && (
         <Card title="Last election" feed={election}>
           {(events) =>
@@ -117,7 +94,7 @@ export function Overview() {
         </Card>
       )}
       <Card title="Doctor" feed={doctor}>
-        {(checks) => <Findings checks={checks} />}
+        {(report) => <Findings {...report} />}
       </Card>
     </>
   );

@@ -3,13 +3,23 @@ import { linkTo, type Query } from '../address.js';
 import type { DataOf } from '../../protocol.js';
 import { useFeed } from '../live.js';
 import { Badge, Card, Empty, Filter, formatTime, SessionLink, Table, type Tone } from '../components.js';
+import type { Column } from '../table.js';
 
-const serviceLink = ({ service }: { readonly service: string | null }) =>
-  service && <a href={linkTo('services', { service })}>{service}</a>;
+const SERVICE_COLUMN: Column<{ readonly service: string | null }> = {
+  value: ({ service }) => service,
+  render: ({ service }) => service && <a href={linkTo('services', { service })}>{service}</a>,
+};
+
+const codeColumn = <Row,>(textOf: (row: Row) => string | null | undefined): Column<Row> => ({
+  value: textOf,
+  render: (row) => textOf(row) && <code>{textOf(row)}</code>,
+});
+
 const containerLink = (container: string) => <a href={linkTo('sessions', { container })}>{container}</a>;
 
 type Instance = DataOf<'instances'>[number];
 type Balancer = DataOf<'balancers'>[number];
+type Delivery = DataOf<'deliveries'>[number];
 
 interface CardProps {
   /** Whether a row belongs to the service that the view is limited to. */
@@ -26,11 +36,24 @@ function toneOfBalancer({ up, total }: Balancer): Tone {
   return up === total ? 'good' : 'warn';
 }
 
+const stateOfInstance = ({ note }: Instance): string => note || 'in service';
+const stateOfDelivery = ({ inStep }: Delivery): string => (inStep ? 'current' : 'out of date');
+
+const renderContainerCell = ({ container }: Instance) =>
+  container && (
+    <>
+      {containerLink(container.name)}
+      <p>
+        <small>{container.image}</small>
+      </p>
+    </>
+  );
+
 function InstancesCard({ isSelected }: CardProps) {
   return (
     <Card title="Instances" feed={useFeed('instances')}>
       {(rows) => (
-        <Table
+        <Table<Instance>
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd containers agent">
@@ -38,30 +61,30 @@ function InstancesCard({ isSelected }: CardProps) {
             </Empty>
           }
           columns={{
-            Service: serviceLink,
-            State: (instance) => <Badge tone={toneOfInstance(instance)}>{instance.note || 'in service'}</Badge>,
-            Container: ({ container }) =>
-              container && (
-                <>
-                  {containerLink(container.name)}
-                  <p>
-                    <small>{container.image}</small>
-                  </p>
-                </>
-              ),
+            Service: SERVICE_COLUMN,
+            State: {
+              value: stateOfInstance,
+              render: (instance) => <Badge tone={toneOfInstance(instance)}>{stateOfInstance(instance)}</Badge>,
+            },
+            Container: {
+              value: ({ container }) => container && `${container.name} ${container.image}`,
+              render: renderContainerCell,
+            },
             Health: ({ container }) => container?.health,
-            Address: ({ address, port }) =>
-              address && (
-                <code>
-                  {address}:{port}
-                </code>
+            Address: codeColumn(({ address, port }) => address && `${address}:${port ?? ''}`),
+            Znode: {
+              value: ({ id }) => id,
+              render: ({ id, path }) => (
+                <a class="mono" href={linkTo('znodes', { path })}>
+                  {id}
+                </a>
               ),
-            Znode: ({ id, path }) => (
-              <a class="mono" href={linkTo('znodes', { path })}>
-                {id}
-              </a>
-            ),
-            'Registered by': ({ session }) => <SessionLink id={session} />,
+            },
+            'Registered by': {
+              value: ({ session }) => session,
+              sortBy: ({ session }) => (session === null ? null : BigInt(session)),
+              render: ({ session }) => <SessionLink id={session} />,
+            },
           }}
         />
       )}
@@ -74,7 +97,7 @@ function BalancersCard({ isSelected }: CardProps) {
   return (
     <Card title="Load balancers on this engine" feed={useFeed('balancers')}>
       {(rows) => (
-        <Table
+        <Table<Balancer>
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd lb up SERVICE --publish 8080">
@@ -82,10 +105,13 @@ function BalancersCard({ isSelected }: CardProps) {
             </Empty>
           }
           columns={{
-            Service: serviceLink,
-            State: (balancer) => <Badge tone={toneOfBalancer(balancer)}>{stateOf(balancer)}</Badge>,
+            Service: SERVICE_COLUMN,
+            State: {
+              value: stateOf,
+              render: (balancer) => <Badge tone={toneOfBalancer(balancer)}>{stateOf(balancer)}</Badge>,
+            },
             Container: ({ name }) => name,
-            Published: ({ publish }) => publish && <code>{publish}</code>,
+            Published: codeColumn(({ publish }) => publish),
             Mode: ({ mode }) => mode,
             Connections: ({ connections }) => connections,
             Registry: ({ registry }) => registry,
@@ -100,7 +126,7 @@ function DeliveriesCard({ isSelected }: CardProps) {
   return (
     <Card title="Delivered configuration" feed={useFeed('deliveries')}>
       {(rows) => (
-        <Table
+        <Table<Delivery>
           rows={rows.filter(isSelected)}
           empty={
             <Empty command="zkd config sync APP --service SERVICE --path /etc/app.env">
@@ -108,14 +134,17 @@ function DeliveriesCard({ isSelected }: CardProps) {
             </Empty>
           }
           columns={{
-            Service: serviceLink,
-            State: ({ inStep, problem }) => (
-              <>
-                <Badge tone={inStep ? 'good' : 'warn'}>{inStep ? 'current' : 'out of date'}</Badge> {problem}
-              </>
-            ),
-            Container: ({ container }) => containerLink(container),
-            File: ({ path }) => <code>{path}</code>,
+            Service: SERVICE_COLUMN,
+            State: {
+              value: (delivery) => `${stateOfDelivery(delivery)} ${delivery.problem ?? ''}`,
+              render: (delivery) => (
+                <>
+                  <Badge tone={delivery.inStep ? 'good' : 'warn'}>{stateOfDelivery(delivery)}</Badge> {delivery.problem}
+                </>
+              ),
+            },
+            Container: { value: ({ container }) => container, render: ({ container }) => containerLink(container) },
+            File: codeColumn(({ path }) => path),
             Host: ({ host }) => host,
             Delivered: ({ appliedAt }) => appliedAt && formatTime(appliedAt),
           }}

@@ -1,6 +1,8 @@
 /** The view of sessions, each with its container and its ephemeral znodes. The web UI's own sessions are left out. */
+import { describeOwner } from '../../../cli/render/owner.js';
 import type { Contender } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { urlDecodePath } from '../../../runtime/text/url-decode.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
@@ -9,6 +11,7 @@ import {
   Card,
   Empty,
   Filter,
+  numberColumn,
   OwnerLink,
   PathLink,
   SessionLink,
@@ -65,6 +68,15 @@ function EphemeralPaths({ paths, roles }: { readonly paths: readonly string[]; r
 
 type Session = DataOf<'sessions'>[number];
 
+const renderSessionCell = ({ id, address }: Session) => (
+  <>
+    <SessionLink id={id} />
+    <p>
+      <small>{address}</small>
+    </p>
+  </>
+);
+
 const renderOwnerCell = ({ owner, containerGone }: Session) => (
   <>
     <OwnerLink owner={owner} /> {containerGone && <Badge tone="bad">container gone</Badge>}{' '}
@@ -91,7 +103,7 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
       <Filter view="sessions" text={id ?? container} />
       <Card title="Sessions" feed={useFeed('sessions')}>
         {(all) => (
-          <Table
+          <Table<Session>
             rows={all.filter(isSelected)}
             empty={
               <Empty>
@@ -99,19 +111,25 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
                 connects.
               </Empty>
             }
+            keyOf={(session) => session.id}
             columns={{
-              Session: (session) => (
-                <>
-                  <SessionLink id={session.id} />
-                  <p>
-                    <small>{session.address}</small>
-                  </p>
-                </>
-              ),
-              Owner: renderOwnerCell,
+              Session: {
+                value: (session) => `${session.id} ${session.address ?? ''}`,
+                sortBy: (session) => BigInt(session.id),
+                render: renderSessionCell,
+              },
+              Owner: {
+                value: ({ owner }) => `${describeOwner(owner)} ${owner.container?.image ?? ''}`,
+                render: renderOwnerCell,
+              },
               Member: ({ member }) => member,
-              Timeout: ({ timeoutMs }) => timeoutMs && formatDurationMs(timeoutMs),
-              Holds: ({ paths }) => (paths ? <EphemeralPaths paths={paths} roles={roles} /> : 'unknown'),
+              Timeout: numberColumn(({ timeoutMs }) => timeoutMs ?? null, formatDurationMs),
+              Holds: {
+                value: ({ paths }) =>
+                  paths?.map((path) => `${roles.get(path)?.label ?? ''} ${urlDecodePath(path)}`).join(' '),
+                sortBy: ({ paths }) => paths?.length,
+                render: ({ paths }) => (paths ? <EphemeralPaths paths={paths} roles={roles} /> : 'unknown'),
+              },
             }}
           />
         )}

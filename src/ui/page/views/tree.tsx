@@ -1,9 +1,11 @@
 /** The znode tree. It watches the expanded znodes, and renders only the rows near the visible area. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
+import { urlDecodeName } from '../../../runtime/text/url-decode.js';
 import { joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf } from '../../protocol.js';
-import { goTo } from '../address.js';
+import { goTo, replaceAddress } from '../address.js';
+import { FeedStatus } from '../components.js';
 import { useFeed, useFeeds, type FeedState } from '../live.js';
 
 /** The height of a row, which must match views.css. */
@@ -58,8 +60,12 @@ function firstRenderedIndex(scrollTop: number): number {
 }
 
 /** Returns the text at the end of a row: the number of children, or the kind of a znode that is not persistent. */
-function annotationOf(count: number, summary: RowSummary | undefined, isDenied: boolean): string | undefined {
-  if (isDenied) return 'no permission';
+function annotationOf(
+  count: number,
+  summary: RowSummary | undefined,
+  problem: FeedState<'children'>['problem'],
+): string | undefined {
+  if (problem) return problem.code === 'denied' ? 'no permission' : 'cannot be read';
   if (count > 0) return count.toLocaleString('en');
   return summary?.kind === 'persistent' ? undefined : summary?.kind;
 }
@@ -79,8 +85,8 @@ function TreeRow({ path, index, isOpen, isSelected, childrenFeed, summary, onTog
   const depth = ancestorsOf(path).length;
   const count = names?.length ?? summary?.count ?? 0;
   const onRowClick = (): void => {
-    if (isSelected || !isOpen) onToggle();
-    goTo('znodes', { path });
+    const isAccepted = goTo('znodes', { path });
+    if (isAccepted && (isSelected || !isOpen)) onToggle();
   };
   const onArrowClick = (event: Event): void => {
     event.stopPropagation();
@@ -97,8 +103,10 @@ function TreeRow({ path, index, isOpen, isSelected, childrenFeed, summary, onTog
       onClick={onRowClick}
     >
       <i onClick={onArrowClick} />
-      <span class="name">{escapeLine(nodeName(path)) || '/'}</span>
-      <small title={problem?.message}>{annotationOf(count, summary, problem?.code === 'denied')}</small>
+      <span class="name" title={escapeLine(nodeName(path))}>
+        {escapeLine(urlDecodeName(nodeName(path))) || '/'}
+      </span>
+      <small title={problem?.message}>{annotationOf(count, summary, problem)}</small>
     </div>
   );
 }
@@ -142,7 +150,7 @@ export function Tree({ selected }: { readonly selected: string }) {
     const toggleKey = open.includes(selected) ? 'ArrowLeft' : 'ArrowRight';
     const path = findPathForKey(event.key, rows, selected);
     if (event.key === 'Enter' || event.key === toggleKey) toggle(selected);
-    else if (path) goTo('znodes', { path });
+    else if (path) replaceAddress('znodes', { path });
     else return;
     event.preventDefault();
   };
@@ -159,17 +167,20 @@ export function Tree({ selected }: { readonly selected: string }) {
     />
   );
   return (
-    <div
-      ref={scroller}
-      class="tree body"
-      role="tree"
-      aria-label="Znodes"
-      aria-activedescendant={`row-${selectedIndex}`}
-      tabIndex={0}
-      onKeyDown={onKeyDown}
-      onScroll={({ currentTarget }) => setFirstIndex(firstRenderedIndex(currentTarget.scrollTop))}
-    >
-      <div style={{ height: `${rows.length * ROW_HEIGHT_PX}px` }}>{visible.map(renderRow)}</div>
-    </div>
+    <>
+      {open.includes('/') && <FeedStatus feed={children.get('/')} />}
+      <div
+        ref={scroller}
+        class="tree body"
+        role="tree"
+        aria-label="Znodes"
+        aria-activedescendant={visible.includes(selected) ? `row-${selectedIndex}` : undefined}
+        tabIndex={0}
+        onKeyDown={onKeyDown}
+        onScroll={({ currentTarget }) => setFirstIndex(firstRenderedIndex(currentTarget.scrollTop))}
+      >
+        <div style={{ height: `${rows.length * ROW_HEIGHT_PX}px` }}>{visible.map(renderRow)}</div>
+      </div>
+    </>
   );
 }

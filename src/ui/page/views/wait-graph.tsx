@@ -1,118 +1,130 @@
-/** The wait graph: a row of sessions, with an arrow from each waiter to its holder. Deadlocked sessions come first. */
+/**
+ * The wait graph. Each row has holders on the left, and the queues that wait for them on the right. An arrow in the
+ * margin leads from a holder that is waiting itself to the holder that it waits for. Deadlocks come first.
+ */
+import type { Contender, LockState } from '../../../recipes/index.js';
+import { contenderName } from '../../../recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/owner.js';
+import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';
-import { Alert } from '../components.js';
+import { Alert, useTruncatedList } from '../components.js';
+import { groupByHolders, layOutArrows, type Arrow, type GraphRow } from './wait-graph-layout.js';
 
-const MAX_SESSIONS = 24;
-const BOX_SPACING = 216;
-const BOX_WIDTH = 176;
-const BOX_HALF_HEIGHT = 23;
+type Locks = DataOf<'locks'>;
 
-const truncate = (text: string, maxLength: number): string =>
-  text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
+const MAX_ROWS = 12;
+const MAX_BOXES = 30;
+const LANE_WIDTH_PX = 14;
+const LIST_FORMAT = new Intl.ListFormat('en');
 
-interface Arrow {
-  readonly fromX: number;
-  readonly toX: number;
-  /** -1 for an arrow to the left, which runs above the row, and 1 for an arrow to the right, which runs below it. */
-  readonly side: number;
-  /** The y coordinate of the arrow's horizontal part. Longer arrows run farther from the row. */
-  readonly lineY: number;
+/** Returns the name that a contender gives itself, or else that of its container or process. */
+function nameOf(contender: Contender): string {
+  const { owner } = contender;
+  return escapeLine(contenderName(contender) ?? owner.container?.name ?? describeOwner({ ...owner, cause: null }));
 }
 
-/** Lays out an arrow between the centers of two boxes. */
-function layOutArrow(fromX: number, toX: number): Arrow {
-  const side = Math.sign(toX - fromX);
-  const span = Math.min(Math.abs(toX - fromX) / BOX_SPACING, 4);
-  const inset = side * (60 - 20 * span);
-  return { fromX: fromX + inset, toX: toX - inset, side, lineY: side * (BOX_HALF_HEIGHT + 6 + 26 * span) };
-}
-
-/** Returns the SVG path of an arrow with rounded corners. */
-function svgPathOf({ fromX, toX, side, lineY }: Arrow): string {
-  const radius = side * 10;
-  const headLength = side * 7;
-  const start = `M${fromX} ${side * BOX_HALF_HEIGHT} V${lineY - radius} q0 ${radius} ${radius} ${radius}`;
-  const end = `H${toX - radius} q${radius} 0 ${radius} ${-radius} V${side * (BOX_HALF_HEIGHT + 2)}`;
-  const head = `m-5 ${headLength} l5 ${-headLength} l5 ${headLength}`;
-  return `${start} ${end} ${head}`;
-}
-
-interface LockArrowProps {
-  readonly lock: string;
-  readonly arrow: Arrow;
-  readonly isDeadlocked: boolean;
-}
-
-const LockArrow = ({ lock, arrow, isDeadlocked }: LockArrowProps) => (
-  <a href={linkTo('locks', { path: lock })} class={isDeadlocked ? 'edge stuck' : 'edge'}>
-    <path d={svgPathOf(arrow)} />
-    <text x={(arrow.fromX + arrow.toX) / 2} y={arrow.lineY + arrow.side * 11 + 4}>
-      {truncate(lock, 28)}
-    </text>
-  </a>
-);
-
-interface SessionBoxProps {
-  readonly id: string;
-  readonly name: string;
-  readonly centerX: number;
-  readonly isDeadlocked: boolean;
-}
-
-const SessionBox = ({ id, name, centerX, isDeadlocked }: SessionBoxProps) => (
-  <a href={linkTo('sessions', { id })} class={isDeadlocked ? 'box stuck' : 'box'}>
-    <rect x={centerX - BOX_WIDTH / 2} y={-BOX_HALF_HEIGHT} width={BOX_WIDTH} height={2 * BOX_HALF_HEIGHT} rx="8" />
-    <text x={centerX} y="-3">
-      {truncate(name, 22)}
-    </text>
-    <text class="id" x={centerX} y="13">
-      {id}
-    </text>
-  </a>
-);
-
-export function WaitGraph({ locks, graph: { edges, deadlocks } }: DataOf<'locks'>) {
-  const contenders = locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
-  const names = new Map(
-    contenders.map(({ session, owner }) => [session, owner.container?.name ?? describeOwner(owner)]),
-  );
-  const nameOf = (id: string): string => names.get(id) ?? '';
-  const allSessions = [...new Set([...deadlocks.flat(), ...edges.flatMap(({ holder, waiter }) => [holder, waiter])])];
-  const sessions = allSessions.slice(0, MAX_SESSIONS);
-  const centerOf = (id: string): number => (sessions.indexOf(id) + 0.5) * BOX_SPACING;
-  const areDeadlocked = (...ids: string[]): boolean => deadlocks.some((cycle) => ids.every((id) => cycle.includes(id)));
-  const visibleEdges = edges
-    .filter(({ waiter, holder }) => sessions.includes(waiter) && sessions.includes(holder))
-    .map((edge) => ({ ...edge, arrow: layOutArrow(centerOf(edge.waiter), centerOf(edge.holder)) }));
-  const lineYs = visibleEdges.map(({ arrow }) => arrow.lineY);
-  const top = Math.min(-BOX_HALF_HEIGHT, ...lineYs) - 32;
-  const bottom = Math.max(BOX_HALF_HEIGHT, ...lineYs) + 32;
-  const width = sessions.length * BOX_SPACING;
+export function DeadlockAlerts({ locks, deadlocks }: Locks) {
+  const describe = (cycle: readonly string[]): string => {
+    const waits = locks.flatMap(({ path, holders, waiters }) => {
+      const involved = [...holders, ...waiters].filter(({ session }) => cycle.includes(session ?? ''));
+      // A session that waits only for its own threads is not deadlocked at this lock.
+      if (new Set(involved.map(({ session }) => session)).size < 2) return [];
+      return involved.filter(({ position }) => position > 0).map((waiter) => ({ path, waiter }));
+    });
+    const names = new Map(waits.map(({ waiter }) => [waiter.session, nameOf(waiter)]));
+    const paths = new Set(waits.map(({ path }) => escapeLine(path)));
+    const sessions = LIST_FORMAT.format(names.values());
+    return `Deadlock: ${sessions} wait for each other at ${LIST_FORMAT.format(paths)}. Stop one of them, or break a lock.`;
+  };
   return (
     <>
       {deadlocks.map((cycle) => (
-        <Alert
-          message={`Deadlock: ${cycle.map(nameOf).join(' and ')} wait for each other. Stop one of them, or break a lock.`}
-          suggestions={[]}
-        />
+        <Alert message={describe(cycle)} suggestions={[]} />
       ))}
-      <div class="graph">
-        <svg width={width} height={bottom - top} viewBox={`0 ${top} ${width} ${bottom - top}`}>
-          {visibleEdges.map(({ waiter, holder, lock, arrow }) => (
-            <LockArrow lock={lock} arrow={arrow} isDeadlocked={areDeadlocked(waiter, holder)} />
-          ))}
-          {sessions.map((id) => (
-            <SessionBox id={id} name={nameOf(id)} centerX={centerOf(id)} isDeadlocked={areDeadlocked(id)} />
-          ))}
-        </svg>
+    </>
+  );
+}
+
+interface BoxesProps {
+  readonly contenders: readonly Contender[];
+  readonly deadlocked: ReadonlySet<string | null>;
+  readonly label: string;
+}
+
+function Boxes({ contenders, deadlocked, label }: BoxesProps) {
+  const [visible, moreButton] = useTruncatedList(contenders, MAX_BOXES);
+  const renderBox = (contender: Contender) => {
+    const { session, node, position, owner } = contender;
+    return (
+      <li key={node}>
+        <a
+          class={deadlocked.has(session) ? 'box stuck' : 'box'}
+          href={session === null ? linkTo('znodes', { path: node }) : linkTo('sessions', { id: session })}
+          title={`${nameOf(contender)}\n${describeOwner(owner)}`}
+        >
+          <b>
+            {position > 0 && <span class="position">{position} </span>}
+            {nameOf(contender)}
+          </b>
+          <small class="mono">{session ?? 'no session'}</small>
+        </a>
+      </li>
+    );
+  };
+  return (
+    <ol aria-label={label}>
+      {visible.map(renderBox)}
+      {moreButton && <li>{moreButton}</li>}
+    </ol>
+  );
+}
+
+function LockQueue({ lock, deadlocked }: { readonly lock: LockState; readonly deadlocked: BoxesProps['deadlocked'] }) {
+  const path = escapeLine(lock.path);
+  return (
+    <div class="waiting">
+      <a class="edge mono" href={linkTo('locks', { path: lock.path })} title={path}>
+        {path}
+      </a>
+      <Boxes contenders={lock.waiters} deadlocked={deadlocked} label={`Waiting for ${path}`} />
+    </div>
+  );
+}
+
+function MarginArrow({ from, to, lane, isDeadlocked }: Arrow) {
+  const style = {
+    gridRow: `${Math.min(from, to) + 1} / ${Math.max(from, to) + 1}`,
+    width: `${(lane + 1) * LANE_WIDTH_PX}px`,
+  };
+  return <i class={`arrow ${to < from ? 'up' : 'down'} ${isDeadlocked ? 'stuck' : ''}`} style={style} />;
+}
+
+export function WaitGraph({ locks, deadlocks }: Locks) {
+  const deadlocked = new Set<string | null>(deadlocks.flat());
+  const [rows, moreButton] = useTruncatedList(groupByHolders(locks, deadlocked), MAX_ROWS);
+  const renderRow = (row: GraphRow, index: number) => (
+    <div class="graph-row" key={row.key}>
+      <div class="holders" style={{ gridRow: index + 1 }}>
+        <Boxes contenders={row.holders} deadlocked={deadlocked} label="Holders" />
       </div>
-      {allSessions.length > MAX_SESSIONS && (
-        <p class="notice warn">
-          Showing {MAX_SESSIONS} of {allSessions.length} sessions. Run the command above to list all of them.
-        </p>
-      )}
+      <div class="waits" style={{ gridRow: index + 1 }}>
+        {row.locks.map((lock) => (
+          <LockQueue lock={lock} deadlocked={deadlocked} />
+        ))}
+      </div>
+    </div>
+  );
+  return (
+    <>
+      <DeadlockAlerts locks={locks} deadlocks={deadlocks} />
+      <div class="graph">
+        {rows.map(renderRow)}
+        {layOutArrows(rows, deadlocks).map((arrow) => (
+          <MarginArrow {...arrow} />
+        ))}
+      </div>
+      {moreButton}
     </>
   );
 }

@@ -1,19 +1,23 @@
 /** The view of znodes: the tree, and next to it the selected znode or the search results. */
 import { goTo, type Query } from '../address.js';
+import { ErrorBoundary } from '../error-boundary.js';
 import { useFeed } from '../live.js';
-import { Card, Empty, PathLink, Table } from '../components.js';
+import { Card, Empty, pathColumn, Table } from '../components.js';
 import { Tree } from './tree.js';
 import { Znode } from './znode.js';
 
 function SearchResults({ text, inData }: { readonly text: string; readonly inData: boolean }) {
   return (
     <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', text)}>
-      {(paths) => (
-        <Table
-          rows={paths}
-          columns={{ Path: (path) => <PathLink path={path} /> }}
-          empty={<Empty>Nothing was found. Try a shorter search term; the search is case-sensitive.</Empty>}
-        />
+      {({ paths, difference }) => (
+        <>
+          <Table<string>
+            rows={paths}
+            columns={{ Path: pathColumn((path) => path) }}
+            empty={<Empty>Nothing was found. Try a shorter search term.</Empty>}
+          />
+          {difference && <p class="summary faint">{difference}</p>}
+        </>
       )}
     </Card>
   );
@@ -32,7 +36,7 @@ export function Znodes({ query: { path: requestedPath = '', find, field } }: { r
   const path = requestedPath.startsWith('/') ? requestedPath : '/';
   return (
     <div class="split">
-      <aside class="card">
+      <aside class="card" aria-label="Tree">
         <form role="search" onSubmit={submitSearch}>
           <input
             name="find"
@@ -49,7 +53,9 @@ export function Znodes({ query: { path: requestedPath = '', find, field } }: { r
         <Tree selected={path} />
       </aside>
       <div class="stack">
-        {find ? <SearchResults text={find} inData={field === 'data'} /> : <Znode key={path} path={path} />}
+        <ErrorBoundary key={find ?? path}>
+          {find ? <SearchResults key={find} text={find} inData={field === 'data'} /> : <Znode key={path} path={path} />}
+        </ErrorBoundary>
       </div>
     </div>
   );

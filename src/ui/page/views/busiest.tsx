@@ -1,0 +1,58 @@
+/** The busiest clients and top-level paths of the last interval. */
+import { describeOwner } from '../../../cli/render/owner.js';
+import type { PathLoad, SessionLoad } from '../../../top/index.js';
+import { Card, Empty, formatNumber, numberColumn, pathColumn, SessionLink, Table } from '../components.js';
+import { useFeed } from '../live.js';
+
+const NOT_MEASURED = <Empty>The servers have not reported these metrics. The notes above the charts say why.</Empty>;
+
+const describeClient = ({ owner, address }: SessionLoad): string =>
+  owner.certainty === 'unknown' ? address : describeOwner(owner);
+
+const renderClient = (session: SessionLoad) => (
+  <>
+    <p>{describeClient(session)}</p>
+    <small>
+      <SessionLink id={session.id} />
+    </small>
+  </>
+);
+
+export function Busiest() {
+  const load = useFeed('load');
+  return (
+    <div class="pair">
+      <Card title="Busiest clients" feed={load}>
+        {({ sessions }) => (
+          <Table<SessionLoad>
+            rows={sessions ?? []}
+            empty={sessions ? <Empty>No other client has sent a request in the last interval.</Empty> : NOT_MEASURED}
+            columns={{
+              Client: { value: (session) => `${describeClient(session)} ${session.id}`, render: renderClient },
+              Member: ({ member }) => member,
+              'Requests/s': numberColumn(({ requestsPerSecond }) => requestsPerSecond, formatNumber),
+              'Last request': ({ lastOperation }) => lastOperation,
+            }}
+          />
+        )}
+      </Card>
+      <Card title="Busiest paths" feed={load}>
+        {({ paths }) => (
+          <Table<PathLoad>
+            rows={paths ?? []}
+            empty={paths ? <Empty>No znode was read or written in the last interval.</Empty> : NOT_MEASURED}
+            columns={{
+              Path: pathColumn(({ path }) => path),
+              'Reads/s': numberColumn(({ readsPerSecond }) => readsPerSecond, formatNumber),
+              'Writes/s': numberColumn(({ writesPerSecond }) => writesPerSecond, formatNumber),
+              'KB/s': numberColumn(
+                (path) => (path.readBytesPerSecond + path.writtenBytesPerSecond) / 1024,
+                formatNumber,
+              ),
+            }}
+          />
+        )}
+      </Card>
+    </div>
+  );
+}

@@ -1,0 +1,60 @@
+/** The doctor's findings, and the reasons why checks were skipped. */
+import type { CheckResult } from '../../../doctor/index.js';
+import { formatCount } from '../../../runtime/text/plural.js';
+import type { DataOf } from '../../protocol.js';
+import { Badge, formatTime, Suggestions } from '../components.js';
+
+type Check = CheckResult<string>;
+
+const TONES = { fail: 'bad', warn: 'warn', unknown: 'plain', pass: 'good' } as const;
+
+const Finding = ({ status, id, message, cures }: Check) => (
+  <div class="finding">
+    <span>
+      <Badge tone={TONES[status]}>{status === 'unknown' ? 'skipped' : status}</Badge>
+    </span>
+    <b>{id}</b>
+    <div>
+      <p>{message}</p>
+      <Suggestions texts={cures} />
+    </div>
+  </div>
+);
+
+/** Merges the checks that have the same message. */
+function mergeByMessage(checks: readonly Check[]): Check[] {
+  const merged = new Map<string, Check>();
+  for (const check of checks) {
+    const { id, cures = [] } = merged.get(check.message) ?? {};
+    const allIds = id === undefined ? check.id : `${id}, ${check.id}`;
+    merged.set(check.message, { ...check, id: allIds, cures: [...new Set([...cures, ...check.cures])] });
+  }
+  return [...merged.values()];
+}
+
+export function Findings({ checks, lateServers, time }: DataOf<'doctor'>) {
+  const withStatus = (status: Check['status']): Check[] => checks.filter((check) => check.status === status);
+  const skipped = withStatus('unknown');
+  const passed = withStatus('pass');
+  return (
+    <>
+      {lateServers.length > 0 && (
+        <p class="notice warn">
+          Some checks were skipped, because {lateServers.join(', ')} did not respond in time. A server may be
+          overloaded, or may have paused. zkd repeats the checks soon.
+        </p>
+      )}
+      {[...withStatus('fail'), ...withStatus('warn'), ...mergeByMessage(skipped)].map((check) => (
+        <Finding {...check} />
+      ))}
+      <details>
+        <summary>
+          {formatCount(passed.length, 'check')} passed, {skipped.length} skipped, as of {formatTime(time)}
+        </summary>
+        {passed.map((check) => (
+          <Finding {...check} />
+        ))}
+      </details>
+    </>
+  );
+}

@@ -1,0 +1,221 @@
+/** Tests finding, sorting and the overview of the web UI, and what it shows if it cannot load. */
+// @module-tag chromium
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createNode } from '../../../src/znodes/index.js';
+import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { itInSoak } from '../../support/run/long-forms.js';
+import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
+import {
+  expectAccessible,
+  launchBrowser,
+  load,
+  openTab,
+  openUi,
+  press,
+  see,
+  showView,
+  startUi,
+} from '../../support/web-ui.js';
+import { zkd } from '../../support/zkd.js';
+
+const MARKUP = '<img src=x onerror=alert(1)>';
+const PROVIDER = `dubbo://10.0.0.7:20880/Orders?note=${MARKUP}`;
+
+const ensembles = useEnsembles();
+let cluster: Cluster;
+let session: ZooKeeperSession;
+
+const connect = (): Promise<ZooKeeperSession> => openSession({ servers: parseConnectString(cluster.connect).servers });
+const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
+const open = (view: string): Promise<Page> => openUi(['ui'], view, { ZKD_CLUSTER: cluster.name });
+const textsOf = (page: Page, selector: string): Promise<string[]> => page.locator(selector).allInnerTexts();
+
+async function search(page: Page, text: string): Promise<void> {
+  await page.getByRole('searchbox').fill(text);
+  await page.keyboard.press('Enter');
+  await page
+    .locator('.card', { hasText: `Search for “${text}”` })
+    .locator('td')
+    .first()
+    .waitFor();
+}
+
+async function joinQueue(client: ZooKeeperSession, lock: string, name: string): Promise<void> {
+  const path = `${lock}/_c_${crypto.randomUUID()}-lock-`;
+  await createNode(client, { path, data: Buffer.from(name), parents: true, mode: 'ephemeral-sequential' });
+}
+
+async function expectHarmless(page: Page): Promise<void> {
+  expect(await page.locator('main img').count()).toBe(0);
+}
+
+beforeAll(async () => {
+  [{ cluster }] = await Promise.all([ensembles.share(), launchBrowser()]);
+  session = await connect();
+  ensembles.defer(() => session.close());
+});
+
+describe('the view of znodes', () => {
+  it('sorts naturally, decodes names, and searches paths in any case', async () => {
+    for (const id of [1, 2, 10]) await put(`/kafka/brokers/ids/${id}`);
+    await put(`/kafka/ids/${encodeURIComponent(PROVIDER)}`);
+    const page = await open('znodes?path=/kafka/brokers/ids/1');
+    await expect.poll(() => textsOf(page, '[aria-level="5"] .name')).toEqual(['1', '2', '10']);
+
+    const historyLength = await page.evaluate('history.length');
+    await page.getByRole('tree').press('ArrowDown');
+    await page.getByRole('tree').press('ArrowDown');
+    expect(page.url()).toMatch(/ids\/10$/);
+    expect(await page.evaluate('history.length')).toBe(historyLength);
+    await page.getByRole('navigation', { name: 'Path' }).getByRole('link', { name: 'brokers' }).click();
+    expect(page.url()).toMatch(/\/kafka\/brokers$/);
+
+    await search(page, 'Brokers/IDS');
+    expect(await textsOf(page, 'td')).toEqual(['/kafka/brokers/ids']);
+    await see(page, 'The command cannot match paths');
+
+    await search(page, 'orders?NOTE');
+    await expectHarmless(page);
+    const [, pattern = ''] = /--name '(.*)' --decode --cluster/.exec(await page.innerText('.command')) ?? [];
+    const found = await zkd(['znode', 'find', '/', '--name', pattern, '--decode', '--cluster', cluster.name]);
+    expect([found.stdout.trim()]).toEqual(await textsOf(page, 'td'));
+
+    await page.locator('td a').click();
+    await page.getByRole('treeitem', { name: PROVIDER }).waitFor();
+    await press(page, 'Real path');
+    expect(await page.innerText('.breadcrumbs')).toContain(PROVIDER);
+    expect(await page.innerText('.real-path')).toBe(`/kafka/ids/${encodeURIComponent(PROVIDER)}`);
+    await expectHarmless(page);
+    await expectAccessible(page);
+  });
+});
+
+describe('locks', () => {
+  it('appear with their names in the wait graph, in a sorted and filtered table, and on the overview', async () => {
+    const [other, page] = await Promise.all([connect(), open('locks')]);
+    onTestFinished(() => other.close());
+    await joinQueue(session, `/locks/${MARKUP}`, MARKUP);
+    await joinQueue(other, '/locks/job-10', 'billing');
+    await joinQueue(session, '/locks/job-10', MARKUP);
+    await joinQueue(other, `/locks/${MARKUP}`, 'billing');
+    for (let number = 0; number <= 20; number += 1) await joinQueue(other, '/locks/job-9', `worker-${number}`);
+    await page.locator('.graph .box', { hasText: 'worker-20' }).waitFor();
+    expect(
+      await page.evaluate(
+        "[...document.querySelectorAll('.box')].every((box) => box.getBoundingClientRect().right <= innerWidth)",
+      ),
+    ).toBe(true);
+    expect(await page.locator('.arrow.stuck').count()).toBeGreaterThan(1);
+    await expectHarmless(page);
+
+    const listLocks = () => textsOf(page, 'td:first-child > a');
+    await page.getByLabel('Filter rows').fill('JOB');
+    await press(page, 'Lock');
+    expect(await listLocks()).toEqual(['/locks/job-9', '/locks/job-10']);
+    await press(page, 'Lock');
+    await joinQueue(other, '/locks/job-11', 'later');
+    await expect.poll(listLocks).toEqual(['/locks/job-11', '/locks/job-10', '/locks/job-9']);
+    expect(await page.innerText('th[aria-sort="descending"]')).toBe('Lock');
+    await expectAccessible(page);
+
+    await showView(page, 'overview');
+    await see(page, /Deadlock: (<img.*> and billing|billing and <img.*>) wait/);
+    await see(page, 'not secure');
+    await expectHarmless(page);
+  });
+});
+
+itInSoak('the overview shows the busiest clients and paths, and the values under the pointer', async () => {
+  await put(`/${MARKUP}`);
+  const reader = setInterval(() => void session.get(`/${MARKUP}`), 20);
+  onTestFinished(() => clearInterval(reader));
+  const page = await open('overview');
+  await see(page, new RegExp(`Busiest clients[^]*${session.id}[^]*Busiest paths[^]*/<img`));
+  await page.locator('.u-over').first().hover();
+  await see(page, /Requests per second at \d\d:\d\d:\d\d/);
+  await see(page, 'checks passed');
+  await expectHarmless(page);
+  await expectAccessible(page);
+});
+
+itInSoak('the overview searches a large tree for deadlocks only on request', async () => {
+  await put('/large');
+  await Promise.all(Array.from({ length: 5000 }, (_, number) => session.create(`/large/${number}`, Buffer.alloc(0))));
+  const page = await open('overview');
+  await see(page, /not searched\s+A search reads all 5,\d+ znodes/);
+  await press(page, 'Search now');
+  await see(page, 'none found');
+});
+
+itInSoak('the overview names the server for which the doctor has skipped checks, until it responds again', async () => {
+  const container = cluster.members[0]?.container ?? '';
+  const resume = async (): Promise<void> => void (await docker('kill', '--signal', 'CONT', container));
+  await docker('kill', '--signal', 'STOP', container);
+  onTestFinished(resume);
+  const page = await open('overview');
+  await see(page, `because ${cluster.connect} did not respond in time`);
+  await see(page, /skipped\s+[^\n]*writes, [^\n]*\s+no response/);
+  await expectAccessible(page);
+  await resume();
+  await see(page, /^(?![^]*did not respond in time)[^]*\d\d checks passed/);
+});
+
+itInSoak('the overview lists the users of a secure ensemble', async () => {
+  const name = ensembles.name();
+  await succeed(['cluster', 'up', name, '--size', '1', '--heap', '64m', '--client-port', 'auto', '--secure']);
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await succeed(['cluster', 'user', 'add', 'billing', '--out', join(folder, 'billing'), '--cluster', name]);
+  const page = await openUi(['ui', '--cluster', name], 'overview');
+  await see(page, /secure\s+Each client needs TLS[^]*billing\s+active/);
+  await see(page, 'Requests per second');
+  await expectAccessible(page);
+});
+
+describe('a web UI that cannot load its data', () => {
+  it('says why', async () => {
+    const url = await startUi(['ui'], { ZKD_CLUSTER: cluster.name });
+    const expectExplanation = async (
+      text: string | RegExp,
+      prepare: (page: Page) => Promise<unknown>,
+      address = url.href,
+    ) => {
+      const page = await openTab();
+      await prepare(page);
+      await load(page, address);
+      await see(page, text);
+      return page;
+    };
+    const failRequests = (pattern: string) => (page: Page) =>
+      page.route(pattern, (route) => route.fulfill({ status: 404, json: { message: 'Rejected', suggestions: [] } }));
+    const runFirst = (script: string) => (page: Page) => page.addInitScript(script);
+    const expectTimeout = async (action: string, before: string, after: string): Promise<void> => {
+      const page = await expectExplanation(before, async (tab) => {
+        await tab.clock.install();
+        await tab.route(`**/api/${action}`, () => undefined);
+      });
+      await expect.poll(() => page.clock.fastForward(11_000).then(() => page.innerText('body'))).toContain(after);
+    };
+    await Promise.all([
+      expectExplanation('The web UI has not started', failRequests('**/page.mjs')),
+      expectExplanation('The styles could not be loaded', failRequests('**/page.css')),
+      expectExplanation('could not be requested: Rejected', failRequests('**/api/subscribe')),
+      expectExplanation('The token is missing or invalid', async () => undefined, url.origin),
+      expectExplanation('The token is missing or invalid', async () => undefined, `${url.origin}/#token=old`),
+      expectExplanation(
+        /blocks local storage[^]*Member 1/,
+        runFirst("Object.defineProperty(window, 'localStorage', { get() { throw new Error('Blocked'); } })"),
+      ),
+      expectExplanation(
+        /Member 1[^]*bug in zkd: <img/,
+        runFirst(`Date.prototype.toLocaleString = () => { throw new Error('${MARKUP}'); }`),
+      ),
+      expectTimeout('subscribe', 'Loading…', 'Still loading'),
+      expectTimeout('tab', 'Connecting to zkd', 'zkd is not responding'),
+    ]);
+  });
+});
