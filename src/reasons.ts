@@ -83,10 +83,11 @@ type RecipeReason =
   | 'several-ensembles'
   | 'unguarded';
 type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' | 'unloadable' | 'no-key';
+type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
 type DeliveryReason = 'gone' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
 
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';
 
-export type Reason = EngineErrorReason | SessionReason | ProbeFailure | TunnelReason | ModuleReason;
+export type Reason = EngineErrorReason | SessionReason | ProbeFailure | TunnelReason | TreeReason | ModuleReason;

@@ -21,6 +21,7 @@ const READING = [
   // Each line of the shell is one of the commands in these lists.
   'znode:shell',
   'remote:ls',
+  'znode:quota:get',
 ].flatMap((line) => line.split(' '));
 
 /** These commands add, start or stop something, or run the user's own command. The arguments only have to parse. */
@@ -167,6 +168,13 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
     rejected: '~/keys.yaml /copy/of/app',
     prepare: (world) => world.prepare('znode:export', '/app ~/app.jsonl'),
   },
+  'znode:mv': { line: '/app /moved/app --parents', rejected: '/app /moved/app' },
+  'znode:quota:rm': {
+    line: '/app',
+    rejected: '/app/config',
+    prepare: (world) => world.prepare('znode:quota:set', '/app --count 5'),
+  },
+  'znode:quota:set': { line: '/app --count 5', rejected: '/missing --count 5' },
   'znode:restore': { line: '/old --from-dir ~/data', rejected: '/never --from-dir ~/data', asks: true },
   'znode:rm': { line: '/app --recursive', rejected: '/zookeeper --recursive --yes', asks: true },
   'znode:set': { line: '/app/config green', rejected: '/app/config green --create --version 1' },

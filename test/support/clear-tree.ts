@@ -13,5 +13,7 @@ export async function clearTree(connect: string, superUser: string): Promise<voi
       if (!hasReason(error, 'no-node')) throw error;
     });
   }
+  const quotas = await session.children('/zookeeper/quota');
+  for (const child of quotas.children) await removeTree(session, `/zookeeper/quota/${child}`);
   await session.close();
 }

@@ -15,6 +15,8 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly dryRun: boolean;
   /** The steps that would be taken. Present only with `--dry-run`. */
   readonly plan?: readonly Step[];
+  /** The files that were left out because their names start with a dot. Present only for a folder. */
+  readonly skipped?: readonly string[];
 }
 
 type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished'>>;

@@ -3,11 +3,12 @@
  * its owner, and is emptied again if the export fails.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
+import { open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { createFolders, isFolder } from '../../runtime/folders.js';
 
 /** The file that marks a folder as an export. It is written last. */
 export const INDEX_FILE = 'export.json';
@@ -133,30 +134,4 @@ async function findObstacle(path: string): Promise<string | undefined> {
   } catch (error) {
     return hasSystemCode(error, 'ENOENT') ? 'is not empty' : `cannot be read: ${messageOf(error)}`;
   }
-}
-
-/**
- * Creates a folder and its missing parents, and returns the topmost one it created. Node's `recursive` option loops
- * forever if an existing parent rejects new folders with ENOENT, as /proc does.
- */
-async function createFolders(path: string): Promise<string | undefined> {
-  try {
-    await mkdir(path, { mode: 0o700 });
-    return path;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && (await isFolder(path))) return undefined;
-    const parent = dirname(path);
-    if (code !== 'ENOENT' || parent === path || (await isFolder(parent))) throw error;
-    const first = await createFolders(parent);
-    const created = await createFolders(path);
-    return first ?? created;
-  }
-}
-
-async function isFolder(path: string): Promise<boolean> {
-  const stats = await stat(path).catch(
-    ignoreError('A missing path is not a folder', { only: (error) => hasSystemCode(error, 'ENOENT', 'ENOTDIR') }),
-  );
-  return stats?.isDirectory() ?? false;
 }

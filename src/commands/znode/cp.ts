@@ -1,11 +1,30 @@
+import { custom as customArg } from '@oclif/core/args';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { otherSideFlags } from '../../cli/flags/session.js';
-import { znodePath } from '../../cli/flags/znode.js';
+import { parseNodePath } from '../../cli/flags/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { isFolder } from '../../runtime/folders.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { copyTree } from '../../znodes/index.js';
+
+/** Defines a znode argument that points to `import` or `export` if it looks like a local path. */
+const copiedPath = (side: 'from' | 'to') =>
+  customArg({
+    async parse(input) {
+      const isLocal = !input.startsWith('/') && (/^\.\.?\//.test(input) || (await isFolder(input)));
+      if (!isLocal) return parseNodePath(input);
+      throw new ZkdError('usage', `"${input}" is a local path, but "znode cp" copies only between znodes`, {
+        details: { reason: 'invalid-path', path: input },
+        suggestions: [
+          side === 'from' ? cmd`zkd znode import ${input} PATH` : cmd`zkd znode export PATH --dir ${input}`,
+        ],
+      });
+    },
+  });
 
 export default class ZnodeCp extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -31,8 +50,8 @@ The copy is not atomic. After an interruption, run the same command again: it co
     },
   ];
   static override args = {
-    from: znodePath({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
-    to: znodePath({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
+    from: copiedPath('from')({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
+    to: copiedPath('to')({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
   };
   static override flags = { ...writeTreeFlags, ...otherSideFlags, ...ignoredYesFlag, ...superUserFlag };
 
@@ -51,6 +70,13 @@ The copy is not atomic. After an interruption, run the same command again: it co
       return this.writeTree(`Copy ${from}`, (options) =>
         copyTree({ session, path: from }, target, { ...writeOptions, ...options, onOpenParent }),
       );
+    }).catch(async (error: unknown) => {
+      const isSourceMissing = error instanceof ZkdError && error.code === 'not-found' && error.details['path'] === from;
+      if (isSourceMissing && (await isFolder(from)))
+        this.printWarning(
+          advice`"${from}" is a local folder. To upload it, run ${cmd`zkd znode import ${from} ${to}`}`,
+        );
+      throw error;
     });
   }
 }

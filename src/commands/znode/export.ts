@@ -1,5 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { string } from '@oclif/core/flags';
+import type { Flags } from '../../cli/base/selecting-command.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
@@ -7,44 +9,56 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
-import { exportTree, type ExportResult } from '../../znodes/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
+import { exportTree, planFolderExport, type ExportResult, type FolderExportResult } from '../../znodes/index.js';
 
 interface ExportCommandResult extends ExportResult {
   readonly file: string | null;
   readonly dryRun: boolean;
+  /** The folder, and the number of its files for each action. Present only with `--dir`. */
+  readonly dir?: string;
+  readonly files?: FolderExportResult['files'];
 }
+
+const MAX_EXPLAINED_FAILURES = 20;
 
 type ExportTo = (write: (text: string) => Promise<void>) => Promise<ExportResult>;
 
 export default class ZnodeExport extends SessionCommand<ExportCommandResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override changes = ['file'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
+  static override changes = ['file', 'dir'];
   static override changesOnlyFiles = true;
-  static override summary = 'Export a tree to a file.';
-  static override description = `Writes JSON Lines: a header, one line for each node with its data (text or base64), ACL, kind and versions, and a last line with the number of nodes and the newest change. See docs/export-format.md.
-Without FILE, or with "-", the export goes to stdout. FILE appears only when the export is complete, and only you can read it. With --dry-run, the tree is read and FILE is not written.
-An export is not a snapshot: changes made during the export may be in it or not. Ephemeral nodes are included only with --ephemerals, and ZooKeeper's own nodes never. Memory use does not grow with the tree.
-Nodes that you may not read are listed at the end (exit code 9); everything else is in the file.
-Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; in the file, these are persistent.`;
+  static override summary = 'Export a tree to a file or a folder.';
+  static override description = `Writes JSON Lines with the data, ACL and kind of each znode (docs/export-format.md) to FILE or stdout. FILE appears only when the export is complete. With --dir, writes the data of each znode to a file of its own, like Solr's downconfig, and asks before it overwrites files that differ. Only you can read the files.
+An export is not a snapshot: changes made during the export may be in it or not. Znodes that you may not read, or that the folder cannot hold, are listed at the end (exit code 9).`;
   static override examples = [
     { description: 'To a file', command: '<%= config.bin %> znode export /app app.jsonl' },
     { description: 'Through a pipe', command: '<%= config.bin %> znode export /app | gzip > app.jsonl.gz' },
+    { description: 'To a folder', command: '<%= config.bin %> znode export /app --dir app' },
   ];
   static override args = {
     ...pathArgument,
     file: stringArg({ description: 'File to write; by default stdout.', ignoreStdin: true }),
   };
   static override flags = {
+    dir: string({ helpValue: 'FOLDER', summary: 'Write a file for each znode into this folder, without the ACLs.' }),
     ...ephemeralsFlag('Export ephemeral nodes, too.'),
     ...readOnlyFlag,
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...yesFlag,
     ...superUserFlag,
   };
 
   #hasFile = false;
 
-  /** Whether the export goes to a file. An export to stdout changes nothing. */
+  /** Whether the export goes to a file or a folder. An export to stdout changes nothing. */
   protected override get isChanging(): boolean {
     return this.#hasFile;
   }
@@ -53,14 +67,17 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const { args, flags } = await this.parse(ZnodeExport);
     const { path } = args;
     const file = args.file === '-' ? undefined : args.file;
-    this.#hasFile = file !== undefined;
+    const { dir, ephemerals } = flags;
+    this.#hasFile = file !== undefined || dir !== undefined;
+    if (dir !== undefined && args.file !== undefined) throw new ZkdError('usage', '--dir cannot be used with a FILE');
+    if (dir === '') throw new ZkdError('usage', '--dir requires the name of a folder');
+    if (dir !== undefined) return this.#exportToFolder(flags, path, dir, ephemerals);
     if (file === undefined && this.jsonEnabled()) {
       throw new ZkdError(
         'usage',
         '--json requires a FILE for the export, because the JSON result is written to stdout',
       );
     }
-    const { ephemerals } = flags;
     const outputClosed = new AbortController();
     const exportTo: ExportTo = (write) =>
       this.inSession(flags, async (session, interrupted, connection) => {
@@ -77,9 +94,44 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
       });
     if (file === undefined) return this.#exportToStdout(exportTo, outputClosed);
     const result = await this.#exportToFile(file, exportTo);
-    const verb = this.isDryRun ? 'would be written to' : 'in';
-    this.summarize(`${path}: ${formatNodeCount(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
+    this.#summarize(result, file);
     return { ...result, file, dryRun: this.isDryRun };
+  }
+
+  async #exportToFolder(flags: Flags, root: string, dir: string, ephemerals: boolean): Promise<ExportCommandResult> {
+    const result = await this.inSession(flags, async (session, signal) => {
+      const plan = await planFolderExport(session, { root, folder: dir, ephemerals, signal });
+      const { overwrites } = plan;
+      const question = { text: `Overwrite ${formatCount(overwrites.length, 'file')} in "${dir}"?` };
+      return this.execute({
+        steps: overwrites.map((file) => `overwrite ${file}`),
+        questions: overwrites.length > 0 ? [question] : [],
+        preview: () => plan.preview(),
+        apply: async () => {
+          const { onProgress, done } = trackNodes(await this.progress(), `Export ${root}`);
+          const exported = await plan.apply(onProgress);
+          done();
+          return exported;
+        },
+      });
+    }).catch((error: unknown) => {
+      this.#warnOfOtherFailures(error);
+      throw error;
+    });
+    this.#summarize(result, dir);
+    return { ...result, firstZxid: null, lastZxid: null, newestZxid: null, file: null, dir, dryRun: this.isDryRun };
+  }
+
+  /** Prints why znodes are missing from the folder. The error itself explains only the first one. */
+  #warnOfOtherFailures(error: unknown): void {
+    if (!hasCode(error, 'partial') || this.jsonEnabled()) return;
+    const failures = (error as ZkdError).details['failed'] as readonly { readonly message: string }[];
+    for (const { message } of failures.slice(1, MAX_EXPLAINED_FAILURES)) this.printWarning(message);
+  }
+
+  #summarize({ root, nodes, bytes }: ExportResult | FolderExportResult, destination: string): void {
+    const verb = this.isDryRun ? 'would be written to' : 'in';
+    this.summarize(`${root}: ${formatNodeCount(nodes)}, ${bytes} bytes of data ${verb} ${destination}`);
   }
 
   /** Writes the export to stdout. Aborts `outputClosed`, which stops the export, if stdout is closed early. */
@@ -124,6 +176,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
 
 function writeError(file: string, error: unknown, step: 'open' | 'write'): ZkdError {
   if (step === 'write') return new ZkdError('failure', `Cannot write ${file}: ${messageOf(error)}`, { cause: error });
-  const reason = isFolderError(error) ? `"${file}" is a folder` : messageOf(error);
-  return new ZkdError('usage', `The file cannot be written: ${reason}`);
+  if (!isFolderError(error)) return new ZkdError('usage', `The file cannot be written: ${messageOf(error)}`);
+  return new ZkdError('usage', `The file cannot be written: "${file}" is a folder`, {
+    suggestions: ['To write a file for each znode, pass the folder with --dir'],
+  });
 }

@@ -18,6 +18,8 @@ export type DesiredNode = Pick<TreeRecord, 'ttlMs'> & {
   readonly acl: readonly AclEntry[];
   /** Whether an existing node keeps its own ACL, so that `acl` applies only to a new node. */
   readonly isAclKept?: boolean;
+  /** Whether an existing node keeps its own data. */
+  readonly isDataKept?: boolean;
 };
 
 /** The callbacks that manage temporary ACLs, so that children can be created even if their parent's ACL forbids it. */

@@ -11,6 +11,7 @@ interface MirrorContext {
   readonly session: ZooKeeperSession;
   readonly target: string;
   readonly extras: Extras;
+  readonly excluded: ReadonlySet<string> | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -32,9 +33,10 @@ export async function* collectExtras<T extends TreeRecord>(
 async function* readExisting({
   session,
   target,
+  excluded,
   signal,
 }: MirrorContext): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
-  const skip = (path: string): boolean => isReserved(path, session.chroot);
+  const skip = (path: string): boolean => isReserved(path, session.chroot) || excluded?.has(path) === true;
   try {
     for await (const { path, stat } of walk(session, target, { skip, ...(signal && { signal }) }))
       yield { path: relativePath(target, path), kind: stat?.kind ?? null };

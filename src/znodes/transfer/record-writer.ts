@@ -67,6 +67,7 @@ export class RecordWriter {
         data,
         acl,
         isAclKept: ignoreAcl,
+        isDataKept: record.isDataKept ?? false,
         kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
         ttlMs,
       };

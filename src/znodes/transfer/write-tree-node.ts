@@ -201,8 +201,10 @@ function wasLeftClosed(stat: Stat, desired: DesiredNode): boolean {
   return mayBeUnfinishedCopy(stat, desired) && stat.aversion === 1 && (isFilled || isEmpty);
 }
 
-const fieldsToWrite = (existing: ExistingNode, desired: DesiredNode): Field[] =>
-  differingFields(existing, desired).filter((field) => field !== 'acl' || desired.isAclKept !== true);
+function fieldsToWrite(existing: ExistingNode, desired: DesiredNode): Field[] {
+  const isKept = { acl: desired.isAclKept, data: desired.isDataKept, kind: false };
+  return differingFields(existing, desired).filter((field) => isKept[field] !== true);
+}
 
 function mayBeUnfinishedCopy({ kind, numChildren }: Stat, desired: DesiredNode): boolean {
   return kind === desired.kind && numChildren === 0 && desired.data.length > 0 && !isOpenAcl(desired.acl);

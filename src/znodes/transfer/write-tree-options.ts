@@ -18,6 +18,8 @@ export interface PlannedRecord extends TreeRecord {
   readonly planned?: Revision | null;
   /** Whether the node is in the plan only because its sequence counter is too low. It is then not written. */
   readonly isCounterOnly?: boolean;
+  /** Whether an existing node keeps its data, so that `data` applies only to a new node. */
+  readonly isDataKept?: boolean;
 }
 
 /** The planned changes that were shown to the user before the write. Paths are absolute. */
@@ -41,6 +43,8 @@ export interface WriteTreeOptions {
   readonly ephemerals?: boolean;
   /** Whether to give new nodes an open ACL, and to keep the ACLs of existing ones. */
   readonly ignoreAcl?: boolean;
+  /** The paths in the target that a mirror keeps, with everything below them. */
+  readonly excluded?: ReadonlySet<string>;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
   /**

@@ -153,9 +153,9 @@ class TreeWriter {
 
   /** Starts the write of each record. If a record cannot be read, those before it are still written. */
   async #writeRecords(source: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
-    const { ephemerals = false, mode, plan, signal } = this.#options;
+    const { ephemerals = false, mode, plan, excluded, signal } = this.#options;
     const records = lookAhead(source, { raisesCounters: this.#counterScope !== 'none', ephemerals });
-    const mirror = { session: this.#session, target: this.#target, extras: this.#extras, signal };
+    const mirror = { session: this.#session, target: this.#target, extras: this.#extras, excluded, signal };
     const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {
       // Do not wait for the first record: a plan's only change may be a parent that an interrupted run left unfinished.

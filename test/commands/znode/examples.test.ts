@@ -25,6 +25,8 @@ beforeEach(async () => {
   world.znodes.put('/app/config', { data: '{"color":"blue"}' });
   world.znodes.put('/app/logo', { data: 'logo' });
   await world.run('export', ['/app', 'app.jsonl']);
+  await world.run('export', ['/app', '--dir', 'conf']);
+  await world.run('quota:set', ['/app', '--count', '100']);
 });
 
 const examples = [...(await loadCommands())]

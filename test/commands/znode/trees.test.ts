@@ -390,17 +390,11 @@ describe('a path that is not a regular file', () => {
     });
   });
 
-  it('cannot be imported or compared, which exits with 2', async () => {
-    for (const [id, argv] of [
-      ['import', [folder]],
-      ['diff', ['/app', `file:${folder}`]],
-    ] as const) {
-      const { document, exitCode } = await world.json(id, argv);
-      expect({ exitCode, document }).toMatchObject({
-        exitCode: 2,
-        document: { error: { message: expect.stringContaining('EISDIR') as string } },
-      });
-    }
+  it('cannot be compared, which exits with 2', async () => {
+    expect(await world.json('diff', ['/app', `file:${folder}`])).toMatchObject({
+      exitCode: 2,
+      document: { error: { message: expect.stringContaining('EISDIR') as string } },
+    });
   });
 });
 

@@ -25,11 +25,13 @@ beforeAll(async () => {
   await writeFile(join(typing.folder, 'logo.png'), Buffer.from([0x89, 0x50]));
   await refresh();
   expect((await typing.type('zkd znode export /app app.jsonl')).exitCode).toBe(0);
+  expect((await typing.type('zkd znode export /app --dir conf')).exitCode).toBe(0);
 });
 
 /** Recreates the tree that the examples start from. */
 async function refresh(): Promise<void> {
-  for (const path of ['/app', '/copy']) if (await session.exists(path)) await removeTree(session, path);
+  for (const path of ['/app', '/copy', '/zookeeper/quota/app'])
+    if (await session.exists(path)) await removeTree(session, path);
   await session.create('/app', Buffer.alloc(0));
   await session.create('/app/config', Buffer.from('{"color":"blue"}'));
   await session.create('/app/logo', Buffer.from('logo'));
@@ -43,6 +45,7 @@ it.each(commandsWithExamples(/^znode:(?!history|restore)/).filter((id) => id !==
   async (id) => {
     for (const example of examplesOf(id)) {
       await refresh();
+      if (id === 'znode:quota:rm') await typing.type('zkd znode quota set /app --count 100');
       const here = example.replace(/127\.0\.0\.1:\d+/g, connect).replace('VISUAL=nano', 'VISUAL=true');
       const { exitCode, output } = await typing.type(here);
       expect(exitCode, `${here}\n${output}`).toBe(0);

@@ -1,0 +1,40 @@
+/** The base class of the commands that change a quota. */
+import {
+  withQuotaStore,
+  type QuotaChange,
+  type QuotaLimits,
+  type QuotaStore,
+  type QuotaUsage,
+} from '../../znodes/index.js';
+import { describeLimits } from '../render/quota.js';
+import type { Flags } from './selecting-command.js';
+import { SessionCommand } from './session-command.js';
+
+export interface QuotaCommandResult {
+  readonly path: string;
+  /** The path including the chroot. */
+  readonly serverPath: string;
+  /** The limits after the change. */
+  readonly limits: QuotaLimits;
+  /** Null in a dry run, and if the quota was removed. */
+  readonly usage: QuotaUsage | null;
+  readonly dryRun: boolean;
+}
+
+export abstract class QuotaCommand extends SessionCommand<QuotaCommandResult> {
+  protected changeQuota(
+    flags: Flags,
+    path: string,
+    plan: (store: QuotaStore) => Promise<QuotaChange>,
+  ): Promise<QuotaCommandResult> {
+    return this.inSession(flags, (session, _, connection) =>
+      withQuotaStore(session, connection, async (store) => {
+        const change = await plan(store);
+        const { serverPath, limits } = change;
+        const usage = await this.execute({ preview: () => null, apply: () => change.apply() });
+        this.summarize(describeLimits(path, limits, this.isDryRun));
+        return { path, serverPath, limits, usage, dryRun: this.isDryRun };
+      }),
+    );
+  }
+}

@@ -1,0 +1,90 @@
+import { boolean } from '@oclif/core/flags';
+import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { superUserFlag } from '../../cli/flags/super-user.js';
+import { counterFlags } from '../../cli/flags/write-tree.js';
+import { znodePath } from '../../cli/flags/znode.js';
+import { counterWarnings } from '../../cli/render/counters.js';
+import { describeAtomicity, describeMoveSteps, MOVE_LIMITS, moveWarnings } from '../../cli/render/move.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
+import { ZkdError } from '../../errors.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { applyMove, planMove, type CounterReport, type MovePlan, type MovePreview } from '../../znodes/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+
+interface MvResult extends MovePreview {
+  readonly dryRun: boolean;
+}
+
+export default class ZnodeMv extends SessionCommand<MvResult> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
+  static override changes = true;
+  static override summary = 'Move or rename a tree.';
+  static override description = `Moves FROM and everything below it to the new path TO, with data and ACLs. The move is atomic if it fits one transaction, about 1 MB. Otherwise zkd asks, copies the tree, verifies the copy and removes the original; after an interruption, run the same command again.
+${MOVE_LIMITS} Quotas stay, too. A tree with ephemeral znodes cannot be moved (exit code 12).`;
+  static override examples = [
+    { description: 'Rename a znode', command: '<%= config.bin %> znode mv /app/config /app/settings' },
+    {
+      description: 'Find out whether a move would be atomic',
+      command: '<%= config.bin %> znode mv /app /archive/app --parents --dry-run',
+    },
+  ];
+  static override args = {
+    from: znodePath({ description: 'Tree to move.', required: true, ignoreStdin: true }),
+    to: znodePath({ description: 'Its new path.', required: true, ignoreStdin: true }),
+  };
+  static override flags = {
+    parents: boolean({ char: 'p', summary: 'Create missing parents of TO, empty and open to everybody.' }),
+    ...counterFlags,
+    ...dryRunFlag,
+    ...yesFlag,
+    ...superUserFlag,
+  };
+
+  async run(): Promise<MvResult> {
+    const { args, flags } = await this.parse(ZnodeMv);
+    const { from, to } = args;
+    const request = { from, to, parents: flags.parents, keepCounters: flags['keep-counters'] };
+    return this.inSession(flags, async (session, signal, connection) => {
+      const plan = await planMove(session, connection, { ...request, signal });
+      const { preview } = plan;
+      const atomicity = describeAtomicity(preview);
+      for (const warning of moveWarnings(preview)) this.printWarning(warning);
+      this.printInfo(MOVE_LIMITS);
+      await this.execute({
+        steps: describeMoveSteps(preview),
+        questions: preview.atomic ? [] : [{ text: `The move is ${atomicity}. Move "${from}" to "${to}"?` }],
+        preview: () => undefined,
+        apply: () => this.#move(session, plan, flags['counter-limit']),
+      });
+      const verb = this.isDryRun ? 'would be moved' : 'moved';
+      this.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
+      return { ...preview, dryRun: this.isDryRun };
+    });
+  }
+
+  async #move(session: ZooKeeperSession, plan: MovePlan, counterLimit: number): Promise<void> {
+    const { from, nodes } = plan.preview;
+    const { onProgress, done } = trackNodes(await this.progress(), `Move ${from}`, nodes);
+    try {
+      await applyMove(session, plan, {
+        signal: this.interruption(),
+        counterLimit,
+        onProgress: (phase, count) => onProgress(count, phase === 'copy' ? 'copying' : 'removing'),
+      });
+    } catch (error) {
+      const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
+      if (counters && plan.keepCounters)
+        for (const warning of counterWarnings(counters as CounterReport)) this.printWarning(warning);
+      throw error;
+    }
+    done();
+  }
+}

@@ -1,0 +1,33 @@
+import { SessionCommand } from '../../../cli/base/session-command.js';
+import { outputFlag } from '../../../cli/flags/output.js';
+import { superUserFlag } from '../../../cli/flags/super-user.js';
+import { znodePath } from '../../../cli/flags/znode.js';
+import { quotaList } from '../../../cli/render/quota.js';
+import type { ExitCodeName } from '../../../exit-codes.js';
+import { listQuotas, noQuotaError, withQuotaStore, type Quota } from '../../../znodes/index.js';
+
+interface QuotaGetResult {
+  readonly quotas: readonly Quota[];
+}
+
+export default class ZnodeQuotaGet extends SessionCommand<QuotaGetResult> {
+  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
+  static override summary = 'Show quotas with their limits and usage.';
+  static override description = `Shows the quota of PATH, or those of its parent or of the znodes below it. If there is none, the exit code is 3. The usage includes the znode that has the quota.`;
+  static override examples = [{ description: 'All quotas', command: '<%= config.bin %> znode quota get' }];
+  static override args = {
+    path: znodePath({ description: 'Path of the znode. Without it, all quotas are shown.', ignoreStdin: true }),
+  };
+  static override flags = { ...outputFlag, ...superUserFlag };
+
+  async run(): Promise<QuotaGetResult> {
+    const { args, flags } = await this.parse(ZnodeQuotaGet);
+    const quotas = await this.inSession(flags, (session, _, connection) =>
+      withQuotaStore(session, connection, (store) => listQuotas(store, args.path ?? '/')),
+    );
+    if (quotas.length === 0 && args.path !== undefined) throw noQuotaError(args.path);
+    await this.printList(quotas, { quotas }, quotaList, flags.output);
+    if (quotas.length === 0 && !this.jsonEnabled()) this.printInfo('There are no quotas.');
+    return { quotas };
+  }
+}

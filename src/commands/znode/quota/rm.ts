@@ -1,0 +1,33 @@
+import { boolean } from '@oclif/core/flags';
+import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
+import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
+import { superUserFlag } from '../../../cli/flags/super-user.js';
+import { pathArgument } from '../../../cli/flags/znode.js';
+import type { ExitCodeName } from '../../../exit-codes.js';
+import { LIMIT_NAMES, planQuotaRemoval } from '../../../znodes/index.js';
+
+export default class ZnodeQuotaRm extends QuotaCommand {
+  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override changes = true;
+  static override summary = 'Remove a quota, or some of its limits.';
+  static override description = `Without a flag, removes the whole quota; so does removing its last limit. The znodes of the tree are not changed, and need not exist any more.`;
+  static override examples = [{ description: 'The whole quota', command: '<%= config.bin %> znode quota rm /app' }];
+  static override args = pathArgument;
+  static override flags = {
+    count: boolean({ summary: 'Remove the soft limit for the number of znodes.' }),
+    bytes: boolean({ summary: 'Remove the soft limit for the size of the data.' }),
+    'hard-count': boolean({ summary: 'Remove the hard limit for the number of znodes.' }),
+    'hard-bytes': boolean({ summary: 'Remove the hard limit for the size of the data.' }),
+    ...dryRunFlag,
+    ...ignoredYesFlag,
+    ...superUserFlag,
+  };
+
+  async run(): Promise<QuotaCommandResult> {
+    const { args, flags } = await this.parse(ZnodeQuotaRm);
+    const { count, bytes, 'hard-count': hardCount, 'hard-bytes': hardBytes } = flags;
+    const isSelected = { count, bytes, hardCount, hardBytes };
+    const names = LIMIT_NAMES.filter((name) => isSelected[name]);
+    return this.changeQuota(flags, args.path, (store) => planQuotaRemoval(store, args.path, names));
+  }
+}

@@ -1,0 +1,63 @@
+import { custom } from '@oclif/core/flags';
+import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
+import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
+import { superUserFlag } from '../../../cli/flags/super-user.js';
+import { pathArgument } from '../../../cli/flags/znode.js';
+import { ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
+import { ZkdError } from '../../../errors.js';
+import type { ExitCodeName } from '../../../exit-codes.js';
+import { GIB } from '../../../runtime/bytes.js';
+import { parseBytes, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { planQuotaUpdate } from '../../../znodes/index.js';
+
+/** Servers before 3.7 read the count as a 32-bit number. */
+const MAX_COUNT = 2 ** 31 - 1;
+const MAX_BYTES = 1024 * GIB;
+
+const countFlag = custom<number>({
+  helpValue: 'N',
+  parse: async (input) => parseWholeNumber(input, 'Count', 1, MAX_COUNT),
+});
+const sizeFlag = custom<number>({ helpValue: 'SIZE', parse: async (input) => parseBytes(input, 'Size', 0, MAX_BYTES) });
+
+export default class ZnodeQuotaSet extends QuotaCommand {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'denied',
+    'refused',
+  ];
+  static override changes = true;
+  static override summary = 'Limit the number of znodes or the size of the data in a tree.';
+  static override description = `Sets the limits that you pass, and keeps the others. Quotas cannot be nested (exit code 4).
+${ENFORCEMENT_NOTE}`;
+  static override examples = [
+    {
+      description: 'Log a warning above 1000 znodes, and reject data above 10 MB',
+      command: '<%= config.bin %> znode quota set /app --count 1000 --hard-bytes 10m',
+    },
+  ];
+  static override args = pathArgument;
+  static override flags = {
+    count: countFlag({ summary: 'Soft limit for the number of znodes, including PATH itself.' }),
+    bytes: sizeFlag({ summary: 'Soft limit for the size of all data, such as 500k or 10m.' }),
+    'hard-count': countFlag({ summary: 'Hard limit for the number of znodes. The servers then ignore the soft one.' }),
+    'hard-bytes': sizeFlag({ summary: 'Hard limit for the size of all data. The servers then ignore the soft one.' }),
+    ...dryRunFlag,
+    ...ignoredYesFlag,
+    ...superUserFlag,
+  };
+
+  async run(): Promise<QuotaCommandResult> {
+    const { args, flags } = await this.parse(ZnodeQuotaSet);
+    const { count, bytes, 'hard-count': hardCount, 'hard-bytes': hardBytes } = flags;
+    const changes = { count, bytes, hardCount, hardBytes };
+    if (Object.values(changes).every((limit) => limit === undefined))
+      throw new ZkdError('usage', 'A quota requires a limit: use --count, --bytes, --hard-count or --hard-bytes');
+    const result = await this.changeQuota(flags, args.path, (store) => planQuotaUpdate(store, args.path, changes));
+    for (const warning of exceededLimitWarnings(result.limits, result.usage)) this.printWarning(warning);
+    this.printInfo(ENFORCEMENT_NOTE);
+    return result;
+  }
+}

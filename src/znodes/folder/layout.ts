@@ -1,0 +1,10 @@
+/** How a tree is stored in a folder. The layout is that of Solr's `upconfig` and `downconfig`. */
+import { sep } from 'node:path';
+
+/** The file that holds the data of the znode for which its folder stands. */
+export const DATA_FILE = 'zknode.data';
+
+/** Whether a file is the folder or below it. Both paths must be absolute and free of symbolic links. */
+export function isInFolder(folder: string, file: string): boolean {
+  return file === folder || file.startsWith(folder.endsWith(sep) ? folder : `${folder}${sep}`);
+}

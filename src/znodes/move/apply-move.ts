@@ -1,0 +1,115 @@
+/** Applies the plan of a move: in one transaction, or by copying, verifying and removing. */
+import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
+import type { TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
+import { copyTree } from '../transfer/copy.js';
+import { Failures } from '../tree/failures.js';
+import { readStat } from '../tree/removal-guard.js';
+import { removeTree } from '../tree/remove-tree.js';
+import { findChange } from '../tree/revision.js';
+import { CONCURRENCY } from '../tree/walk.js';
+import { findMismatches } from './compare-copy.js';
+import { createMarker, markerPathOf } from './marker.js';
+import type { MovePlan } from './plan-move.js';
+
+export interface MoveOptions {
+  readonly signal: AbortSignal;
+  /** The maximum amount by which the sequence counter of one parent is raised. */
+  readonly counterLimit?: number | undefined;
+  /** Called with the number of znodes that were copied or removed so far. */
+  readonly onProgress?: (phase: 'copy' | 'remove', nodes: number) => void;
+}
+
+const RUN_AGAIN = 'Run the same command again to get a new plan';
+
+/**
+ * Moves the znodes of the plan. No znode is removed unless it is unchanged and its copy exists. After any failure, a
+ * new plan for the same paths continues the move.
+ */
+export function applyMove(session: ZooKeeperSession, plan: MovePlan, options: MoveOptions): Promise<void> {
+  return plan.steps ? moveAtomically(session, plan, plan.steps) : moveStepwise(session, plan, options);
+}
+
+async function moveAtomically(
+  session: ZooKeeperSession,
+  plan: MovePlan,
+  steps: readonly TransactionStep[],
+): Promise<void> {
+  await checkRevisions(session, plan);
+  try {
+    await session.transact(steps);
+  } catch (error) {
+    if (mayBeDone(error) && (await wasMoved(session, plan))) return;
+    const isConcurrentChange = hasReason(error, 'bad-version', 'not-empty', 'no-node', 'node-exists');
+    if (!isConcurrentChange) throw error;
+    throw changedMeanwhileError(String((error as ZkdError).details['path']), error);
+  }
+}
+
+/** Checks what a transaction cannot: that no ACL has changed, and that no znode was deleted and created again. */
+async function checkRevisions(session: ZooKeeperSession, { revisions }: MovePlan): Promise<void> {
+  await session.sync('/');
+  await forEachConcurrently([...revisions], CONCURRENCY, async ([path, revision]) => {
+    const stat = await readStat(session, path);
+    if (stat === null || stat === 'denied' || findChange(revision, stat)) throw changedMeanwhileError(path);
+  });
+}
+
+function changedMeanwhileError(path: string, cause?: unknown): ZkdError {
+  return new ZkdError('conflict', `Nothing was moved: another client changed "${path}" after the plan was made`, {
+    cause,
+    details: { reason: 'bad-version', path },
+    suggestions: [RUN_AGAIN],
+  });
+}
+
+/** Finds out whether a transaction whose reply was lost has been applied. */
+async function wasMoved(session: ZooKeeperSession, { preview }: MovePlan): Promise<boolean> {
+  await session.sync('/');
+  return (await readStat(session, preview.from)) === null && (await readStat(session, preview.to)) !== null;
+}
+
+async function moveStepwise(session: ZooKeeperSession, plan: MovePlan, options: MoveOptions): Promise<void> {
+  const { preview, revisions } = plan;
+  const { signal, onProgress } = options;
+  if (preview.reason !== 'unfinished') await createMarker(session, preview);
+  if (revisions.size > 0) {
+    await copySource(session, plan, options);
+    await verifyCopy(session, plan, signal);
+    const onRemoved = (removed: number): void => onProgress?.('remove', removed);
+    await removeTree(session, preview.from, { signal, planned: revisions, onProgress: onRemoved });
+  }
+  await session.delete(markerPathOf(preview.to));
+}
+
+async function copySource(
+  session: ZooKeeperSession,
+  { preview: { from, to }, keepCounters }: MovePlan,
+  { signal, counterLimit, onProgress }: MoveOptions,
+): Promise<void> {
+  let copied = 0;
+  const onNode = (): void => {
+    copied += 1;
+    onProgress?.('copy', copied);
+  };
+  const options = { mode: 'create', counters: keepCounters ? 'all' : 'none', counterLimit, signal, onNode } as const;
+  const { counters } = await copyTree({ session, path: from }, { session, path: to }, options);
+  if (counters.overLimit + counters.failed === 0) return;
+  throw new ZkdError('partial', `"${from}" was copied but not removed: some sequence counters could not be raised`, {
+    details: { from, to, counters },
+  });
+}
+
+/** Rejects unless every znode of the source has an identical copy. */
+async function verifyCopy(session: ZooKeeperSession, { preview }: MovePlan, signal: AbortSignal): Promise<void> {
+  const { from, to, nodes } = preview;
+  const failures = new Failures();
+  await session.sync('/');
+  for await (const { path, kind } of findMismatches(session, preview, signal)) {
+    // The copy also has the znodes that an interrupted run has removed from the source.
+    if (kind === 'extra') continue;
+    const message = `Znode "${path}" was changed during the move, so nothing was removed from "${from}"`;
+    failures.add(path, new ZkdError('conflict', message, { details: { path }, suggestions: [RUN_AGAIN] }));
+  }
+  failures.throwIfAny('moved', nodes, { from, to });
+}

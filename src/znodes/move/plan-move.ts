@@ -1,0 +1,188 @@
+/** Finds out how a tree can be moved, without changing anything. */
+import { hasReason, ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import {
+  joinPath,
+  MAX_TRANSACTION_BYTES,
+  OPEN_ACL,
+  parentPath,
+  transactionSize,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
+import { parentMissingError } from '../create.js';
+import { findQuotaPaths, withQuotaStore, type SessionOpener } from '../quota/quota-store.js';
+import { resumeImporterIdentity } from '../transfer/importer-key.js';
+import { accessDeniedError } from '../tree/failures.js';
+import { readStat } from '../tree/removal-guard.js';
+import type { Revision } from '../tree/revision.js';
+import { isReserved, isWithin, relativePath } from '../tree/tree-path.js';
+import { findMismatches } from './compare-copy.js';
+import { hasMarker, markerPathOf, type MovePaths } from './marker.js';
+import { ChildPermissions } from './permissions.js';
+import { readSource, type MoveSource } from './read-source.js';
+
+export interface MoveRequest extends MovePaths {
+  /** Whether to create missing parents of the target: empty, and open to everybody. */
+  readonly parents: boolean;
+  /** Whether to raise the sequence counters of the target to those of the source. */
+  readonly keepCounters: boolean;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Why a move takes several transactions: the tree is `too-large` for one, an `acl` forbids creating children,
+ * `counters` have to be raised, the target is an identical `copy`, or an earlier move is `unfinished`.
+ */
+export type StepwiseReason = 'too-large' | 'acl' | 'counters' | 'copy' | 'unfinished';
+
+/** What a move will do. It can be shown to a user, and serialized as JSON. */
+export interface MovePreview extends MovePaths {
+  readonly nodes: number;
+  /** Bytes of data. */
+  readonly bytes: number;
+  readonly atomic: boolean;
+  /** Why the move is not atomic, or null if it is. */
+  readonly reason: StepwiseReason | null;
+  /** The missing parents of the target, top down. */
+  readonly parents: readonly string[];
+  /** The znodes whose sequence counters will be lower after the move. */
+  readonly resetCounters: readonly string[];
+  /** The znodes that have a quota, which stays at the old path. Null if the quotas may not be read. */
+  readonly quotas: readonly string[] | null;
+}
+
+export interface MovePlan {
+  readonly preview: MovePreview;
+  readonly revisions: ReadonlyMap<string, Revision>;
+  /** The transaction of an atomic move. */
+  readonly steps: readonly TransactionStep[] | undefined;
+  readonly keepCounters: boolean;
+}
+
+/** What is left of a source that an interrupted move has already removed. */
+const REMOVED_SOURCE: MoveSource = {
+  revisions: new Map(),
+  bytes: 0,
+  steps: undefined,
+  hasRestrictedParent: false,
+  usedCounters: [],
+};
+
+/** Plans a move. Rejects if it could not be completed, as far as that can be known in advance. */
+export async function planMove(
+  session: ZooKeeperSession,
+  connection: SessionOpener,
+  request: MoveRequest,
+): Promise<MovePlan> {
+  const { from, to, keepCounters, signal } = request;
+  checkMovable(request, session.chroot);
+  await session.sync('/');
+  const isUnfinished = await hasMarker(session, request);
+  if (isUnfinished) await resumeImporterIdentity(session);
+  const hasSource = (await readStat(session, from)) !== null;
+  const hasTarget = (await readStat(session, to)) !== null;
+  if (!hasSource && !(isUnfinished && hasTarget)) throw missingSourceError(request, hasTarget);
+  if (hasTarget) await checkTarget(session, request, isUnfinished);
+  const parents = await findParentsToCreate(session, request);
+
+  const permissions = new ChildPermissions(session);
+  const source = hasSource ? await readSource(session, request, permissions, signal) : REMOVED_SOURCE;
+  const parentSteps = parents.map((path): TransactionStep => {
+    return { kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL };
+  });
+  const steps = source.steps && [...parentSteps, ...source.steps];
+  const findReason = async (): Promise<StepwiseReason | null> => {
+    if (isUnfinished) return 'unfinished';
+    if (hasTarget) return 'copy';
+    if (source.hasRestrictedParent) return 'acl';
+    if (keepCounters && source.usedCounters.length > 0) return 'counters';
+    return steps && (await fitsOneTransaction(session, steps)) ? null : 'too-large';
+  };
+  const reason = await findReason();
+  const atomic = reason === null;
+
+  const requirePermission = async (permission: 'create' | 'delete', child: string): Promise<void> => {
+    const parent = parentPath(child) ?? '/';
+    if (await permissions.allows(permission, parent)) return;
+    throw accessDeniedError(permission === 'create' ? 'creating children' : 'removing the children', parent);
+  };
+  if (hasSource) await requirePermission('delete', from);
+  await requirePermission('create', parents[0] ?? to);
+  if (!atomic && parents.length === 0) await requirePermission('delete', markerPathOf(to));
+
+  const { revisions, bytes } = source;
+  const resetCounters = keepCounters ? [] : source.usedCounters;
+  const quotas = await findQuotasWithin(session, connection, from);
+  const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
+  return { preview, revisions, steps: atomic ? steps : undefined, keepCounters };
+}
+
+/** Throws `refused` for paths that can never be moved. */
+function checkMovable({ from, to }: MovePaths, chroot: string | null): void {
+  const refuse = (reason: string): never => {
+    throw new ZkdError('refused', `Cannot move "${from}" to "${to}": ${reason}`, {
+      details: { from, to, override: null },
+    });
+  };
+  if (from === '/' || to === '/') refuse('the root cannot be moved or replaced');
+  if (isReserved(from, chroot) || isReserved(to, chroot)) refuse('ZooKeeper keeps its own data there');
+  if (isWithin(from, to)) refuse('a tree cannot be moved into itself');
+  if (isWithin(to, from)) refuse('the target must be the new path of the tree, not one of its parents');
+}
+
+function missingSourceError({ from, to }: MovePaths, hasTarget: boolean): ZkdError {
+  const hint = hasTarget ? `; "${to}" does, so it may have been moved already` : '';
+  return new ZkdError('not-found', `Znode "${from}" does not exist${hint}`, {
+    details: { reason: 'no-node', path: from },
+  });
+}
+
+/** Rejects an existing target, unless it is identical or the incomplete copy of an unfinished move. */
+async function checkTarget(session: ZooKeeperSession, request: MoveRequest, isUnfinished: boolean): Promise<void> {
+  const { from, to, signal } = request;
+  for await (const { path, kind } of findMismatches(session, request, signal)) {
+    const details = { reason: 'node-exists', path: to } as const;
+    if (!isUnfinished) {
+      throw new ZkdError('conflict', `Cannot move "${from}": "${to}" already exists, and is different`, {
+        details,
+        suggestions: [cmd`zkd znode diff ${from} ${to}`],
+      });
+    }
+    if (kind !== 'different') continue;
+    const problem = `"${path}" differs from its copy, so one of them was changed after it was copied`;
+    throw new ZkdError('conflict', `Cannot finish the move to "${to}": ${problem}. Make them equal first`, {
+      details,
+      suggestions: [cmd`zkd znode diff ${from} ${to}`, cmd`zkd znode cp ${from} ${to} --mode overwrite`],
+    });
+  }
+}
+
+async function findParentsToCreate(session: ZooKeeperSession, { to, parents }: MoveRequest): Promise<string[]> {
+  const missing: string[] = [];
+  for (let path = parentPath(to); path !== null; path = parentPath(path)) {
+    if ((await readStat(session, path)) !== null) break;
+    missing.unshift(path);
+  }
+  if (missing.length > 0 && !parents) throw parentMissingError(to, '--parents');
+  return missing;
+}
+
+async function fitsOneTransaction(session: ZooKeeperSession, steps: readonly TransactionStep[]): Promise<boolean> {
+  const size = transactionSize(steps, session.chroot ?? '');
+  return size <= MAX_TRANSACTION_BYTES && session.acceptsRequestSize(size);
+}
+
+function findQuotasWithin(
+  session: ZooKeeperSession,
+  connection: SessionOpener,
+  root: string,
+): Promise<string[] | null> {
+  const isDenied = (error: unknown): boolean => hasReason(error, 'no-auth');
+  return withQuotaStore(session, connection, async (store) => {
+    const serverRoot = joinPath(store.chroot, root);
+    const paths = await findQuotaPaths(store.session, serverRoot);
+    return paths.filter((path) => isWithin(serverRoot, path)).map((path) => relativePath(store.chroot, path));
+  }).catch(ignoreError('The quotas are only reported', { only: isDenied, fallback: null }));
+}

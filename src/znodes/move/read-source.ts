@@ -1,0 +1,74 @@
+/** Reads the tree that is to be moved, and rejects it if it cannot be moved completely. */
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import {
+  isUnmaskedAcl,
+  MAX_TRANSACTION_BYTES,
+  nextSequenceOf,
+  stepSize,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
+import { finalAclOf } from '../transfer/temporary-acl.js';
+import { accessDeniedError } from '../tree/failures.js';
+import { revisionOf, type Revision } from '../tree/revision.js';
+import { absolutePath, relativePath } from '../tree/tree-path.js';
+import { walk } from '../tree/walk.js';
+import type { MovePaths } from './marker.js';
+import type { ChildPermissions } from './permissions.js';
+
+export interface MoveSource {
+  /** The revision of each znode, in tree order. */
+  readonly revisions: ReadonlyMap<string, Revision>;
+  readonly bytes: number;
+  /** The steps that move the tree. Undefined if they are too large for one transaction. */
+  readonly steps: readonly TransactionStep[] | undefined;
+  /** Whether a parent has an ACL that does not let this session create children. */
+  readonly hasRestrictedParent: boolean;
+  /** The znodes that have lost children, so that the sequence counter of a copy is lower than theirs. */
+  readonly usedCounters: readonly string[];
+}
+
+export async function readSource(
+  session: ZooKeeperSession,
+  { from, to }: MovePaths,
+  permissions: ChildPermissions,
+  signal: AbortSignal,
+): Promise<MoveSource> {
+  const revisions = new Map<string, Revision>();
+  const usedCounters: string[] = [];
+  const creates: TransactionStep[] = [];
+  const deletes: TransactionStep[] = [];
+  let bytes = 0;
+  let stepBytes = 0;
+  let hasRestrictedParent = false;
+  for await (const { path, stat, data, acl } of walk(session, from, { withData: true, withAcl: true, signal })) {
+    if (!stat || !data || !acl) throw accessDeniedError('reading the data', path);
+    if (stat.kind === 'ephemeral') throw ephemeralError(from, path);
+    // A copy of a masked ACL would lock everybody out.
+    if (!isUnmaskedAcl(acl)) throw accessDeniedError('reading all of the ACL', path);
+    if (stat.numChildren > 0) {
+      if (!(await permissions.allows('delete', path, acl))) throw accessDeniedError('removing the children', path);
+      hasRestrictedParent ||= !(await permissions.allows('create', path, finalAclOf(acl)));
+    }
+    revisions.set(path, revisionOf(stat));
+    if (nextSequenceOf(stat) > stat.numChildren) usedCounters.push(path);
+    bytes += data.length;
+    if (stepBytes > MAX_TRANSACTION_BYTES) continue;
+    const target = absolutePath(to, relativePath(from, path));
+    const create: TransactionStep = { kind: 'create', path: target, data, acl: finalAclOf(acl) };
+    const remove: TransactionStep = { kind: 'delete', path, version: stat.version };
+    creates.push(create);
+    deletes.push(remove);
+    stepBytes += stepSize(create, session.chroot ?? '') + stepSize(remove, session.chroot ?? '');
+  }
+  const steps = stepBytes > MAX_TRANSACTION_BYTES ? undefined : [...creates, ...deletes.toReversed()];
+  return { revisions, bytes, steps, hasRestrictedParent, usedCounters };
+}
+
+function ephemeralError(from: string, path: string): ZkdError {
+  return new ZkdError('refused', `Cannot move "${from}": "${path}" is ephemeral, and belongs to a client's session`, {
+    details: { path, override: null },
+    suggestions: [cmd`zkd znode find ${from} --kind ephemeral`],
+  });
+}

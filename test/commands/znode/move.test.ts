@@ -1,0 +1,134 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openFakeSession } from '../../fakes/fake-session.js';
+import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+
+const LARGE = 'x'.repeat(600_000);
+let world: ZnodeWorld;
+
+function createTree(data = 'small'): void {
+  world = createZnodeWorld();
+  world.znodes.put('/old', { data: 'root' });
+  world.znodes.put('/old/a', { data });
+  world.znodes.put('/old/b/c', { data });
+}
+beforeEach(() => createTree());
+
+const paths = (): string[] =>
+  world.znodes.tree.paths.filter((path) => path !== '/' && !path.startsWith('/zookeeper')).sort();
+const OLD = ['/old', '/old/a', '/old/b', '/old/b/c'];
+const NEW = ['/new', '/new/a', '/new/b', '/new/b/c'];
+
+/** Runs `change` once, just before the first request with this method is executed. */
+function before(method: string, change: () => void): void {
+  world.znodes.onRequest = (request) => {
+    if (request.method !== method) return;
+    world.znodes.onRequest = () => undefined;
+    change();
+  };
+}
+
+describe('a move that fits one transaction', () => {
+  it('is atomic, creates the parents, and does not ask', async () => {
+    const { document, exitCode } = await world.json('mv', ['/old', '/x/new', '--parents']);
+    expect([exitCode, document]).toMatchObject([0, { atomic: true, nodes: 4, parents: ['/x'] }]);
+    expect(paths()).toEqual(['/x', ...NEW.map((path) => `/x${path}`)]);
+    expect(world.znodes.text('/x/new/b/c')).toBe('small');
+    expect(world.znodes.requests.filter(({ method }) => method === 'transact')).toHaveLength(1);
+  });
+
+  it.each(['/old/a', '/old/b/added'])('moves nothing if another client writes %s meanwhile', async (path) => {
+    before('transact', () => world.znodes.put(path, { data: 'theirs' }));
+    expect(await world.run('mv', ['/old', '/new'])).toMatchObject({ exitCode: 4 });
+    expect(world.znodes.text(path)).toBe('theirs');
+    expect(paths()).not.toContain('/new');
+  });
+
+  it.each([
+    [true, 0, NEW],
+    [false, 6, OLD],
+  ])('finds out whether a transaction without a reply was applied: %s', async (applied, exitCode, expected) => {
+    world.znodes.failNext('transact', 'connection-lost', { applied });
+    expect(await world.run('mv', ['/old', '/new'])).toMatchObject({ exitCode });
+    expect(paths()).toEqual(expected);
+  });
+
+  it('warns of the quotas and sequence counters that stay behind', async () => {
+    await world.run('quota:set', ['/old/b', '--count', '9']);
+    world.znodes.remove('/old/a');
+    const { document } = await world.json('mv', ['/old', '/new']);
+    expect(document).toMatchObject({ quotas: ['/old/b'], resetCounters: ['/old'] });
+  });
+});
+
+describe('a move that is too large for one transaction', () => {
+  beforeEach(() => createTree(LARGE));
+
+  it('requires consent, and reports that it is not atomic', async () => {
+    expect(await world.run('mv', ['/old', '/new'])).toMatchObject({ exitCode: 2 });
+    expect(paths()).toEqual(OLD);
+    expect((await world.json('mv', ['/old', '/new', '--yes'])).document).toMatchObject({ atomic: false });
+    expect(paths()).toEqual(NEW);
+  });
+
+  it('is finished by a second run, at whichever request the first one dies', async () => {
+    await world.run('mv', ['/old', '/new', '--yes']);
+    const total = world.znodes.requests.length;
+    for (let survived = 0; survived < total; survived += 1) {
+      createTree(LARGE);
+      const { znodes } = world;
+      znodes.onRequest = () => {
+        if (znodes.requests.length >= survived) throw new Error('killed');
+      };
+      await world.run('mv', ['/old', '/new', '--yes']);
+      znodes.onRequest = () => undefined;
+      const { exitCode, stderr } = await world.run('mv', ['/old', '/new', '--yes']);
+      expect([exitCode, paths()], `after ${survived} requests: ${stderr}`).toEqual([0, NEW]);
+      expect(znodes.text('/new/b/c') === LARGE).toBe(true);
+    }
+  });
+
+  it('keeps a znode that is changed after it was copied, and finishes after the suggested copy', async () => {
+    world.znodes.onRequest = ({ method, path }) => {
+      if (method !== 'delete' || !path.startsWith('/old')) return;
+      world.znodes.onRequest = () => undefined;
+      world.znodes.put('/old/a', { data: 'theirs' });
+    };
+    expect(await world.run('mv', ['/old', '/new', '--yes'])).toMatchObject({ exitCode: 9 });
+    expect(world.znodes.text('/old/a')).toBe('theirs');
+    const second = await world.run('mv', ['/old', '/new', '--yes']);
+    expect([second.exitCode, second.stderr]).toEqual([4, expect.stringContaining('cp /old /new --mode overwrite')]);
+    await world.run('cp', ['/old', '/new', '--mode', 'overwrite']);
+    expect(await world.run('mv', ['/old', '/new', '--yes'])).toMatchObject({ exitCode: 0 });
+    expect([paths(), world.znodes.text('/new/a')]).toEqual([NEW, 'theirs']);
+  });
+
+  it('removes nothing if the copy differs from the source', async () => {
+    before('create', () => world.znodes.put('/new/a', { data: 'theirs' }));
+    expect(await world.run('mv', ['/old', '/new', '--yes'])).toMatchObject({ exitCode: 9 });
+    expect(paths()).toEqual(expect.arrayContaining(OLD));
+  });
+});
+
+describe('znode mv changes nothing', () => {
+  it.each([
+    ['/', '/new', 12],
+    ['/zookeeper/quota', '/new', 12],
+    ['/old', '/zookeeper/old', 12],
+    ['/old', '/old', 12],
+    ['/old', '/old/b/d', 12],
+    ['/old/b', '/old', 12],
+    ['/old/a', '/old/b', 4],
+    ['/old', '/missing/new', 3],
+    ['/missing', '/new', 3],
+  ])('for %s to %s', async (from, to, exitCode) => {
+    expect(await world.run('mv', [from, to, '--yes'])).toMatchObject({ exitCode });
+    expect(paths()).toEqual(OLD);
+  });
+
+  it('if the tree has an ephemeral znode', async () => {
+    const session = await openFakeSession(world.znodes);
+    await session.create('/old/b/lock', Buffer.alloc(0), { mode: 'ephemeral' });
+    expect(await world.run('mv', ['/old', '/new', '--yes'])).toMatchObject({ exitCode: 12 });
+    expect(paths()).not.toContain('/new');
+  });
+});
