@@ -1,12 +1,13 @@
 /** The helpers for templates. Missing data is an error, unless the template provides a default. */
 import { ZkdError } from '../../errors.js';
 import { servicePath } from '../../registry/index.js';
-import { bytesOf, isPlainText, textOf } from '../formats/bytes-as-text.js';
+import { bytesOf, textOf } from '../formats/bytes-as-text.js';
 import { isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
 import type { ConfigurationKey } from '../store/read.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Sources } from './template-data.js';
-import { createPlainObject, isObject, type HelperCall, type Helper } from './template-engine.js';
+import { createPlainObject, type HelperCall, type Helper } from './template-engine.js';
+import { fromJson, toJson } from './template-json.js';
 
 export function createHelpers(sources: Sources): Readonly<Record<string, Helper>> {
   return {
@@ -178,23 +179,4 @@ function withLists(
   });
   // Lists can be nested. If another value has the same name, that value is kept.
   return withLists([...gathered, ...others]);
-}
-
-function toJson(value: unknown, indent: number): string {
-  const check = (_: string, part: unknown): unknown => {
-    if (typeof part !== 'string' || isPlainText(part)) return part;
-    throw new ZkdError('usage', 'JSON cannot contain a value that is not text: encode it with base64');
-  };
-  return JSON.stringify(value, check, indent);
-}
-
-function fromJson(text: string): unknown {
-  try {
-    return JSON.parse(text, (_, part: unknown) =>
-      isObject(part) && !Array.isArray(part) ? createPlainObject(Object.entries(part)) : part,
-    );
-  } catch {
-    // The parser's message contains the value.
-    throw new ZkdError('usage', 'The value to parse is not valid JSON');
-  }
 }

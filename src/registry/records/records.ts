@@ -5,6 +5,7 @@
  */
 import type { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
+import { quoteLongNumbers, setJsonField } from '../../runtime/text/edit-json-text.js';
 import { nodeName } from '../../zookeeper/index.js';
 import { asPort, isAddress } from './address.js';
 import { uriSpecOf } from './uri-spec.js';
@@ -135,18 +136,17 @@ export function formatRecord(record: ZkdRecord): string {
   return record.isDrained ? withDrained(json, true) : json;
 }
 
-/** Sets the drain state in a record's JSON: in `enabled` for Curator, and in the payload's status for Spring Cloud. */
+/**
+ * Sets the drain state in a record's JSON: in `enabled` for Curator, and in the payload's status for Spring Cloud. The
+ * other fields stay as they are written, because an application's payload may have 64-bit numbers.
+ */
 export function withDrained(json: string, isDrained: boolean): string {
-  const record = parseStoredObject(json) ?? {};
-  const { payload, zkd } = record;
-  const status = { instance_status: isDrained ? 'OUT_OF_SERVICE' : 'UP' };
+  const payload = parseStoredObject(json)?.['payload'];
   const hasSpringPayload = isObject(payload) && payload['@class'] === SPRING_CLASS;
-  return JSON.stringify({
-    ...record,
-    ...(hasSpringPayload && { payload: { ...payload, metadata: { ...asStringMap(payload['metadata']), ...status } } }),
-    zkd: { ...(isObject(zkd) && zkd), drained: isDrained || undefined },
-    enabled: isDrained ? false : undefined,
-  });
+  const status = isDrained ? 'OUT_OF_SERVICE' : 'UP';
+  const withStatus = hasSpringPayload ? setJsonField(json, ['payload', 'metadata', 'instance_status'], status) : json;
+  const withFlag = setJsonField(withStatus, ['zkd', 'drained'], isDrained || undefined);
+  return setJsonField(withFlag, ['enabled'], isDrained ? false : undefined);
 }
 
 /**
@@ -179,7 +179,7 @@ export function parseRecord(path: string, data: Buffer): ServiceRecord {
 function parseJson(json: string): Readonly<Record<string, unknown>> | string {
   if (json === '') return 'is empty';
   try {
-    const value: unknown = JSON.parse(json);
+    const value: unknown = JSON.parse(quoteLongNumbers(json));
     return isObject(value) ? value : 'is not a JSON object';
   } catch {
     return 'is not JSON';

@@ -28,7 +28,7 @@ function findStringEnd(json: string, start: number): number {
 }
 
 /** Yields the tokens of valid JSON as they are written. An empty object or array is one token. */
-function* readTokens(json: string): Generator<string, void, undefined> {
+export function* readJsonTokens(json: string): Generator<string, void, undefined> {
   const pattern = new RegExp(TOKEN);
   for (let match = pattern.exec(json); match; match = pattern.exec(json)) {
     if (match[0] === '"') {
@@ -52,7 +52,7 @@ export function formatJsonText(text: string): string | undefined {
     depth += depthChange;
     return `\n${INDENT.repeat(depth)}`;
   };
-  for (const token of readTokens(text)) {
+  for (const token of readJsonTokens(text)) {
     if (token === '{' || token === '[') formatted += token + startLine(1);
     else if (token === '}' || token === ']') formatted += startLine(-1) + token;
     else if (token === ',') formatted += token + startLine(0);

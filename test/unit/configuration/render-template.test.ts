@@ -39,6 +39,10 @@ describe('a template', () => {
     ['{{json (get "app/db.url")}}', '"pg://<db>?a=1&b=\\"2\\""'],
     ['{{#each (parse (get "app/list"))}}{{json this}} {{/each}}', '"a" {"b":1} '],
     [
+      '{{#each (parse "[9223372036854775807,1.50]")}}{{this}} {{json this}} {{/each}}',
+      '9223372036854775807 9223372036854775807 1.5 1.5 ',
+    ],
+    [
       '{{#each (services "web")}}\nserver {{id}} {{address}}:{{port}} # {{tags}} {{metadata.zone}}\n{{/each}}\n',
       'server web-1 10.0.0.1:80 # t1 z1\nserver web-2 10.0.0.2:81 # t2 z2\n',
     ],
