@@ -95,7 +95,8 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
         suggestions: [cmd`zkd ${this.commandName.split(' ')} --help`],
       });
     }
-    await super.init();
+    // oclif only checks whether the process's own command is deprecated, which takes as long as a read in the shell.
+    if (!shell) await super.init();
   }
 
   protected override async parse<F extends Values, B extends Values, A extends Values>(

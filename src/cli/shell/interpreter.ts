@@ -11,6 +11,7 @@ import type { ShellState } from './builtins.js';
 import { TrackedOutput, unreadableInput } from './command-streams.js';
 import { withRelativePaths } from './paths.js';
 import { planLine, type LineRules, type Step } from './plan-line.js';
+import type { EarlyRead } from './read-ahead.js';
 import { findSecrets, maskSecrets } from './secrets.js';
 import type { ShellContext, ShellTarget } from './shell-context.js';
 import type { ShellSession } from './shell-session.js';
@@ -29,6 +30,7 @@ export interface Line {
   readonly text: string;
   /** Its number in a script. */
   readonly number?: number;
+  readonly earlyRead?: EarlyRead | undefined;
   readonly history?: readonly string[];
   readonly interruption: Interruption;
   /** Aborts if the shell stops waiting for a command that does not react to the interruption. */
@@ -109,7 +111,7 @@ export class Interpreter {
       const { signal } = interruption;
       const connected = await (COMMANDS_WITH_OWN_SESSION.includes(id)
         ? session.openSeparate(signal)
-        : session.lease(signal));
+        : session.lease(signal, line.earlyRead));
       sessions.push(connected.session);
       return connected;
     };

@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import type { Interpreter, Line } from './interpreter.js';
+import { readAhead, type EarlyRead } from './read-ahead.js';
 import { decodeLine, readLineBatches } from './script-lines.js';
 import type { ShellSession } from './shell-session.js';
 
@@ -23,10 +24,14 @@ export async function runScript(options: ScriptOptions): Promise<number> {
   for (;;) {
     const batch = await unlessAborted(batches.next(), interruption.signal);
     if (batch.done) break;
-    for (const bytes of batch.value) {
+    let earlyReads: EarlyRead[] = [];
+    for (const [index, bytes] of batch.value.entries()) {
       interruption.signal.throwIfAborted();
       number += 1;
-      const exitCode = await runLine(bytes, { text: '', number, interruption, abandonment }, options);
+      if (earlyReads.length === 0 && session.connected)
+        earlyReads = readAhead(session.connected, interpreter.state.currentPath, batch.value, index);
+      const line: Line = { text: '', number, earlyRead: earlyReads.shift(), interruption, abandonment };
+      const exitCode = await runLine(bytes, line, options);
       if (exitCode !== 0) reportStop(number, exitCode, options);
       if (exitCode !== 0 || interpreter.state.hasExited) return exitCode;
     }

@@ -3,12 +3,15 @@ import { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import type { CreateOptions, ZooKeeperSession } from '../../zookeeper/index.js';
+import type { EarlyRead } from './read-ahead.js';
 
 export interface Lender {
   readonly session: ZooKeeperSession;
   /** Opens another session with the same identities. */
   readonly openSeparate: () => Promise<ZooKeeperSession>;
   readonly onEphemeral: (path: string) => void;
+  /** The reply for the command's first request, if that is the same request. */
+  readonly earlyRead?: EarlyRead | undefined;
 }
 
 type Request = (...args: unknown[]) => Promise<unknown>;
@@ -38,15 +41,20 @@ class Lease {
   session: ZooKeeperSession;
   isClosed = false;
   readonly #lender: Lender;
+  #earlyRead: EarlyRead | undefined;
   readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(lender: Lender) {
     this.#lender = lender;
     this.session = lender.session;
+    this.#earlyRead = lender.earlyRead;
   }
 
   async request(name: keyof ZooKeeperSession, args: unknown[]): Promise<unknown> {
     this.#rejectIfClosed();
+    const earlyRead = this.#earlyRead;
+    this.#earlyRead = undefined;
+    if (earlyRead?.request === name && earlyRead.path === args[0]) return earlyRead.reply;
     if (name === 'authenticate') await this.#moveToSeparateSession();
     const reply = (this.session[name] as Request).apply(this.session, args);
     this.#inFlight.add(reply);

@@ -4,6 +4,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { listPaths } from '../render/znode.js';
+import type { EarlyRead } from './read-ahead.js';
 import { leaseSession } from './session-lease.js';
 
 /** Opens a session on the shell's connection. The shell closes it at the latest when it exits. */
@@ -48,11 +49,12 @@ export class ShellSession {
   }
 
   /** Returns the session for one command, which has to close it. */
-  async lease(signal: AbortSignal): Promise<ConnectedSession> {
+  async lease(signal: AbortSignal, earlyRead?: EarlyRead): Promise<ConnectedSession> {
     const session = leaseSession({
       session: await this.#current(signal),
       openSeparate: () => this.#open(this.credentials, signal),
       onEphemeral: (path) => this.#ephemerals.add(path),
+      earlyRead,
     });
     return { session, connection: this.connection };
   }

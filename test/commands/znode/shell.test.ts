@@ -99,6 +99,16 @@ describe('a script', () => {
     expect(exitCode).toBe(2);
   });
 
+  it('sends consecutive reads together, but never before an earlier change or cd', async () => {
+    const reads = 'get config\n'.repeat(40);
+    world.znodes.put('/other/config', { data: 'red' });
+    const { stdout } = await runScript(`cd app\n${reads}set config green\n${reads}cd /other\n${reads}`);
+    const values = stdout.split('\n').filter((line) => /^[a-z]+$/.test(line));
+    expect(values).toEqual(['blue', 'green', 'red'].flatMap((value) => Array<string>(40).fill(value)));
+    expect(world.znodes.maxInFlight).toBeGreaterThan(1);
+    expect(world.znodes.requests.filter(({ method }) => method === 'get')).toHaveLength(120);
+  });
+
   it('obeys ZKD_DRY_RUN', async () => {
     const { exitCode, stderr } = await runScript('set /app/config x\ndeleteall /app\n', [], {
       env: { ZKD_DRY_RUN: '1' },
