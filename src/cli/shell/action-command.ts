@@ -1,6 +1,5 @@
 /** Runs an action of the shell as a command, so that it prints and fails like the `znode` commands. */
 import type { Config } from '@oclif/core/config';
-import type { Flags } from '../base/selecting-command.js';
 import { SessionCommand } from '../base/session-command.js';
 import type { Streamed } from '../base/output-command.js';
 import type { BuiltinContext, BuiltinResult } from './builtins.js';
@@ -20,7 +19,7 @@ export class ActionCommand extends SessionCommand<Streamed> {
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(ActionCommand);
-    const { lines, isProse, document } = await this.#action((work) => this.inSession(flags as Flags, work));
+    const { lines, isProse, document } = await this.#action((work) => this.inSession(flags, work));
     if (this.jsonEnabled()) this.logJson(document);
     else if (isProse) this.printReport(lines);
     else this.print(lines);

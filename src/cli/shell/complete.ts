@@ -10,7 +10,7 @@ import { parseLine, type SurfaceCommand } from '../completion/line.js';
 import { completePath } from '../completion/znode-paths.js';
 import { BUILTINS } from './builtins.js';
 import type { Catalog } from './catalog.js';
-import { resolvePath } from './paths.js';
+import { PATH_ARGUMENTS, resolvePath } from './paths.js';
 import { escapeInWord, splitPartialLine, type PartialWord } from './words.js';
 import { SPELLINGS } from './zkcli.js';
 
@@ -23,7 +23,6 @@ export interface CompletionContext {
 
 /** The keyboard is blocked while Tab waits. */
 const COMPLETION_TIMEOUT_MS = 2000;
-const PATH_ARGUMENTS = ['path', 'from', 'to', 'a', 'b'];
 
 /** Returns the candidates for the end of `line`, and the text that they replace. Never rejects. */
 export async function completeLine(line: string, context: CompletionContext): Promise<CompleterResult> {

@@ -127,7 +127,7 @@ export class Interpreter {
     process.exitCode = undefined;
     try {
       await unlessAborted(command.runInShell({ ...this.#context, env, shell }), line.abandonment);
-      return Number(process.exitCode ?? 0);
+      return readExitCode();
     } finally {
       process.exitCode = undefined;
       this.stdout.endLine(id === 'get');
@@ -142,6 +142,8 @@ export class Interpreter {
     return { ...env, VISUAL: `exec </dev/null; ${env['VISUAL'] || env['EDITOR'] || 'vi'}` };
   }
 }
+
+const readExitCode = (): number => Number(process.exitCode ?? 0);
 
 function adaptFailure(failure: Failure, { text, number }: Line): Failure {
   const secrets = findSecrets(text);

@@ -2,10 +2,9 @@
 import { existsSync, statSync } from 'node:fs';
 import type { Arg, ArgInput } from '@oclif/core/interfaces';
 import { joinPath } from '../../zookeeper/index.js';
-import { znodePath } from '../flags/znode.js';
 
-/** All arguments that `znodePath` defines share this function. */
-const { parse: parsePathArgument } = znodePath();
+/** The names of the arguments of `znode` commands that take the path of a znode. */
+export const PATH_ARGUMENTS: readonly string[] = ['path', 'from', 'to', 'a', 'b'];
 
 /**
  * Returns the absolute form of a path, without "." and "..". It keeps what makes a path invalid, such as "//", so that
@@ -29,21 +28,23 @@ export function withRelativePaths(
   argv: readonly string[],
   currentPath: string,
 ): ArgInput {
-  const adapt = (argument: Arg<unknown>): Arg<unknown> => {
+  const adapt = (name: string, argument: Arg<unknown>): Arg<unknown> => {
     if (command === 'diff') return { ...argument, parse: async (input) => resolveTreeOrFile(currentPath, input) };
-    if (argument.parse !== parsePathArgument) return argument;
+    if (!PATH_ARGUMENTS.includes(name)) return argument;
     return {
       ...argument,
       ...(argument.default === '/' && { default: currentPath }),
       parse: async (input, ...rest) => {
-        const path = await parsePathArgument(resolvePath(currentPath, input), ...(rest as [never, never]));
+        const path = (await argument.parse(resolvePath(currentPath, input), ...rest)) as string;
         // As in zkCli.sh, `create -s /queue/` creates a child whose name is only the number.
         const isNumberedChild = command === 'create' && input.endsWith('/') && path !== '/' && isSequential(argv);
         return isNumberedChild ? `${path}/` : path;
       },
     };
   };
-  return Object.fromEntries(Object.entries(args).map(([name, argument]) => [name, adapt(argument as Arg<unknown>)]));
+  return Object.fromEntries(
+    Object.entries(args).map(([name, argument]) => [name, adapt(name, argument as Arg<unknown>)]),
+  );
 }
 
 const isSequential = (argv: readonly string[]): boolean =>

@@ -100,7 +100,11 @@ export class TerminalShell {
       signal: AbortSignal.any([cancellation.signal, termination]),
       async ignoreTerminalSignals(work) {
         hasForegroundProgram = true;
-        return work().finally(() => (hasForegroundProgram = false));
+        try {
+          return await work();
+        } finally {
+          hasForegroundProgram = false;
+        }
       },
       release: () => undefined,
     };
@@ -109,7 +113,9 @@ export class TerminalShell {
     return interpreter
       .run({ text, history: this.#history.lines, interruption, abandonment })
       .catch(ignoreError('The command can no longer use the session', { only: isAbandonment }))
-      .finally(() => (this.#cancel = undefined));
+      .finally(() => {
+        this.#cancel = undefined;
+      });
   }
 
   /** The lines after a failed `cd` would work on the wrong znodes. */

@@ -56,7 +56,7 @@ class Lease {
     this.#earlyRead = undefined;
     if (earlyRead?.request === name && earlyRead.path === args[0]) return earlyRead.reply;
     if (name === 'authenticate') await this.#moveToSeparateSession();
-    const reply = (this.session[name] as Request).apply(this.session, args);
+    const reply = (this.session[name] as Request)(...args);
     this.#inFlight.add(reply);
     try {
       const result = await reply;

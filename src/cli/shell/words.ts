@@ -98,7 +98,7 @@ function readParts(line: string, start: number): Word {
     const [, withEscapes, singleQuoted, doubleQuoted, escaped, plain] = match;
     if (withEscapes !== undefined) text += decodeEscapes(withEscapes);
     else if (doubleQuoted !== undefined) text += unescapeDoubleQuoted(doubleQuoted);
-    else text += singleQuoted ?? escaped ?? plain;
+    else text += singleQuoted ?? escaped ?? plain ?? '';
     end = PART.lastIndex;
   }
   return { text, source: line.slice(start, end) };

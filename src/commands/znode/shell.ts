@@ -57,7 +57,7 @@ With piped input, it prints only the results, and stops at the first error with 
   #hasParsedFlags = false;
   #editor: LineEditor | undefined;
 
-  /** Each line confirms its own changes. But the shell selects their target, so variables that disagree are an error. */
+  /** Each line confirms its own changes. But the shell selects the target, so its variables must agree. */
   protected override get isChanging(): boolean {
     return this.#hasParsedFlags;
   }
@@ -144,13 +144,13 @@ With piped input, it prints only the results, and stops at the first error with 
 
   /** Returns the short name of the target for the prompt. */
   #label(flags: Flags): string {
-    const { strong, bad } = this.style.stderr;
+    const style = this.style.stderr;
     const { remote, connect } = flags;
-    if (remote) return remote.isProtected ? bad(`${remote.name} (protected)`) : strong(remote.name);
+    if (remote) return remote.isProtected ? style.bad(`${remote.name} (protected)`) : style.strong(remote.name);
     const cluster = this.chosenCluster(firstSide(flags));
-    if (cluster !== undefined || !connect) return strong(cluster ?? '');
+    if (cluster !== undefined || !connect) return style.strong(cluster ?? '');
     const [first, ...others] = connect.servers.map(formatServer);
-    return strong(`${first}${others.length > 0 ? ',...' : ''}${connect.chroot ?? ''}`);
+    return style.strong(`${first}${others.length > 0 ? ',...' : ''}${connect.chroot ?? ''}`);
   }
 
   protected override printInfo(text: string): void {

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { PATH_ARGUMENTS } from '../../../src/cli/shell/paths.js';
 import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
-import { runCommand, type RunOptions, type RunResult } from '../../support/run-command.js';
+import { loadConfig, runCommand, type RunOptions, type RunResult } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
@@ -143,9 +144,17 @@ describe('paths', () => {
   it('are resolved in path arguments, but not in data or file arguments', async () => {
     const file = join(folder, 'tree.jsonl');
     const lines = ['cd /app', 'set config ../x', 'cp config copy', 'diff config copy', `export copy ${file}`];
-    const { exitCode } = await runScript([...lines, `import ${file} again`, `diff file:${file} again`].join('\n'));
-    expect(exitCode).toBe(0);
+    const { exitCode, stderr } = await runScript(
+      [...lines, `import ${file} again`, `diff file:${file} again`].join('\n'),
+    );
+    expect(exitCode, stderr).toBe(0);
     expect(world.znodes.text('/app/again')).toBe('../x');
+  });
+
+  it('are recognised in every argument that is no data, file or ACL', async () => {
+    const commands = (await loadConfig()).commands.filter(({ id }) => id.startsWith('znode:'));
+    const names = new Set(commands.flatMap(({ args }) => Object.keys(args)));
+    expect([...names].filter((name) => !PATH_ARGUMENTS.includes(name)).sort()).toEqual(['acl', 'data', 'file']);
   });
 
   it('must exist for cd', async () => {

@@ -101,6 +101,9 @@ it('runs a script of zkCli.sh, whose lines an editor does not get', async () => 
     'edit /queue',
     'get /queue',
     'getAllChildrenNumber /queue',
+    'setquota -n 5 /queue',
+    'listquota /queue',
+    'delquota /queue',
     'deleteall /queue',
     'get /queue',
   ];
@@ -109,6 +112,6 @@ it('runs a script of zkCli.sh, whose lines an editor does not get', async () => 
     input: script.join('\n'),
   });
   expect(stdout).toMatch(/^\/queue\n\/queue\/0000000000\n\{"a":"b"\}\n1\n/);
-  expect(stderr).toContain('line 8');
+  expect(stderr).toContain('line 11');
   expect(exitCode).toBe(3);
 });
