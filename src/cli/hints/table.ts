@@ -52,6 +52,8 @@ const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[
 
 const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file PATH';
 const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
+const UPLOAD_FOLDER = 'To upload a folder: zkd znode import FOLDER PATH';
+const DOWNLOAD_FOLDER = 'To download a tree as a folder: zkd znode export PATH --dir FOLDER';
 const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
 const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
@@ -83,8 +85,11 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
   zkCli('getAllChildrenNumber', 'zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
+  zkCli('setquota', 'zkd znode quota set PATH --count N'),
+  zkCli('listquota quota', 'zkd znode quota get PATH'),
+  zkCli('delquota', 'zkd znode quota rm PATH'),
   zkCli('cd pwd whoami repl', ZNODE_SHELL),
-  zkCli('sync setquota listquota delquota', SHELL),
+  zkCli('sync', SHELL),
   hintsFor('znode')('config', 'zkd znode get /zookeeper/config'),
   hintsFor('', 'cluster', 'znode')('zkCli zkCli.sh cli zk-shell zk_shell', ZNODE_SHELL, SHELL),
 
@@ -92,6 +97,9 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('lsr', 'zkd znode ls PATH --recursive'),
   zkCli('creater', 'zkd znode create PATH DATA --parents'),
   zkCli('grep igrep search', 'zkd znode find PATH --data REGEX --lines'),
+  zkCli('mv mvr move rename', 'zkd znode mv FROM TO'),
+  zkCli('upconfig upload', UPLOAD_FOLDER),
+  zkCli('downconfig download', DOWNLOAD_FOLDER),
 
   // Four-letter words.
   ...fourLetterWords('ruok srvr stat isro', 'To check the health of the ensemble: zkd cluster status'),
@@ -199,6 +207,10 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
   instead('-s', isCommand('znode ls'), 'use --long, or run: zkd znode stat PATH'),
   instead('-s', isCommand('znode set'), 'run: zkd znode stat PATH'),
+  instead('-n', isCommand('znode quota set'), 'use --count N'),
+  instead('-b', isCommand('znode quota set'), 'use --bytes SIZE'),
+  instead('-N', isCommand('znode quota set'), 'use --hard-count N'),
+  instead('-B', isCommand('znode quota set'), 'use --hard-bytes SIZE'),
   instead('-w', isCommand('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
   instead('-f', isCommand('znode rm', 'config rm'), 'use --yes'),
   instead('-v', hasFlag('version'), 'use --version N'),
@@ -208,7 +220,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   // Commands for files
   omit(
     '-r -R --recursive',
-    isCommand('znode cp', 'znode import', 'znode export'),
+    isCommand('znode cp', 'znode mv', 'znode import', 'znode export'),
     'this command always works on a whole tree',
   ),
   instead('-name -iname -regex', isCommand('znode find'), 'use --name REGEX'),
@@ -262,6 +274,7 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     appliesTo: isZnodeCommand,
     suggestion: 'Pass only the path, and the servers with --connect HOST:PORT',
   },
+  { pattern: /^(\.|~|file:)/, appliesTo: isCommand('znode cp'), suggestion: UPLOAD_FOLDER },
   { pattern: /zkCli/, appliesTo: isCommand('cluster exec'), suggestion: SHELL },
   {
     pattern: /./,
