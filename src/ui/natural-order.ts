@@ -3,7 +3,7 @@ import { compare } from '../runtime/compare.js';
 
 /**
  * Returns a text whose plain order is the natural order of the original. Each number is prefixed with its length. Such
- * keys sort long lists several times as fast as `Intl.Collator`.
+ * keys sort long lists up to twice as fast as `Intl.Collator`.
  */
 export function naturalKeyOf(text: string): string {
   return text

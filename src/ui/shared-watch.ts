@@ -11,7 +11,7 @@ export interface Pace {
 
 type Outcome<Value> = { readonly value: Value } | { readonly error: unknown };
 
-const DEMAND_CHECK_INTERVAL_MS = 100;
+const FOLLOWER_CHECK_INTERVAL_MS = 100;
 
 export class SharedWatch<Value> {
   readonly #events = new EventEmitter().setMaxListeners(0);
@@ -72,6 +72,6 @@ export class SharedWatch<Value> {
     const idleUntilMs = performance.now() + idleMs;
     await systemClock.sleep(activeMs, signal);
     while (this.#signals.size === 0 && performance.now() < idleUntilMs)
-      await systemClock.sleep(DEMAND_CHECK_INTERVAL_MS, signal);
+      await systemClock.sleep(FOLLOWER_CHECK_INTERVAL_MS, signal);
   }
 }

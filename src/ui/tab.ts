@@ -17,7 +17,7 @@ export const problemOf = (error: unknown, { renderSuggestions }: UiContext): Pro
 
 const FEEDS_BY_NAME: ReadonlyMap<string, Feed<unknown>> = new Map(Object.entries(FEEDS));
 
-/** The browser takes a longer silence for a server that hangs. */
+/** Without regular lines, the browser could not distinguish a server that hangs from one that has no news. */
 const HEARTBEAT_INTERVAL_MS = 5000;
 const SLOW_READ: Problem = {
   code: 'slow',

@@ -4,7 +4,7 @@ import { useId, useRef } from 'preact/hooks';
 
 const TOOLTIP_MARGIN_PX = 6;
 
-interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement>, 'disabled'> {
+interface ButtonProps extends Omit<ButtonHTMLAttributes, 'disabled'> {
   /** Disables the button, and is shown on hover, focus or touch. */
   readonly disabledReason?: string | false | null | undefined;
 }

@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useErrorBoundary } from 'preact/hooks';
 
 export function ErrorBoundary({ children }: { readonly children: ComponentChildren }) {
+  // oxlint-disable-next-line no-console -- A bug report needs the stack trace.
   const [error, retry] = useErrorBoundary((thrown) => console.error(thrown)) as [unknown, () => void];
   if (!error) return <>{children}</>;
   return (

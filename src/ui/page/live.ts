@@ -8,7 +8,7 @@ export type FeedState<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>
 const CONNECTION_KEY = 'link';
 const MAX_ATTEMPTS = 5;
 /** The server sends a line every five seconds, even if no feed has news. */
-const MAX_SILENCE_MS = 15_000;
+const RESPONSE_TIMEOUT_MS = 15_000;
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
@@ -73,7 +73,7 @@ function subscribe(): void {
     if (!tab || subscription === lastSubscription) return;
     lastSubscription = subscription;
     for (const key of updates.keys()) if (!keys.includes(key)) updates.delete(key);
-    const response = await post('subscribe', { tab, keys }, AbortSignal.timeout(MAX_SILENCE_MS));
+    const response = await post('subscribe', { tab, keys }, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
     if (tab !== connection.greeting?.tab) return;
     if (response instanceof Response) setProblem(undefined);
     else failStream({ ...response, message: `The data for this view could not be requested: ${response.message}` });
@@ -106,7 +106,7 @@ async function listen(signal: AbortSignal, onData: () => void): Promise<Problem>
   return unreachableProblem();
 }
 
-/** Listens until the stream ends or falls silent, or until a subscription fails. Returns the reason. */
+/** Listens until the stream ends or times out, or until a subscription fails. Returns the reason. */
 async function listenUntilFailure(signal: AbortSignal): Promise<Problem> {
   const failure = new Promise<Problem>((resolve) => {
     failStream = resolve;
@@ -114,7 +114,7 @@ async function listenUntilFailure(signal: AbortSignal): Promise<Problem> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const restartTimer = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(() => failStream(unreachableProblem()), MAX_SILENCE_MS);
+    timer = setTimeout(() => failStream(unreachableProblem()), RESPONSE_TIMEOUT_MS);
   };
   restartTimer();
   const problem = await Promise.race([listen(signal, restartTimer).catch(unreachableProblem), failure]);

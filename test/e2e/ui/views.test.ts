@@ -153,7 +153,9 @@ itInSoak('the overview searches a large tree for deadlocks only on request', asy
 
 itInSoak('the overview names the server for which the doctor has skipped checks, until it responds again', async () => {
   const container = cluster.members[0]?.container ?? '';
-  const resume = async (): Promise<void> => void (await docker('kill', '--signal', 'CONT', container));
+  const resume = async (): Promise<void> => {
+    await docker('kill', '--signal', 'CONT', container);
+  };
   await docker('kill', '--signal', 'STOP', container);
   onTestFinished(resume);
   const page = await open('overview');
