@@ -15,7 +15,7 @@ import { SharedWatch, type Pace } from './shared-watch.js';
 
 const DIRECT_PACE: Pace = { activeMs: 1000, idleMs: 10_000 };
 /** Through a tunnel, each query may start a process. */
-const TUNNEL_PACE: Pace = { activeMs: 5000, idleMs: 60_000 };
+const TUNNEL_PACE: Pace = { activeMs: 15_000, idleMs: 120_000 };
 /** The interval of `cluster top`. A slower pace makes it longer. */
 const LOAD_INTERVAL_MS = 2000;
 const PROBE_TIMEOUT_MS = 10_000;
