@@ -1,4 +1,4 @@
-/** Writes znodes into a folder. It follows no symbolic link below that folder, and only its owner can read new files. */
+/** Writes znodes into a folder. It follows no symbolic link there, and only the owner can read new files. */
 import { createHash } from 'node:crypto';
 import type { BigIntStats } from 'node:fs';
 import { lstat, mkdir, readFile } from 'node:fs/promises';

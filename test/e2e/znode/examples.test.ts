@@ -45,7 +45,7 @@ it.each(commandsWithExamples(/^znode:(?!history|restore)/).filter((id) => id !==
   async (id) => {
     for (const example of examplesOf(id)) {
       await refresh();
-      if (id === 'znode:quota:rm') await typing.type('zkd znode quota set /app --count 100');
+      if (/^znode:quota:(get|rm)/.test(id)) await typing.type('zkd znode quota set /app --count 100');
       const here = example.replace(/127\.0\.0\.1:\d+/g, connect).replace('VISUAL=nano', 'VISUAL=true');
       const { exitCode, output } = await typing.type(here);
       expect(exitCode, `${here}\n${output}`).toBe(0);

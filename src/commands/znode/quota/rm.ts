@@ -11,7 +11,13 @@ export default class ZnodeQuotaRm extends QuotaCommand {
   static override changes = true;
   static override summary = 'Remove a quota, or some of its limits.';
   static override description = `Without a flag, removes the whole quota; so does removing its last limit. The znodes of the tree are not changed, and need not exist any more.`;
-  static override examples = [{ description: 'The whole quota', command: '<%= config.bin %> znode quota rm /app' }];
+  static override examples = [
+    { description: 'The whole quota', command: '<%= config.bin %> znode quota rm /app' },
+    {
+      description: 'Only the soft limit for the number of znodes',
+      command: '<%= config.bin %> znode quota rm /app --count',
+    },
+  ];
   static override args = pathArgument;
   static override flags = {
     count: boolean({ summary: 'Remove the soft limit for the number of znodes.' }),

@@ -37,6 +37,10 @@ ${ENFORCEMENT_NOTE}`;
       description: 'Log a warning above 1000 znodes, and reject data above 10 MB',
       command: '<%= config.bin %> znode quota set /app --count 1000 --hard-bytes 10m',
     },
+    {
+      description: 'Reject more than 5000 znodes',
+      command: '<%= config.bin %> znode quota set /app --hard-count 5000',
+    },
   ];
   static override args = pathArgument;
   static override flags = {
