@@ -103,7 +103,7 @@ describe('locks', () => {
     await joinQueue(session, '/locks/job-10', MARKUP);
     await joinQueue(other, `/locks/${MARKUP}`, 'billing');
     for (let number = 0; number <= 20; number += 1) await joinQueue(other, '/locks/job-9', `worker-${number}`);
-    await page.locator('.graph .box', { hasText: 'worker-20' }).waitFor();
+    await page.locator('.graph .box b', { hasText: 'worker-20' }).waitFor();
     expect(
       await page.evaluate(
         "[...document.querySelectorAll('.box')].every((box) => box.getBoundingClientRect().right <= innerWidth)",
