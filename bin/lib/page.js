@@ -13,6 +13,7 @@ const STYLES = [
   'views/wait-graph.css',
   // The styles of single components follow, one file per line.
   'diff.css',
+  'views/changes.css',
   'editor/editor.css',
 ];
 /** The editor is a script of its own, so that the first view does not load it. */

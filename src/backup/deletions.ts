@@ -7,7 +7,7 @@ import type { TransactionHeader } from './formats/transaction-log.js';
 import type { TransactionStamp } from './log-point.js';
 
 /** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
-const MAX_PAUSE_MS = 60_000;
+export const MAX_PAUSE_MS = 60_000;
 /**
  * At least this many recently created znodes are remembered. A znode that is no longer remembered counts as created
  * before any deletion.
@@ -115,9 +115,14 @@ export class DeletionTracker {
     deletion.lastPath = change.path;
   }
 
+  /** Makes the next delete of each session start a new operation. */
+  endDeletions(): void {
+    for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
+  }
+
   /** Returns the deletions, sorted by their ends. If there are very many, only the latest and the largest are kept. */
   finish(): Deletion[] {
-    for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
+    this.endDeletions();
     for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
     return this.#deletions.toSorted((a, b) => Number(a.last.zxid - b.last.zxid));
   }

@@ -17,6 +17,8 @@ export interface HistoryRequest {
   readonly recursive: boolean;
   readonly since?: LogPoint | undefined;
   readonly until?: LogPoint | undefined;
+  /** Whether a deletion ends when the root is created again, even if its session soon deletes more. */
+  readonly separatesTrees?: boolean;
 }
 
 export interface HistoryEntry {
@@ -35,7 +37,7 @@ export interface HistoryEntry {
   readonly declared: DeclaredOwner | null;
 }
 
-const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
+export const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
   [OP.multi, 'transaction'],
   [OP.close, 'session-end'],
   [OP.deleteContainer, 'expiry'],
@@ -101,7 +103,7 @@ export class History {
 
   #collectEntries(transaction: Transaction, entries: HistoryEntry[]): void {
     const { session, type } = transaction;
-    const { path, recursive } = this.request;
+    const { path, recursive, separatesTrees } = this.request;
     const changes = changesOf(transaction);
     this.#tracker?.recordSession(transaction);
     if (type === OP.close && changes.length === 0)
@@ -117,6 +119,7 @@ export class History {
       this.#trackEphemeralOwner(change);
       if (this.#isAfterPeriod(transaction)) continue;
       const isListed = !this.#isBeforePeriod(transaction);
+      if (separatesTrees && change.type === 'created' && change.path === path) this.#tracker?.endDeletions();
       this.#tracker?.recordChange(transaction, change, isListed);
       if (isListed) entries.push(this.#toEntry(transaction, change));
     }

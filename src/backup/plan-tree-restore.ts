@@ -1,7 +1,7 @@
 /** Plans `znode restore`: reads a tree from snapshots and logs, and compares it with the current tree. */
 import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
-import { absolutePath, isReserved, planRevert, Scratch, type RevertPlan } from '../znodes/index.js';
+import { absolutePath, isReserved, planRevert, Scratch, type PastTree, type RevertPlan } from '../znodes/index.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { FOLDERS } from './formats/data-files.js';
 import type { LoadRequest } from './load-data.js';
@@ -23,9 +23,10 @@ interface TreeRestoreContext extends SourceContext {
   readonly trackComparison: () => { readonly onProgress: (nodes: number) => void; readonly done: () => void };
 }
 
-interface TreeRestorePlan extends RevertPlan {
+export interface TreeRestorePlan extends RevertPlan {
   /** The last transaction of the state that is restored. */
   readonly zxid: string;
+  readonly past: PastTree;
 }
 
 /**
@@ -51,5 +52,5 @@ export async function planTreeRestore(
   const { onProgress, done } = trackComparison();
   const plan = await planRevert(session, path, past, { prune, scratch, signal: context.signal, onProgress });
   done();
-  return { ...plan, zxid: past.zxid };
+  return { ...plan, zxid: past.zxid, past };
 }

@@ -3,6 +3,10 @@
  * - `/api/tab` stays open, and responds with a `Greeting` and then with one `Update` per line.
  * - `/api/subscribe` sets the feeds of a tab. A feed's key is its name, a space, and its argument.
  * - `/api/create`, `/api/set` and `/api/remove` take a `WriteRequest`.
+ * - `/api/preview` takes a `ChangeRequest` with a random `id`, and responds with a `Preview`. The server keeps its
+ *   plan.
+ * - `/api/apply` takes that `id` and the `confirmation`, and responds with the `Outcome` when the change has ended.
+ * - `/api/progress` responds with the number of `nodes` that were changed so far, and `/api/discard` drops the plan.
  */
 import type { Feed } from './feeds/feed.js';
 import { doctor } from './feeds/doctor.js';
@@ -47,7 +51,7 @@ export interface Greeting {
   readonly isManaged: boolean;
   readonly mayWrite: boolean;
   /** Whether each change needs the name as its `confirmation`. */
-  readonly isProtected?: boolean;
+  readonly isProtected: boolean;
 }
 
 export interface Problem {

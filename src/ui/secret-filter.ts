@@ -120,12 +120,18 @@ function override<Target extends object>(target: Target, members: Partial<Target
   });
 }
 
-function filterSession(session: ZooKeeperSession, { showsSecrets }: FilterOptions): ZooKeeperSession {
+const withoutData = (node: NodeData): NodeData => ({ ...node, data: Buffer.alloc(0) });
+
+function filterSession(
+  session: ZooKeeperSession,
+  { showsSecrets }: FilterOptions,
+  replaceSecret = withoutData,
+): ZooKeeperSession {
   const filterData = async (path: string, node: NodeData): Promise<NodeData> => {
     if (showsSecrets || node.data.length === 0) return node;
     const acls = await readAclsToRoot(session, path);
     // If the znode was deleted after it was read, its ACL is unknown.
-    return isSecretUnder(acls.map((acl) => acl ?? undefined)) ? { ...node, data: Buffer.alloc(0) } : node;
+    return isSecretUnder(acls.map((acl) => acl ?? undefined)) ? replaceSecret(node) : node;
   };
   const members: Omit<ZooKeeperSession, HarmlessMember> = {
     get: async (path) => filterData(path, await session.get(path)),
@@ -141,6 +147,25 @@ function filterSession(session: ZooKeeperSession, { showsSecrets }: FilterOption
   const filtered = override(session, members);
   originals.set(filtered, session);
   return filtered;
+}
+
+/**
+ * Calls `read` with a session that reads secrets, for results that would be wrong without them. If it has read one, its
+ * result passes through `redact`.
+ */
+export async function readAndRedact<Result>(
+  session: ZooKeeperSession,
+  options: FilterOptions,
+  read: (session: ZooKeeperSession) => Promise<Result>,
+  redact: (result: Result) => Result,
+): Promise<Result> {
+  const secrets = { count: 0 };
+  const countSecret = (node: NodeData): NodeData => {
+    secrets.count += 1;
+    return node;
+  };
+  const result = await read(filterSession(withoutFilter(session), options, countSecret));
+  return secrets.count > 0 ? redact(result) : result;
 }
 
 function filterConnection(connection: Connection, options: FilterOptions): Connection {

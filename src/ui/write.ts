@@ -2,32 +2,59 @@
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';
+import { ChangeStore } from './changes/change-store.js';
+import { requireText, type RequestBody } from './changes/make-plan.js';
 import type { UiContext } from './context.js';
 import { withoutFilter } from './secret-filter.js';
 
 const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
 type WriteAction = (typeof WRITE_ACTIONS)[number];
+const PLAN_ACTIONS = ['preview', 'apply', 'progress', 'discard'];
 
-export const isWriteAction = (action: string): action is WriteAction => WRITE_ACTIONS.some((name) => name === action);
+const isWriteAction = (action: string): action is WriteAction => WRITE_ACTIONS.some((name) => name === action);
+
+const stores = new WeakMap<UiContext, ChangeStore>();
+
+function storeOf(context: UiContext): ChangeStore {
+  const store = stores.get(context) ?? new ChangeStore();
+  stores.set(context, store);
+  return store;
+}
+
+function checkConfirmation({ confirmation }: RequestBody, { isProtected, name }: UiContext): void {
+  if (!isProtected || confirmation === name) return;
+  throw new ZkdError('refused', `Remote "${name}" is protected, so each change has to be confirmed with its name`);
+}
 
 /** Performs the action of a request, and returns its JSON response. */
-export async function handleChange(
-  action: string,
-  body: Readonly<Record<string, unknown>>,
-  context: UiContext,
-): Promise<object> {
-  if (!isWriteAction(action)) throw new ZkdError('not-found', 'The requested resource was not found');
-  await applyWrite(action, body, context);
-  return {};
+export async function handleChange(action: string, body: RequestBody, context: UiContext): Promise<object> {
+  if (!isWriteAction(action) && !PLAN_ACTIONS.includes(action))
+    throw new ZkdError('not-found', 'The requested resource was not found');
+  if (!context.mayWrite) throw new ZkdError('denied', 'The web UI is read-only: start "zkd ui" with --write');
+  const store = storeOf(context);
+  if (isWriteAction(action)) {
+    checkConfirmation(body, context);
+    const write = (): Promise<void> => applyWrite(action, body, context);
+    await (typeof body['id'] === 'string' ? store.writeOnce(body['id'], write) : write());
+    return {};
+  }
+  const id = requireText(body, 'id');
+  if (action === 'preview') return store.plan(id, body, context).preview;
+  if (action === 'progress') return { nodes: store.get(id).progress };
+  if (action === 'discard') {
+    await store.get(id).discard();
+    return {};
+  }
+  checkConfirmation(body, context);
+  return store.get(id).apply();
 }
 
 /** Validates a write request from the browser, and performs it in a session of its own. */
-export async function applyWrite(
+async function applyWrite(
   action: WriteAction,
-  { path, text = '', base64, version, czxid }: Readonly<Record<string, unknown>>,
+  { path, text = '', base64, version, czxid }: RequestBody,
   context: UiContext,
 ): Promise<void> {
-  if (!context.mayWrite) throw new ZkdError('denied', 'The web UI is read-only: start "zkd ui" with --write');
   if (typeof path !== 'string' || typeof text !== 'string')
     throw new ZkdError('usage', 'A write request requires a path and a text');
   const data = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(text);

@@ -24,6 +24,7 @@ export { readExport } from './transfer/read-export.js';
 export { readTree } from './transfer/read-tree.js';
 export type { TreeRecord } from './transfer/record-format.js';
 export { checkExists, checkNodeRemoval, planTreeRemoval, type RemovalPlan } from './tree/plan-removal.js';
+export { readStat } from './tree/removal-guard.js';
 export { checkVersion } from './tree/revision.js';
 export {
   planMatchRemoval,

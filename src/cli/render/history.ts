@@ -14,12 +14,19 @@ export interface HistoryDocument extends Omit<HistoryEntry, 'data' | 'declared'>
   readonly isNull?: boolean;
 }
 
+/** Returns the client that has made a change, if its session is still open or has described itself. */
+export function ownerOfChange(
+  { session, declared }: Pick<HistoryEntry, 'session' | 'declared'>,
+  owners: Owners | undefined,
+): Owner | null {
+  if (owners?.view.connections.has(session)) return owners.of(session, declared);
+  return declared && { address: null, member: null, container: null, certainty: 'declared', cause: null, declared };
+}
+
 /** Returns the JSON document of a change. `owners` identifies the clients of the sessions that are still open. */
 export function historyDocument(entry: HistoryEntry, withData: boolean, owners: Owners | undefined): HistoryDocument {
-  const { time, zxid, session, type, path, cause, kind, data, declared } = entry;
-  const owner: Owner | null = owners?.view.connections.has(session)
-    ? owners.of(session, declared)
-    : declared && { address: null, member: null, container: null, certainty: 'declared', cause: null, declared };
+  const { time, zxid, session, type, path, cause, kind, data } = entry;
+  const owner = ownerOfChange(entry, owners);
   // An ACL can contain the hash of a password.
   const acl = withData ? entry.acl : null;
   const document = { time, zxid, session, type, path, cause, kind, sizeBytes: data?.length ?? null, acl, owner };

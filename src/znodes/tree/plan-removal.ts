@@ -13,12 +13,17 @@ export interface RemovalPlan {
   readonly revisions?: PlannedRemovals | undefined;
 }
 
+interface TreeRemovalPlan extends RemovalPlan {
+  /** The revisions in tree order. */
+  readonly revisions?: ReadonlyMap<string, Revision | null> | undefined;
+}
+
 /** Counts what `rm --recursive` would remove. Rejects with `not-found` if the tree does not exist. */
 export async function planTreeRemoval(
   session: ZooKeeperSession,
   root: string,
   { signal, withRevisions = false }: { readonly signal?: AbortSignal; readonly withRevisions?: boolean } = {},
-): Promise<RemovalPlan> {
+): Promise<TreeRemovalPlan> {
   const revisions = withRevisions ? new Map<string, Revision | null>() : undefined;
   let nodes = 0;
   let ephemerals = 0;

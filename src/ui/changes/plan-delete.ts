@@ -1,0 +1,27 @@
+/** Plans the deletion of a tree, as `znode rm --recursive` does. */
+import { describeRemovalCount } from '../../cli/render/znode.js';
+import { formatNodeCount } from '../../cli/terminal/node-progress.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { checkRemovable, planTreeRemoval, removeTree } from '../../znodes/index.js';
+import { linesOf } from './lines.js';
+import type { Plan, PlanContext } from './plan.js';
+
+export async function planDelete(path: string, { session, signal, onProgress, warn, ui }: PlanContext): Promise<Plan> {
+  checkRemovable(path, session.chroot);
+  const plan = await planTreeRemoval(session, path, { signal, withRevisions: true });
+  const { nodes, ephemerals, revisions } = plan;
+  if (ephemerals > 0)
+    warn('Ephemeral znodes belong to running clients, which may lose a lock. They cannot be restored');
+  return {
+    summary: `Delete ${describeRemovalCount(plan)}`,
+    count: nodes,
+    lines: linesOf('-', revisions?.keys() ?? []),
+    notes: ui.managedCluster ? [] : ['zkd cannot read the logs of these servers, so there is no undo.'],
+    command: cmd`zkd znode rm ${path} --recursive`,
+    async apply() {
+      await session.sync('/');
+      const { removed } = await removeTree(session, path, { signal, onProgress, planned: revisions });
+      return `Deleted ${formatNodeCount(removed)}`;
+    },
+  };
+}

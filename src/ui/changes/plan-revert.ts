@@ -1,0 +1,93 @@
+/** Plans to give one znode the data or the ACL that it had before a change. Nothing else about it is reverted. */
+import { VersionReader, type PastChange, type PastValue } from '../../backup/index.js';
+import { ZkdError } from '../../errors.js';
+import { MIB } from '../../runtime/bytes.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { checkSameNode, isReserved } from '../../znodes/index.js';
+import type { AclEntry } from '../../zookeeper/index.js';
+import { withDataFiles } from '../data-files.js';
+import { idOfChange, rateSecrecy, showData, showValue, type ShownValue } from '../past-changes.js';
+import { isHidden, isSecret } from '../secret-filter.js';
+import { exposureError, wouldOpen } from './exposure.js';
+import { planNodeAcl } from './plan-acl.js';
+import type { Plan, PlanContext } from './plan.js';
+
+const MAX_SHOWN_BYTES = 2 * MIB;
+/** Matches data that can be an argument of a command as it is. */
+const SHORT_TEXT = /^(?!-)[^\p{Cc}]{1,200}$/u;
+
+async function findChange(path: string, id: string, { ui, signal, warn }: PlanContext): Promise<PastChange> {
+  const { changes } = await withDataFiles(ui, { signal, warn }, (source) =>
+    new VersionReader(path).read(source, ({ message }) => warn(message)),
+  );
+  const change = changes.find((candidate) => candidate.path === path && idOfChange(candidate) === id);
+  if (change) return change;
+  throw new ZkdError('not-found', `This change is no longer among the latest changes of "${path}" in the logs`);
+}
+
+/** Rejects if a value that was secret, or may have been, would be written to a znode that everyone can read. */
+async function checkValue(path: string, value: PastValue, command: Advice, context: PlanContext): Promise<void> {
+  const secrecy = rateSecrecy(value);
+  // With --show-secrets, the user sees the value in the preview, and can decide what zkd cannot.
+  const isHarmless = secrecy === 'public' || (secrecy === 'unverified' && context.ui.showsSecrets);
+  if (isHarmless || (await isSecret(context.session, path))) return;
+  const past =
+    secrecy === 'secret' ? 'the znode or a parent was closed' : 'zkd cannot know whether the znode was closed';
+  throw exposureError(path, `${past} at that time, and it is open now`, command);
+}
+
+async function planData(path: string, value: PastValue, data: Buffer, context: PlanContext): Promise<Plan> {
+  const { session, ui } = context;
+  const { data: current, stat } = await session.get(path);
+  const isHiddenNow = await isHidden(session, path, ui);
+  const before: ShownValue = isHiddenNow ? { state: 'secret' } : showData(path, current, MAX_SHOWN_BYTES);
+  const after = showValue(path, value, { showsSecrets: ui.showsSecrets, isHiddenNow }, MAX_SHOWN_BYTES);
+  const isPublic = rateSecrecy(value) === 'public' && !(await isSecret(session, path));
+  const text = after.state === 'text' && data.equals(Buffer.from(after.text)) ? after.text : '';
+  const isInline = isPublic && SHORT_TEXT.test(text);
+  const command = cmd`zkd znode set ${path} ${isInline ? [text] : ['--file', 'FILE']} --version ${stat.version}`;
+  await checkValue(path, value, command, context);
+  const count = data.equals(current) ? 0 : 1;
+  return {
+    summary: count > 0 ? 'Restore the data of this znode' : 'The znode already has this data',
+    count,
+    lineCount: 0,
+    diff: count > 0 ? { before, after } : undefined,
+    notes: [
+      'Its ACL and its children stay as they are.',
+      ...(isInline ? [] : ['For the command, save the value from "zkd znode history --data" as FILE.']),
+    ],
+    command,
+    async apply() {
+      await session.sync(path);
+      await checkSameNode(session, path, stat.czxid);
+      await checkValue(path, value, command, context);
+      await session.set(path, data, { version: stat.version });
+      return 'Restored the data';
+    },
+  };
+}
+
+async function planPastAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
+  const plan = await planNodeAcl(path, acl, context);
+  const checkOpening = async (): Promise<void> => {
+    if (await wouldOpen(context.session, path, acl)) throw exposureError(path, 'the earlier ACL is open', plan.command);
+  };
+  await checkOpening();
+  return {
+    ...plan,
+    async apply() {
+      await checkOpening();
+      return plan.apply();
+    },
+  };
+}
+
+export async function planRevertedChange(path: string, id: string, context: PlanContext): Promise<Plan> {
+  if (isReserved(path, null))
+    throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
+  const { data, acl } = await findChange(path, id, context);
+  if (data?.before?.content) return planData(path, data.before, data.before.content, context);
+  if (acl?.before?.content) return planPastAcl(path, acl.before.content, context);
+  throw new ZkdError('not-found', `The files do not have the state of "${path}" before this change`);
+}

@@ -1,0 +1,64 @@
+/** The requests, previews and outcomes of the changes that the web UI shows before it applies them. */
+import type { Defer } from '../../runtime/async/clean-up.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
+import type { ConnectedSession } from '../../connection/index.js';
+import type { UiContext } from '../context.js';
+import type { ShownValue } from '../past-changes.js';
+import type { Problem } from '../protocol.js';
+
+/** `change` is the id of a change in the history. */
+export type ChangeRequest =
+  | { readonly kind: 'delete'; readonly path: string }
+  | { readonly kind: 'copy' | 'move'; readonly path: string; readonly to: string }
+  | { readonly kind: 'acl'; readonly path: string; readonly acl: string; readonly recursive: boolean }
+  | { readonly kind: 'revert' | 'restore'; readonly path: string; readonly change: string };
+
+export interface PreviewLine {
+  readonly sign: '+' | '-' | '~';
+  readonly text: string;
+}
+
+export interface Preview {
+  readonly summary: string;
+  /** The number of znodes that will be changed. There is nothing to apply if it is 0. */
+  readonly count: number;
+  /** The first lines of the plan. */
+  readonly lines: readonly PreviewLine[];
+  readonly omittedLines: number;
+  readonly diff?: { readonly before: ShownValue; readonly after: ShownValue } | undefined;
+  readonly warnings: readonly string[];
+  readonly notes: readonly string[];
+  /** The command that makes the same change. */
+  readonly command: string;
+}
+
+export interface Outcome {
+  /** What was done, or null if the change has failed or is incomplete. */
+  readonly summary: string | null;
+  readonly warnings: readonly string[];
+  readonly problem: Problem | null;
+  /** The first of the znodes that were left alone, each with the reason. */
+  readonly failures: readonly string[];
+  readonly omittedFailures: number;
+}
+
+export interface PlanContext extends ConnectedSession {
+  readonly ui: UiContext;
+  readonly signal: AbortSignal;
+  /** Registers a function that runs when the plan was applied, discarded or has expired. */
+  readonly defer: Defer;
+  /** Adds a warning to the preview, or later to the outcome. */
+  readonly warn: (text: string) => void;
+  /** Reports the number of znodes that were changed so far. */
+  readonly onProgress: (nodes: number) => void;
+}
+
+export interface Plan extends Pick<Preview, 'summary' | 'count' | 'diff'> {
+  readonly lines?: Iterable<PreviewLine> | AsyncIterable<PreviewLine>;
+  /** The number of lines, if it differs from `count`. */
+  readonly lineCount?: number;
+  readonly notes?: readonly string[];
+  readonly command: Advice;
+  /** Makes the planned changes and no others, and returns a summary. */
+  readonly apply: () => Promise<string>;
+}

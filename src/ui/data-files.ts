@@ -1,0 +1,28 @@
+/** Gives the web UI access to the snapshots and logs of its ensemble. */
+import { openData, withProgress, type DataSource } from '../backup/index.js';
+import { ensembleOrigin } from '../cli/flags/data-origin.js';
+import { withCleanUp } from '../runtime/async/clean-up.js';
+import type { UiContext } from './context.js';
+
+interface ReadOptions {
+  readonly signal: AbortSignal;
+  readonly warn: (text: string) => void;
+}
+
+/** Returns what the module `backup` needs to read the files. Its steps are not shown, but its warnings are. */
+export function describeFiles({ managedCluster, probe, engine }: UiContext, { signal, warn }: ReadOptions) {
+  const observer = { start() {}, end() {}, update() {}, warn };
+  return { origin: ensembleOrigin(managedCluster?.name), context: { probe, signal, observer, openEngine: engine } };
+}
+
+export function withDataFiles<Result>(
+  uiContext: UiContext,
+  options: ReadOptions,
+  read: (source: DataSource) => Promise<Result>,
+): Promise<Result> {
+  const { origin, context } = describeFiles(uiContext, options);
+  return withCleanUp(async (defer) => {
+    const { source } = await openData(origin, ['datalog'], { ...context, defer });
+    return read(withProgress(source, options.signal, () => undefined));
+  });
+}
