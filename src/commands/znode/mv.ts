@@ -48,6 +48,8 @@ ${MOVE_LIMITS} Quotas stay, too. A tree with ephemeral znodes cannot be moved (e
     ...superUserFlag,
   };
 
+  #hasStarted = false;
+
   async run(): Promise<MvResult> {
     const { args, flags } = await this.parse(ZnodeMv);
     const { from, to } = args;
@@ -67,7 +69,15 @@ ${MOVE_LIMITS} Quotas stay, too. A tree with ephemeral znodes cannot be moved (e
       const verb = this.isDryRun ? 'would be moved' : 'moved';
       this.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
       return { ...preview, dryRun: this.isDryRun };
+    }).catch((error: unknown) => {
+      if (this.#hasStarted) this.#warnOfUnfinishedMove(from, to);
+      throw error;
     });
+  }
+
+  #warnOfUnfinishedMove(from: string, to: string): void {
+    const state = `"${from}" and "${to}" may each have only a part of the tree`;
+    this.printWarning(`The move is unfinished: ${state}. Run the same command again to finish it`);
   }
 
   async #move(session: ZooKeeperSession, plan: MovePlan, counterLimit: number): Promise<void> {
@@ -77,6 +87,9 @@ ${MOVE_LIMITS} Quotas stay, too. A tree with ephemeral znodes cannot be moved (e
       await applyMove(session, plan, {
         signal: this.interruption(),
         counterLimit,
+        onStarted: () => {
+          this.#hasStarted = true;
+        },
         onProgress: (phase, count) => onProgress(count, phase === 'copy' ? 'copying' : 'removing'),
       });
     } catch (error) {

@@ -16,6 +16,8 @@ export interface MoveOptions {
   readonly signal: AbortSignal;
   /** The maximum amount by which the sequence counter of one parent is raised. */
   readonly counterLimit?: number | undefined;
+  /** Called when a move that is not atomic has begun, so that a failure leaves it unfinished. */
+  readonly onStarted?: () => void;
   /** Called with the number of znodes that were copied or removed so far. */
   readonly onProgress?: (phase: 'copy' | 'remove', nodes: number) => void;
 }
@@ -72,7 +74,8 @@ async function wasMoved(session: ZooKeeperSession, { preview }: MovePlan): Promi
 async function moveStepwise(session: ZooKeeperSession, plan: MovePlan, options: MoveOptions): Promise<void> {
   const { preview, revisions } = plan;
   const { signal, onProgress } = options;
-  if (preview.reason !== 'unfinished') await createMarker(session, preview);
+  if (preview.reason !== 'unfinished') await startMove(session, plan);
+  options.onStarted?.();
   if (revisions.size > 0) {
     await copySource(session, plan, options);
     await verifyCopy(session, plan, signal);
@@ -80,6 +83,14 @@ async function moveStepwise(session: ZooKeeperSession, plan: MovePlan, options: 
     await removeTree(session, preview.from, { signal, planned: revisions, onProgress: onRemoved });
   }
   await session.delete(markerPathOf(preview.to));
+}
+
+/** Creates the marker. Rejects if the target was created after the plan, because the copy would be merged into it. */
+async function startMove(session: ZooKeeperSession, { preview }: MovePlan): Promise<void> {
+  const { to, reason } = preview;
+  await session.sync('/');
+  if (reason !== 'copy' && (await readStat(session, to)) !== null) throw changedMeanwhileError(to);
+  await createMarker(session, preview);
 }
 
 async function copySource(

@@ -1,10 +1,12 @@
 /** Finds out how a tree can be moved, without changing anything. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import {
   joinPath,
   MAX_TRANSACTION_BYTES,
+  nextSequenceOf,
+  nodeName,
   OPEN_ACL,
   parentPath,
   transactionSize,
@@ -17,7 +19,7 @@ import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
-import { isReserved, isWithin, relativePath } from '../tree/tree-path.js';
+import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { findMismatches } from './compare-copy.js';
 import { hasMarker, markerPathOf, type MovePaths } from './marker.js';
 import { ChildPermissions } from './permissions.js';
@@ -113,7 +115,8 @@ export async function planMove(
   if (!atomic && parents.length === 0) await requirePermission('delete', markerPathOf(to));
 
   const { revisions, bytes } = source;
-  const resetCounters = keepCounters ? [] : source.usedCounters;
+  const usedCounters = keepCounters ? [] : source.usedCounters;
+  const resetCounters = hasTarget ? await findLowerCounters(session, request, usedCounters) : usedCounters;
   const quotas = await findQuotasWithin(session, connection, from);
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
   return { preview, revisions, steps: atomic ? steps : undefined, keepCounters };
@@ -147,7 +150,10 @@ async function checkTarget(session: ZooKeeperSession, request: MoveRequest, isUn
     if (!isUnfinished) {
       throw new ZkdError('conflict', `Cannot move "${from}": "${to}" already exists, and is different`, {
         details,
-        suggestions: [cmd`zkd znode diff ${from} ${to}`],
+        suggestions: [
+          cmd`zkd znode diff ${from} ${to}`,
+          advice`To move the tree below it: ${cmd`zkd znode mv ${from} ${joinPath(to, nodeName(from))}`}`,
+        ],
       });
     }
     if (kind !== 'different') continue;
@@ -157,6 +163,25 @@ async function checkTarget(session: ZooKeeperSession, request: MoveRequest, isUn
       suggestions: [cmd`zkd znode diff ${from} ${to}`, cmd`zkd znode cp ${from} ${to} --mode overwrite`],
     });
   }
+}
+
+/**
+ * Returns those of the parents whose existing copies have lower sequence counters, or that have no copy yet. The others
+ * may only have lost the children that an interrupted move has removed.
+ */
+async function findLowerCounters(
+  session: ZooKeeperSession,
+  { from, to }: MovePaths,
+  parents: readonly string[],
+): Promise<string[]> {
+  const lower: string[] = [];
+  for (const path of parents) {
+    const source = await readStat(session, path);
+    const copy = await readStat(session, absolutePath(to, relativePath(from, path)));
+    const isComparable = source !== null && source !== 'denied' && copy !== null && copy !== 'denied';
+    if (!isComparable || nextSequenceOf(copy) < nextSequenceOf(source)) lower.push(path);
+  }
+  return lower;
 }
 
 async function findParentsToCreate(session: ZooKeeperSession, { to, parents }: MoveRequest): Promise<string[]> {

@@ -102,6 +102,41 @@ describe('a move that is too large for one transaction', () => {
     expect([paths(), world.znodes.text('/new/a')]).toEqual([NEW, 'theirs']);
   });
 
+  it('changes nothing if another client creates the target after the plan was made', async () => {
+    world.znodes.onRequest = ({ path }) => {
+      // The quotas are the last thing that the plan reads.
+      if (!path.startsWith('/zookeeper/quota')) return;
+      world.znodes.onRequest = () => undefined;
+      world.znodes.put('/new', { data: 'root' });
+    };
+    const { exitCode, stderr } = await world.run('mv', ['/old', '/new', '--yes']);
+    expect([exitCode, paths()]).toEqual([4, ['/new', ...OLD]]);
+    expect(stderr).not.toContain('The move is unfinished');
+  });
+
+  it('warns that it is unfinished if it stops halfway', async () => {
+    before('delete', () => {
+      throw new Error('stopped');
+    });
+    expect((await world.run('mv', ['/old', '/new', '--yes'])).stderr).toContain('The move is unfinished');
+  });
+
+  it.each([
+    [false, []],
+    [true, ['/old']],
+  ])('warns of a counter in a second run only if that of the copy is lower: %s', async (isLower, resetCounters) => {
+    if (isLower) {
+      world.znodes.put('/old/gone');
+      world.znodes.remove('/old/gone');
+    }
+    before('delete', () => {
+      throw new Error('stopped');
+    });
+    await world.run('mv', ['/old', '/new', '--yes']);
+    world.znodes.remove('/old/a');
+    expect((await world.json('mv', ['/old', '/new', '--yes'])).document).toMatchObject({ nodes: 3, resetCounters });
+  });
+
   it('removes nothing if the copy differs from the source', async () => {
     before('create', () => world.znodes.put('/new/a', { data: 'theirs' }));
     expect(await world.run('mv', ['/old', '/new', '--yes'])).toMatchObject({ exitCode: 9 });
@@ -123,6 +158,10 @@ describe('znode mv changes nothing', () => {
   ])('for %s to %s', async (from, to, exitCode) => {
     expect(await world.run('mv', [from, to, '--yes'])).toMatchObject({ exitCode });
     expect(paths()).toEqual(OLD);
+  });
+
+  it('if the target exists, and suggests the path below it', async () => {
+    expect((await world.run('mv', ['/old/a', '/old/b'])).stderr).toContain('zkd znode mv /old/a /old/b/a');
   });
 
   it('if the tree has an ephemeral znode', async () => {
