@@ -23,17 +23,16 @@ export async function createNode(
     return await session.create(path, data, options);
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
-    if (!parents) throw parentMissingError(path, '--parents', error);
+    if (!parents) throw parentMissingError(path, '--parents');
   }
   await createParents(session, path);
   return session.create(path, data, options);
 }
 
-/** Returns the error for a node that cannot be created because its parent is missing. */
-export function parentMissingError(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
+/** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */
+export function parentMissingError(path: string, suggestion: Suggestion): ZkdError {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return new ZkdError('not-found', `Cannot create "${path}": "${parent}" does not exist`, {
-    cause,
     suggestions: [suggestion],
     details: { reason: 'no-node', path: parent },
   });

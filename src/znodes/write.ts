@@ -43,7 +43,7 @@ export async function writeNode(
     try {
       return { path, created: true, stat: await session.createWithStat(path, data) };
     } catch (error) {
-      if (hasReason(error, 'no-node')) throw createParentFirstError(path, error);
+      if (hasReason(error, 'no-node')) throw createParentFirstError(path);
       if (!hasReason(error, 'node-exists')) throw error;
     }
   }
@@ -84,8 +84,8 @@ function placeholderStat(dataLength: number): Stat {
   return { ...zxids, ctime: now, mtime: now, ...versions, ...kind, dataLength, numChildren: 0 };
 }
 
-function createParentFirstError(path: string, cause?: unknown): ZkdError {
-  return parentMissingError(path, cmd`zkd znode create ${parentPath(path) ?? '/'} --parents`, cause);
+function createParentFirstError(path: string): ZkdError {
+  return parentMissingError(path, cmd`zkd znode create ${parentPath(path) ?? '/'} --parents`);
 }
 
 function nodeMissingError(path: string, version: number | undefined, cause?: unknown): ZkdError {

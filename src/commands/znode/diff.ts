@@ -7,10 +7,11 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { renderDifference } from '../../cli/render/znode.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { isFolder } from '../../runtime/folders.js';
 import { openInput } from '../../runtime/streams/open-input.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { diffTrees, readExport, readTree, type Difference, type TreeRecord } from '../../znodes/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 interface DiffResult {
@@ -58,6 +59,8 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
     const { args, flags } = await this.parse(ZnodeDiff);
     const a = parseSide(args.a);
     const b = parseSide(args.b);
+    await rejectFolder(a, b);
+    await rejectFolder(b, a);
     const { ephemerals } = flags;
     const different: Difference[] = [];
     await this.inSession(flags, async (session, signal) => {
@@ -90,6 +93,15 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
     const { records } = await readExport(await openInput(side.file, this.context.stdin));
     return options.ephemerals ? records : withoutEphemerals(records);
   }
+}
+
+/** Rejects a folder. If the other side is a tree, suggests the command that can compare the two. */
+async function rejectFolder(side: Side, other: Side): Promise<void> {
+  if ('path' in side || side.file === '-' || !(await isFolder(side.file))) return;
+  const dryRun = 'path' in other && cmd`zkd znode import ${side.file} ${other.path} --mode mirror --dry-run`;
+  throw new ZkdError('usage', `"${side.file}" is a folder, but only trees and export files can be compared`, {
+    suggestions: dryRun ? [advice`To list the differences: ${dryRun}`] : [],
+  });
 }
 
 /** If the znode that was not found is also the path of a local file, adds a suggestion to use the prefix `file:`. */

@@ -1,7 +1,7 @@
 /** Opens a file that the user has named. */
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 
 export type InputChunks = AsyncIterable<Uint8Array | string>;
 
@@ -13,6 +13,7 @@ export async function openInput(file: string, stdin: InputChunks, label = 'The f
   if (file === '-') return stdin;
   const stream = createReadStream(file);
   const throwUnreadable = (error: unknown): never => {
+    if (hasSystemCode(error, 'EISDIR')) throw new ZkdError('usage', `${label} cannot be read: "${file}" is a folder`);
     throw new ZkdError('usage', `${label} cannot be read: ${messageOf(error)}`, { cause: error });
   };
   await once(stream, 'open').catch(throwUnreadable);

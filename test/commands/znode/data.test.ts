@@ -154,6 +154,7 @@ describe('znode set', () => {
       expect.stringContaining('Cannot create "/none/below": "/none" does not exist') as string,
     ]);
     expect(stderr).toContain('zkd znode create /none --parents');
+    expect(stderr).not.toContain('Caused by');
   });
 
   it('exits with 4 if the node has another version than --version', async () => {
@@ -200,6 +201,7 @@ describe('znode create', () => {
         },
       },
     });
+    expect((await world.run('create', ['/x/y/z'])).stderr).not.toContain('Caused by');
     expect(await world.run('create', ['/x/y/z', 'deep', '-p'])).toMatchObject({ stdout: '/x/y/z\n', exitCode: 0 });
     expect([world.znodes.text('/x/y'), world.znodes.text('/x/y/z')]).toEqual(['', 'deep']);
   });

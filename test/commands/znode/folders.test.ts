@@ -37,6 +37,14 @@ function readZnodes(): Record<string, string | undefined> {
   return Object.fromEntries(paths.map((path) => [path, world.znodes.text(path)]));
 }
 
+describe('a folder in place of a file', () => {
+  it('is rejected by diff, which suggests a dry run of the import', async () => {
+    await writeFiles({ a: 'a' });
+    const { exitCode, stderr } = await world.run('diff', [`file:${folder}`, '/c']);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`import ${folder} /c --mode mirror --dry-run`)]);
+  });
+});
+
 describe('the import of a folder', () => {
   it('has the layout of Solr, and follows links within the folder', async () => {
     await writeFiles({ 'a.xml': 'a', empty: '', 'lang/zknode.data': 'own', 'lang/en': 'en', '.git/HEAD': 'x' });

@@ -393,7 +393,7 @@ describe('a path that is not a regular file', () => {
   it('cannot be compared, which exits with 2', async () => {
     expect(await world.json('diff', ['/app', `file:${folder}`])).toMatchObject({
       exitCode: 2,
-      document: { error: { message: expect.stringContaining('EISDIR') as string } },
+      document: { error: { message: expect.stringContaining('is a folder') as string } },
     });
   });
 });
