@@ -12,7 +12,7 @@ import { selectRemote, type RemoteFlagValues, type Side } from '../flags/remote.
 import { hasTls } from '../flags/tls.js';
 import { Protection } from '../protection.js';
 import { ZkdCommand } from './base-command.js';
-import { explainRemoteCredentials, suggestSimilarRemote } from '../hints/remotes.js';
+import { explainRemoteSettings, listRemoteNames, suggestSimilarRemote, type Sides } from '../hints/remotes.js';
 
 type Values = Record<string, unknown>;
 
@@ -23,8 +23,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
   /** The names of the flags that count as explicit, or as absent, because a remote has replaced them. */
   readonly #replacedFlags = new Map<string, boolean>();
   #protection: Protection | undefined;
-  /** The remote of the first side. */
-  #remote: Remote | undefined;
+  #sides: Sides = { hasSecondSide: false };
   /** The latest name that was checked not to be a remote. */
   #ensembleName: string | undefined;
 
@@ -40,12 +39,13 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     // A command in the shell has the flags of the shell, in which the remote is already replaced.
     if (!this.context.shell) this.#replaceRemote('', flags, argument);
     this.#replaceRemote('to-', flags, undefined);
+    if (!this.context.shell) this.#rejectRemoteAsContext(flags);
     const { remote: first, 'to-remote': second } = flags as RemoteFlagValues;
-    this.#remote = first;
+    const hasSecondSide = flags['to-connect'] !== undefined || flags['to-cluster'] !== undefined;
+    this.#sides = { first, second, hasSecondSide };
     if (first) this.#checkFirstSide(first, flags);
     if (first && argument !== undefined) args['name'] = undefined;
     // A command between two ensembles changes only the second.
-    const hasSecondSide = flags['to-connect'] !== undefined || flags['to-cluster'] !== undefined;
     const target = hasSecondSide ? second : first;
     if (target) await this.#protect(target, flags['yes'] === true);
     return parsed;
@@ -65,6 +65,23 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     this.setRemoteTarget(side, selected.remote);
   }
 
+  /**
+   * Rejects `--context REMOTE`, a habit from kubectl, if a variable selects the servers. The command would otherwise
+   * work on those servers without a word.
+   */
+  #rejectRemoteAsContext({ context: name, connect }: Values): void {
+    const isFromVariable = connect !== undefined && !this.isExplicit('connect') && !this.isExplicit('cluster');
+    if (typeof name !== 'string' || !this.isExplicit('context') || !isFromVariable) return;
+    if (!listRemoteNames(this.context.env).includes(name)) return;
+    throw new ZkdError('usage', `--context selects a Docker context, not the remote "${name}"`, {
+      suggestions: [
+        `To work on the remote, use --cluster ${name} instead`,
+        'If you mean a Docker context, also pass --connect or --cluster',
+      ],
+      details: { remote: name },
+    });
+  }
+
   #checkFirstSide({ name }: Remote, flags: Values): void {
     if (flags['super-user'] === true)
       throw new ZkdError('usage', `--super-user requires an ensemble managed by zkd, but "${name}" is a remote`);
@@ -78,9 +95,9 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
 
   override catch(error: Error): Promise<void> {
     if (!(error instanceof ZkdError)) return super.catch(error);
-    if (this.#remote) return super.catch(explainRemoteCredentials(error, this.#remote));
-    if (this.#ensembleName === undefined) return super.catch(error);
-    return super.catch(suggestSimilarRemote(error, this.#ensembleName, this.context.env));
+    const explained = explainRemoteSettings(error, this.#sides);
+    if (this.#ensembleName === undefined) return super.catch(explained);
+    return super.catch(suggestSimilarRemote(explained, this.#ensembleName, this.context.env));
   }
 
   /** Throws `usage` if this name, which has to be that of an ensemble on the engine, belongs to a remote. */

@@ -3,7 +3,16 @@ import type { ZkdError } from '../../errors.js';
 import { listRemotes, type Remote } from '../../remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
+import { advice, cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isAboutCredentials } from '../explain-denial.js';
+import type { Side } from '../flags/remote.js';
+
+/** The remotes of a command. A side that is an ensemble or a connection string has none. */
+export interface Sides {
+  readonly first?: Remote | undefined;
+  readonly second?: Remote | undefined;
+  readonly hasSecondSide: boolean;
+}
 
 /** Returns the names of the remotes, or none if their file cannot be read. */
 export function listRemoteNames(env: NodeJS.ProcessEnv): string[] {
@@ -24,13 +33,41 @@ export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.
   return error.suggesting([`Did you mean the remote "${similar}"?`, ...error.suggestions]);
 }
 
-/** Replaces the advice to set credentials in a variable, which a remote ignores. */
-export function explainRemoteCredentials(error: ZkdError, { name, access }: Remote): ZkdError {
-  if (!error.suggestions.some(isAboutCredentials)) return error;
+/** Replaces the advice about variables, which a remote ignores, by advice about the remote's settings. */
+export function explainRemoteSettings(error: ZkdError, sides: Sides): ZkdError {
+  let explained = explainCredentials(error, sides);
+  if (sides.first) explained = explainAddresses(explained, sides.first, '');
+  return sides.second ? explainAddresses(explained, sides.second, 'to-') : explained;
+}
+
+function explainAddresses(error: ZkdError, { name, access }: Remote, side: Side): ZkdError {
+  const isAboutAddresses = (suggestion: Suggestion): boolean => String(suggestion).startsWith(`Check --${side}connect`);
+  if (!error.suggestions.some(isAboutAddresses)) return error;
+  const hasTunnel = (access.via ?? access['via-command']) !== undefined;
+  const condition = hasTunnel ? ', which have to work at the far end of the tunnel' : '';
+  const others = error.suggestions.filter(
+    (suggestion) => !isAboutAddresses(suggestion) && !suggestsCommand(suggestion, 'cluster', 'ls'),
+  );
+  return error.suggesting([
+    advice`Check the addresses of remote "${name}"${condition}: ${cmd`zkd remote ls`}`,
+    ...others,
+  ]);
+}
+
+/** With two sides, zkd cannot tell which has denied the request, so each gets its own advice. */
+function explainCredentials(error: ZkdError, { first, second, hasSecondSide }: Sides): ZkdError {
+  const original = error.suggestions.filter(isAboutCredentials);
+  if (original.length === 0 || !(first ?? second)) return error;
+  const fixes = first ? [describeCredentials(first, '')] : original;
+  if (second) fixes.push(describeCredentials(second, 'to-'));
+  else if (hasSecondSide) fixes.push('If the second ZooKeeper denied the request, pass --to-auth-file FILE');
+  return error.suggesting([...fixes, ...error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion))]);
+}
+
+function describeCredentials({ name, access }: Remote, side: Side): Suggestion {
   const file = access['auth-file'];
-  const advice =
-    file === undefined
-      ? `Remote "${name}" has no credentials: pass --auth-file FILE, or save that flag with "zkd remote add --replace"`
-      : `Check the credentials of remote "${name}" in "${file}", or pass others with --auth-file FILE`;
-  return error.suggesting([advice, ...error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion))]);
+  const flag = `--${side}auth-file FILE`;
+  return file === undefined
+    ? `Remote "${name}" has no credentials: pass ${flag}, or save them with "zkd remote add --replace"`
+    : `Check the credentials of remote "${name}" in "${file}", or pass others with ${flag}`;
 }

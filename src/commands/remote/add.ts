@@ -17,10 +17,13 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import {
   ACCESS_SETTINGS,
   FILE_SETTINGS,
+  findRemote,
   loadRemoteChanges,
   remotesFile,
   type AccessSettings,
+  type Remote,
 } from '../../remotes/index.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 import { advanced, asOwnFlag } from '../../cli/flags/help-group.js';
@@ -57,6 +60,20 @@ async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings
   if (flags['auth-file'] !== undefined) await readCredentials(flags['auth-file']);
   await readTls(flags, {}, 'tls');
   return access;
+}
+
+/** Returns the flags that the stored remote has, and its replacement lacks. */
+function findDroppedFlags({ name, access, isProtected }: Remote, env: NodeJS.ProcessEnv): string[] {
+  try {
+    const stored = findRemote(name, env);
+    if (!stored) return [];
+    const settings = ACCESS_SETTINGS.filter((setting) => stored.access[setting] && !access[setting]);
+    const protection = stored.isProtected && !isProtected ? ['protect'] : [];
+    return [...protection, ...settings].map((setting) => `--${setting}`);
+  } catch (error) {
+    logIgnoredError('A damaged entry can be replaced', error);
+    return [];
+  }
 }
 
 export default class RemoteAdd extends ZkdCommand<AddResult> {
@@ -98,11 +115,15 @@ This command checks the files, but contacts no server.`;
     await this.#rejectEnsembleName(name, flags);
     const { planAddition } = await loadRemoteChanges();
     const file = remotesFile(this.context.env);
+    const droppedFlags = findDroppedFlags(remote, this.context.env);
     const action = await this.execute(planAddition({ file, remote, replace: flags.replace }));
     const changed = action !== 'unchanged';
     const outcome = changed ? `${this.isDryRun ? 'would be' : 'was'} ${action}` : 'already has these settings';
     this.print(`Remote "${name}" ${outcome}: ${remote.connect}${remote.isProtected ? ', protected' : ''}`);
+    this.#warnAboutDroppedFlags(droppedFlags);
     this.#warnAboutIgnoredCredentials(access);
+    // The name stands for the flags of this command, so the suggested command must not repeat them.
+    this.setTarget({ topic: 'remote', explicit: {}, implied: {} });
     if (!this.isDryRun) this.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
     return { remote: remoteDocument(remote), changed, dryRun: this.isDryRun };
   }
@@ -114,6 +135,12 @@ This command checks the files, but contacts no server.`;
     throw new ZkdError('conflict', `"${name}" is the name of an ensemble on this engine`, {
       suggestions: ['Use another name for the remote'],
     });
+  }
+
+  #warnAboutDroppedFlags(flags: readonly string[]): void {
+    if (flags.length === 0) return;
+    const verb = this.isDryRun ? 'would lose' : 'loses';
+    this.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps no earlier setting`);
   }
 
   #warnAboutIgnoredCredentials(access: AccessSettings): void {

@@ -47,6 +47,21 @@ describe('remote add', () => {
     expect(await listed()).toMatchObject([{ connect: 'zk1:2181', authFile: null, tlsCa: null }]);
   });
 
+  it('suggests a command that relies on the stored settings', async () => {
+    const { run } = await createRemoteWorld();
+    const { stderr } = await run('remote:add', 'prod --connect zk1 --auth-file auth --via ssh://bastion');
+    expect(stderr).toMatch(/zkd znode ls \/ --cluster prod$/m);
+  });
+
+  it('warns about the settings that --replace drops', async () => {
+    const { run, prepare } = await createRemoteWorld();
+    await prepare('remote:add', 'prod --connect zk1 --via ssh://bastion --protect');
+    const replace = async (line: string) => (await run('remote:add', `prod --connect zk2 --replace ${line}`)).stderr;
+    expect(await replace('--via ssh://other --protect')).not.toContain('loses');
+    expect(await replace('--auth-file auth --dry-run')).toContain('would lose --protect, --via,');
+    expect(await replace('--auth-file auth')).toContain('loses --protect, --via,');
+  });
+
   it('can be repeated, but changes a remote only with --replace', async () => {
     const { run, prepare, listed } = await createRemoteWorld();
     await prepare('remote:add', 'prod --connect zk1 --protect');

@@ -70,6 +70,25 @@ describe('a remote', () => {
   });
 
   it.each([
+    ['znode:rm', '/app/config', { ZKD_CONNECT: SERVERS }],
+    ['znode:rm', '/app/config', { ZKD_CLUSTER: 'staging' }],
+    ['cluster:status', '', { ZKD_CLUSTER: 'staging' }],
+  ])('in --context is rejected by %s %s if the servers come from %o', async (id, line, env) => {
+    const { run } = await worldWith('prod --connect zk1', 'staging --connect zk2');
+    const { exitCode, stderr, sessions } = await run(id, `${line} --context prod`, { env });
+    expect([exitCode, sessions, stderr]).toEqual([2, [], expect.stringContaining('--cluster prod')]);
+  });
+
+  it.each(['--cluster zk', '--cluster prod', '--connect zk2'])(
+    'can have the name of a Docker context that is used with %s',
+    async (target) => {
+      const { run } = await worldWith('prod --connect zk1');
+      const { exitCode, stderr } = await run('znode:ls', `${target} --context prod`, { env: { ZKD_CONNECT: SERVERS } });
+      expect(exitCode, stderr).toBe(0);
+    },
+  );
+
+  it.each([
     ['cluster:up', 'prod'],
     ['cluster:run', 'prod'],
     ['cluster:down', 'prod --volumes'],
@@ -103,6 +122,19 @@ describe('a remote', () => {
     const unnamed = await run('znode:ls', '', { env: { ZKD_CLUSTER: '' } });
     expect(unnamed).toMatchObject({ exitCode: 2, sessions: [], stderr: expect.stringContaining('--cluster prod') });
     expect((await run('znode:ls', '--cluster prdo')).stderr).toContain('Did you mean the remote "prod"?');
+  });
+
+  it.each([
+    [
+      '--cluster prod --to-cluster open',
+      /"prod" in .* --auth-file FILE\n.*"open" has no credentials: pass --to-auth-file/,
+    ],
+    ['--cluster zk --to-cluster prod', /ZKD_AUTH\n.*"prod" in .* --to-auth-file FILE/],
+    ['--cluster prod --to-connect zk2', /"prod" in .* --auth-file FILE\n.* --to-auth-file FILE/],
+  ])('is not blamed alone for a denial with %s', async (line, expected) => {
+    const { run, znodes } = await worldWith('prod --connect zk1 --auth-file auth', 'open --connect zk2');
+    znodes.put('/secret', { acl: [{ scheme: 'digest', id: 'owner:hash', permissions: ['read'] }] });
+    expect((await run('znode:diff', `/app /secret ${line}`)).stderr).toMatch(expected);
   });
 
   it('is named in suggested commands, without the credentials of variables', async () => {
