@@ -111,7 +111,9 @@ This command checks the files, but contacts no server.`;
     if (!flags.connect)
       throw new ZkdError('usage', 'No servers were specified: use --connect', { suggestions: ['--connect HOST:PORT'] });
     const access = await readAccessSettings(flags);
-    const remote = { name, connect: formatConnectString(flags.connect), access, isProtected: flags.protect === true };
+    // oclif leaves an absent boolean flag undefined, although its type says otherwise.
+    const isProtected = (flags.protect as boolean | undefined) === true;
+    const remote = { name, connect: formatConnectString(flags.connect), access, isProtected };
     await this.#rejectEnsembleName(name, flags);
     const { planAddition } = await loadRemoteChanges();
     const file = remotesFile(this.context.env);

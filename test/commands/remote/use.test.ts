@@ -103,14 +103,18 @@ describe('a remote', () => {
   ])('is rejected by %s %s', async (id, line) => {
     const { run } = await worldWith('prod --connect zk1');
     const result = await run(id, line);
-    expect(result).toMatchObject({ exitCode: 2, mutations: [], stderr: expect.stringContaining('is a remote') });
+    expect(result).toMatchObject({
+      exitCode: 2,
+      mutations: [],
+      stderr: expect.stringContaining('is a remote') as string,
+    });
   });
 
   it('keeps its name from an ensemble that is named only in a backup, or is the only one', async () => {
     const { run, prepare, store } = await worldWith();
     await prepare('cluster:backup', '~/zk.tar.gz --no-verify');
     await store('{"version":1,"remotes":{"zk":{"connect":"zk1"}}}');
-    const rejected = { exitCode: 2, mutations: [], stderr: expect.stringContaining('is a remote') };
+    const rejected = { exitCode: 2, mutations: [], stderr: expect.stringContaining('is a remote') as string };
     const env = { ZKD_CLUSTER: '' };
     expect(await run('cluster:restore', '~/zk.tar.gz --replace', { env })).toMatchObject(rejected);
     expect(await run('znode:rm', '/app/config', { env })).toMatchObject(rejected);
@@ -120,7 +124,11 @@ describe('a remote', () => {
     const { run, prepare } = await worldWith('prod --connect zk1');
     await prepare('cluster:down', '--volumes');
     const unnamed = await run('znode:ls', '', { env: { ZKD_CLUSTER: '' } });
-    expect(unnamed).toMatchObject({ exitCode: 2, sessions: [], stderr: expect.stringContaining('--cluster prod') });
+    expect(unnamed).toMatchObject({
+      exitCode: 2,
+      sessions: [],
+      stderr: expect.stringContaining('--cluster prod') as string,
+    });
     expect((await run('znode:ls', '--cluster prdo')).stderr).toContain('Did you mean the remote "prod"?');
   });
 

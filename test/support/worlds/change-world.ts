@@ -26,9 +26,9 @@ export interface ChangeRun extends RunResult {
 export interface ChangeWorld extends BackupWorld {
   readonly znodes: FakeZooKeeper;
   /** Runs a command on ensemble `zk`. Arguments are separated by spaces, and `~` is the folder of the test. */
-  run(id: string, line: string, options?: RunOptions): Promise<ChangeRun>;
+  readonly run: (id: string, line: string, options?: RunOptions) => Promise<ChangeRun>;
   /** Works like `run`, for a step that has to succeed. */
-  prepare(id: string, line: string): Promise<void>;
+  readonly prepare: (id: string, line: string) => Promise<void>;
 }
 
 /** Fake host ports have to be in use. */

@@ -14,11 +14,11 @@ export async function createRemoteWorld() {
     ...world,
     folder,
     file,
-    async store(text: string): Promise<void> {
+    store: async (text: string): Promise<void> => {
       await mkdir(dirname(file), { recursive: true });
       await writeFile(file, text);
     },
-    async listed(): Promise<RemoteDocument[]> {
+    listed: async (): Promise<RemoteDocument[]> => {
       const { stdout } = await world.run('remote:ls', '--json');
       return (JSON.parse(stdout) as { remotes: RemoteDocument[] }).remotes;
     },
