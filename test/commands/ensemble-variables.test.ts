@@ -203,7 +203,7 @@ describe('a variable that several topics read', () => {
   });
 
   it('is shown in the help with its topic', async () => {
-    const { stdout } = await runCommand('help', ['znode', 'create'], createWorld());
+    const { stdout } = await runCommand('help', ['znode', 'create', '--help-all'], createWorld());
     expect(stdout).toContain('ZKD_ZNODE_EPHEMERAL');
     expect(SHARED_VARIABLES.filter((name) => stdout.includes(`${name}]`))).toEqual([]);
   });

@@ -113,7 +113,13 @@ it('a suggestion to repeat a dry run is a dry run, and other commands are not', 
 
 it('no source file builds a command as a string, which would not get the target', () => {
   /** The commands in these files have no values, and are shown before a target is known. */
-  const FIXED_TEXTS = ['cli/help/overview.ts', 'cli/help/topics.ts', 'cli/hints/table.ts', 'ui/server.ts'];
+  const FIXED_TEXTS = [
+    'cli/help/overview.ts',
+    'cli/help/topics.ts',
+    'cli/hints/table.ts',
+    'cli/shell/zkcli.ts',
+    'ui/server.ts',
+  ];
   const COMMAND =
     /(?<!cmd|\* .*|\/\/ .*)(['`]|: )zkd (cluster|config|containers|doctor|lb|leader|lock|session|znode)\b/;
   const folder = new URL('../../src/', import.meta.url);

@@ -274,7 +274,7 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     appliesTo: isZnodeCommand,
     suggestion: 'Pass only the path, and the servers with --connect HOST:PORT',
   },
-  { pattern: /^(\.|~|file:)/, appliesTo: isCommand('znode cp'), suggestion: UPLOAD_FOLDER },
+  { pattern: /^(~|file:)/, appliesTo: isCommand('znode cp'), suggestion: UPLOAD_FOLDER },
   { pattern: /zkCli/, appliesTo: isCommand('cluster exec'), suggestion: SHELL },
   {
     pattern: /./,

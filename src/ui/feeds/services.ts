@@ -1,11 +1,10 @@
 /** The feeds for service instances, their load balancers, and delivered configuration. */
 import { listBalancers } from '../../balancer/index.js';
-import { noteOf } from '../../cli/render/registration.js';
-import { readDeliveryStatus } from '../../configuration/index.js';
 import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { readDeliveries, withNote } from './service-secrets.js';
 
 export const instances = {
   command: (_: string, { registry }: UiContext) =>
@@ -17,7 +16,7 @@ export const instances = {
       const { registrations, denied, warnings } = await listRegistrations(session, { root }, queryEngine(viewEngine));
       for (const warning of warnings) warn(warning);
       for (const path of denied) warn(`No permission to read "${path}"`);
-      return registrations.map((registration) => ({ ...registration, note: noteOf(registration) }));
+      return Promise.all(registrations.map((registration) => withNote(registration, session, context)));
     };
     return pollOnTreeChange(root, read, context);
   },
@@ -33,11 +32,11 @@ export const balancers = {
 
 export const deliveries = {
   command: () => cmd`zkd config status`,
-  follow(_: string, { openLookup, signal, onSlowRead }: FeedContext) {
+  follow(_: string, { openLookup, showsSecrets, signal, onSlowRead }: FeedContext) {
     const read = async () => {
       const { session, queryEngine, warn } = await openLookup();
       const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
-      const { targets, denied, newer } = await readDeliveryStatus(session, localEngine, signal);
+      const { targets, denied, newer } = await readDeliveries(session, localEngine, { showsSecrets, signal });
       for (const message of newer) warn(message);
       for (const target of denied) warn(`No permission to read the record of "${target}"`);
       return targets;
