@@ -73,6 +73,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
         );
       figures.push(await against(`ui, ${CHILDREN} children`, 2000, rounds(3), openMany));
       figures.push(await against('ui, longest frame while they scroll', 50, rounds(3), () => page.evaluate(SCROLL)));
+      // The editor is in editor.mjs, which the first view does not load.
       figures.push(
         await against(
           'ui, script',

@@ -6,6 +6,7 @@ import type { Locator, Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createNode } from '../../../src/znodes/index.js';
 import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { useEnsembles } from '../../support/scenario.js';
 import { expectAccessible, load, openTab, openUi, press, see, showView, startUi } from '../../support/web-ui.js';
 import { startZkd } from '../../support/zkd.js';
@@ -57,6 +58,11 @@ it('formats, validates and reviews JSON without changing a digit, and within the
   await see(page, 'Valid JSON');
   // This style comes from the element that needs the nonce.
   expect(await page.evaluate("getComputedStyle(document.querySelector('.cm-editor')).display")).toBe('flex');
+  const policies = await Promise.all(
+    [1, 2].map(async () => (await fetch(page.url())).headers.get('content-security-policy')),
+  );
+  expect(policies[0]).toMatch(/style-src 'self' 'nonce-[^' ]+'; require-trusted-types-for/);
+  expect(policies[0]).not.toBe(policies[1]);
   await append(page, MARKUP);
   await see(page, 'Invalid JSON at line 4, column 2');
   await expectAccessible(page);
@@ -160,7 +166,7 @@ it('prompts before any navigation discards a text', async () => {
   await see(page, 'first');
 });
 
-it('keeps a text while the tab is hidden, zkd restarts, and the znode becomes secret', async () => {
+itInSoak('keeps a text while the tab is hidden, zkd restarts, and the znode becomes secret', async () => {
   await put('/editor/lasting', 'old');
   const first = startZkd(uiArgs, { env: ENV });
   onTestFinished(() => void first.kill('SIGINT'));

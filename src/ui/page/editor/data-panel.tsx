@@ -9,6 +9,8 @@ import { Select } from './select.js';
 
 const FORMATS = ['JSON', 'Text', 'Hex'] as const;
 type Format = (typeof FORMATS)[number];
+/** A browser takes a second or more to lay out a megabyte, so the rest is shown on request. */
+const INITIAL_CHARACTERS = 100_000;
 
 /** The encoding that the user chose last. The other znodes of an application usually have the same one. */
 let lastEncoding: Encoding = 'UTF-8';
@@ -39,6 +41,21 @@ const HiddenData = () => (
     <code>--show-secrets</code>.
   </Empty>
 );
+
+function DataText({ text = '' }: { readonly text: string | undefined }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const isTruncated = !showsAll && text.length > INITIAL_CHARACTERS;
+  return (
+    <>
+      <pre tabIndex={0}>{isTruncated ? `${text.slice(0, INITIAL_CHARACTERS)}…` : text}</pre>
+      {isTruncated && (
+        <p class="tools">
+          <button onClick={() => setShowsAll(true)}>Show all {text.length.toLocaleString('en')} characters</button>
+        </p>
+      )}
+    </>
+  );
+}
 
 interface DataPanelProps {
   readonly node: ZnodeData;
@@ -82,7 +99,7 @@ export function DataPanel({ node: { content, stat }, encoding, onEncoding, child
         {!shown.isText && format !== 'Hex' && <Badge tone="warn">not valid {encoding}</Badge>}
         <span class="actions">{children}</span>
       </div>
-      <pre tabIndex={0}>{shown.texts[format]}</pre>
+      <DataText text={shown.texts[format]} />
     </>
   );
 }
