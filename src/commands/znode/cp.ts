@@ -1,30 +1,14 @@
-import { custom as customArg } from '@oclif/core/args';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { otherSideFlags } from '../../cli/flags/session.js';
-import { parseNodePath } from '../../cli/flags/znode.js';
+import { znodePath } from '../../cli/flags/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { copyTree } from '../../znodes/index.js';
-
-/** Defines a znode argument that points to `import` or `export` if it looks like a local path. */
-const copiedPath = (side: 'from' | 'to') =>
-  customArg({
-    async parse(input) {
-      const isLocal = !input.startsWith('/') && (/^\.\.?\//.test(input) || (await isFolder(input)));
-      if (!isLocal) return parseNodePath(input);
-      throw new ZkdError('usage', `"${input}" is a local path, but "znode cp" copies only between znodes`, {
-        details: { reason: 'invalid-path', path: input },
-        suggestions: [
-          side === 'from' ? cmd`zkd znode import ${input} PATH` : cmd`zkd znode export PATH --dir ${input}`,
-        ],
-      });
-    },
-  });
 
 export default class ZnodeCp extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -50,8 +34,8 @@ The copy is not atomic. After an interruption, run the same command again: it co
     },
   ];
   static override args = {
-    from: copiedPath('from')({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
-    to: copiedPath('to')({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
+    from: znodePath({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
+    to: znodePath({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
   };
   static override flags = { ...writeTreeFlags, ...otherSideFlags, ...ignoredYesFlag, ...superUserFlag };
 

@@ -89,9 +89,8 @@ describe('the import of a folder', () => {
     expect(readZnodes()).toEqual({});
   });
 
-  it('is suggested by cp', async () => {
+  it('is suggested by cp if the missing znode is a local folder', async () => {
     await writeFiles({ a: 'a' });
-    expect((await world.run('cp', ['./conf', '/c'])).stderr).toContain('zkd znode import ./conf PATH');
     expect((await world.run('cp', [folder, '/c'])).stderr).toContain(`zkd znode import ${folder} /c`);
   });
 });

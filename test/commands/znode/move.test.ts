@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { applyMove, planMove } from '../../../src/znodes/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
@@ -71,7 +72,14 @@ describe('a move that is too large for one transaction', () => {
   });
 
   it('is finished by a second run, at whichever request the first one dies', async () => {
-    await world.run('mv', ['/old', '/new', '--yes']);
+    const move = async (): Promise<void> => {
+      const session = await openFakeSession(world.znodes);
+      const { signal } = new AbortController();
+      const request = { from: '/old', to: '/new', parents: false, keepCounters: false, signal };
+      const plan = await planMove(session, { open: () => Promise.resolve(session) }, request);
+      await applyMove(session, plan, { signal });
+    };
+    await move();
     const total = world.znodes.requests.length;
     for (let survived = 0; survived < total; survived += 1) {
       createTree(LARGE);
@@ -79,10 +87,10 @@ describe('a move that is too large for one transaction', () => {
       znodes.onRequest = () => {
         if (znodes.requests.length >= survived) throw new Error('killed');
       };
-      await world.run('mv', ['/old', '/new', '--yes']);
+      await expect(move()).rejects.toThrow('killed');
       znodes.onRequest = () => undefined;
-      const { exitCode, stderr } = await world.run('mv', ['/old', '/new', '--yes']);
-      expect([exitCode, paths()], `after ${survived} requests: ${stderr}`).toEqual([0, NEW]);
+      await move();
+      expect(paths(), `after ${survived} requests`).toEqual(NEW);
       expect(znodes.text('/new/b/c') === LARGE).toBe(true);
     }
   });
