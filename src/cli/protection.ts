@@ -7,13 +7,13 @@ type PromptName = (question: string) => Promise<boolean>;
 
 export class Protection {
   readonly #name: string;
-  readonly #commandName: string;
+  readonly #command: string;
   readonly #promptName: PromptName;
   #isConfirmed = false;
 
-  constructor(name: string, commandName: string, promptName: PromptName) {
+  constructor(name: string, command: string, promptName: PromptName) {
     this.#name = name;
-    this.#commandName = commandName;
+    this.#command = command;
     this.#promptName = promptName;
   }
 
@@ -34,6 +34,6 @@ export class Protection {
   /** Rejects with `refused` unless the user types the name now, or has typed it before. */
   readonly authorize = async (): Promise<void> => {
     if (this.#isConfirmed) return;
-    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "zkd ${this.#commandName}"?` });
+    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "zkd ${this.#command}"?` });
   };
 }

@@ -325,7 +325,8 @@ describe('on a protected remote', () => {
     expect(manifest.commands[id]?.flags).toHaveProperty('yes');
     const world = await protectedWorld(id);
     const unasked = await world.run(id, lineOf(id), { env: envOf(id) });
-    expect(unasked).toMatchObject({ exitCode: 2, mutations: [], stderr: expect.stringContaining('is protected') });
+    expect(unasked).toMatchObject({ exitCode: 2, mutations: [] });
+    expect(unasked.stderr).toContain('is protected');
 
     const answer = vi.fn(() => false);
     const declined = await world.run(id, lineOf(id), { env: envOf(id), tty: true, answer });

@@ -13,8 +13,12 @@ import { hasTls } from '../flags/tls.js';
 import { Protection } from '../protection.js';
 import { ZkdCommand } from './base-command.js';
 import { explainRemoteSettings, listRemoteNames, suggestSimilarRemote, type Sides } from '../hints/remotes.js';
+import { asShellWord } from '../../runtime/text/encode-text.js';
 
 type Values = Record<string, unknown>;
+
+/** The arguments that say what a command changes. A prompt never repeats the others, because data may be secret. */
+const SUBJECT_ARGUMENTS = ['path', 'from', 'to', 'key', 'service', 'container'];
 
 export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Result> {
   /** Whether the command changes only files on this machine, so that a protected remote needs no confirmation. */
@@ -47,7 +51,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     if (first && argument !== undefined) args['name'] = undefined;
     // A command between two ensembles changes only the second.
     const target = hasSecondSide ? second : first;
-    if (target) await this.#protect(target, flags['yes'] === true);
+    if (target) await this.#protect(target, args, flags['yes'] === true);
     return parsed;
   }
 
@@ -119,11 +123,13 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
    * Requires a confirmation if the command changes a protected remote. A command with a plan asks after it has shown
    * the plan. Other commands ask now.
    */
-  async #protect(remote: Remote, yes: boolean): Promise<void> {
+  async #protect(remote: Remote, args: Values, yes: boolean): Promise<void> {
     const { changesOnlyFiles } = this.ctor as typeof RemoteCommand;
     if (!remote.isProtected || !this.isChanging || changesOnlyFiles || this.isDryRun || yes) return;
     if (!this.terminal.interactive) throw Protection.noTerminalError(remote.name);
-    this.#protection = new Protection(remote.name, this.commandName, (question) => {
+    const subjects = SUBJECT_ARGUMENTS.map((name) => args[name]).filter((value) => typeof value === 'string');
+    const command = [this.commandName, ...subjects.map(asShellWord)].join(' ');
+    this.#protection = new Protection(remote.name, command, (question) => {
       this.closeProgress();
       return this.context.promptConsent(question, remote.name);
     });

@@ -176,6 +176,13 @@ describe('a protected remote', () => {
     expect(mutations).not.toEqual([]);
   });
 
+  it('names the znode in its question, but not the data', async () => {
+    const { run } = await protectedWorld();
+    const answer = vi.fn(() => false);
+    await run('znode:set', '/app/config secret --cluster prod', { tty: true, answer });
+    expect(answer.mock.calls).toEqual([['On protected remote "prod": Run "zkd znode set /app/config"?']]);
+  });
+
   it('needs a confirmation as the destination of a copy, but not as its source', async () => {
     const { run } = await protectedWorld();
     expect((await run('znode:cp', '/app /copy --cluster prod --to-cluster staging')).exitCode).toBe(0);
