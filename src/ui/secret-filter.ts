@@ -45,6 +45,7 @@ type HarmlessMember =
   | 'watchChildren'
   | 'watchTree'
   | 'countBelow'
+  | 'cancelWrites'
   | 'close';
 
 const originals = new WeakMap<ZooKeeperSession, ZooKeeperSession>();

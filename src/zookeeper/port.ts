@@ -183,6 +183,11 @@ export interface ZooKeeperSession {
   watchTree(path: string, onChange: (change: NodeChange) => void): Promise<TreeWatch | null>;
   /** Counts all descendants of a node, or returns null if the server cannot. The server scans its entire tree. */
   countBelow(path: string): Promise<number | null>;
+  /**
+   * Keeps the writes that have started from being sent, or from being sent again after a reconnect. They reject with
+   * their `outcome`. A write that is on its way still gets its reply.
+   */
+  cancelWrites(): void;
   /** Waits up to 2 s for pending requests, and then ends the session. Safe to repeat; never rejects. */
   close(): Promise<void>;
 }

@@ -9,7 +9,7 @@ import { currentTimestamp, type Timestamp } from '../../src/runtime/timestamp.js
 import { isWithin } from '../../src/znodes/index.js';
 import type * as port from '../../src/zookeeper/port.js';
 import { digestId } from '../../src/zookeeper/index.js';
-import { sessionError, type ZnodeOperation } from '../../src/zookeeper/errors.js';
+import { sessionError, type Outcome, type ZnodeOperation } from '../../src/zookeeper/errors.js';
 import { checkPath } from '../../src/zookeeper/paths.js';
 import {
   checkAcl,
@@ -34,6 +34,7 @@ export type FakeMethod = Exclude<
   | 'state'
   | 'chroot'
   | 'close'
+  | 'cancelWrites'
   | 'acceptsRequestSize'
   | 'hasCredentials'
   | 'isSuperUser'
@@ -78,6 +79,7 @@ const VERBS: Readonly<Record<FakeMethod, string>> = {
   watchChildren: 'watch',
   watchTree: 'watch',
 };
+const WRITES: readonly FakeMethod[] = ['create', 'createWithStat', 'set', 'delete', 'setAcl', 'transact'];
 // Saved here, so that requests still complete when a test fakes the timers.
 const nextTurn = setImmediate;
 
@@ -260,6 +262,7 @@ class FakeSession implements port.ZooKeeperSession {
   readonly #wakers = new Set<() => void>();
   readonly #connectionInfo: Pick<FakeClient, 'serverPort' | 'establishedAtMs'> & { readonly address: string };
   #inFlight = 0;
+  #cancellationCount = 0;
   #isClosing = false;
 
   constructor(
@@ -376,6 +379,11 @@ class FakeSession implements port.ZooKeeperSession {
       checkAcl({ verb: VERBS.setAcl, path }, acl, this);
       return tree.setAcl(full, acl, version, this.#caller);
     });
+  }
+
+  cancelWrites(): void {
+    this.#cancellationCount += 1;
+    this.#wake();
   }
 
   async acceptsRequestSize(bytes: number): Promise<boolean> {
@@ -539,7 +547,7 @@ class FakeSession implements port.ZooKeeperSession {
     reason: SessionReason,
     method: FakeMethod,
     path: string,
-    options: { readonly outcome?: 'unknown' } = {},
+    options: { readonly outcome?: Outcome } = {},
   ): ZkdError {
     return sessionError(reason, { verb: VERBS[method], path }, options);
   }
@@ -555,6 +563,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   async #reconnected(method: FakeMethod, path: string): Promise<void> {
     const deadline = performance.now() + this.#operationMs;
+    const cancellationCount = this.#cancellationCount;
     while (this.state === 'disconnected') {
       const leftMs = deadline - performance.now();
       if (leftMs <= 0) throw this.#failure('connection-lost', method, path);
@@ -564,6 +573,8 @@ class FakeSession implements port.ZooKeeperSession {
         timer = setTimeout(resolve, leftMs);
       });
       clearTimeout(timer);
+      if (WRITES.includes(method) && cancellationCount !== this.#cancellationCount)
+        throw this.#failure('connection-lost', method, path, { outcome: 'not-applied' });
     }
   }
 

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import type { CreateOptions, ZooKeeperSession } from '../../zookeeper/index.js';
+import type { CreateOptions, TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EarlyRead } from './read-ahead.js';
 
 export interface Lender {
@@ -10,6 +10,8 @@ export interface Lender {
   /** Opens another session with the same identities. */
   readonly openSeparate: () => Promise<ZooKeeperSession>;
   readonly onEphemeral: (path: string) => void;
+  /** Called at the end of the lease if writes have been sent, but have no reply. */
+  readonly onUnknownOutcome: (paths: readonly string[]) => void;
   /** The reply for the command's first request, if that is the same request. */
   readonly earlyRead?: EarlyRead | undefined;
 }
@@ -18,10 +20,11 @@ type Request = (...args: unknown[]) => Promise<unknown>;
 
 /** How long the end of a lease waits for requests in flight, like the end of a session. */
 const DRAIN_TIMEOUT_MS = 2000;
+const SINGLE_WRITES: readonly (keyof ZooKeeperSession)[] = ['create', 'createWithStat', 'set', 'delete', 'setAcl'];
 
 /**
- * Returns a session whose `close` ends only the lease. Later requests are rejected, so the work of a cancelled command
- * stops although the session stays open.
+ * Returns a session whose `close` ends only the lease. Later requests are rejected, and writes that wait for a connection
+ * are dropped. So the work of a cancelled command stops although the session stays open.
  */
 export function leaseSession(lender: Lender): ZooKeeperSession {
   return new Proxy(new Lease(lender), LEASE_HANDLER) as unknown as ZooKeeperSession;
@@ -31,18 +34,28 @@ export function leaseSession(lender: Lender): ZooKeeperSession {
 const LEASE_HANDLER: ProxyHandler<Lease> = {
   get(lease, name: keyof ZooKeeperSession) {
     if (name === 'close') return () => lease.close();
+    if (name === 'cancelWrites') return () => lease.session.cancelWrites();
     if (name === 'state' && lease.isClosed) return 'closed';
     const member = lease.session[name];
     return typeof member === 'function' ? (...args: unknown[]) => lease.request(name, args) : member;
   },
 };
 
+function changedPaths(name: keyof ZooKeeperSession, [target]: readonly unknown[]): string[] {
+  if (name === 'transact') return (target as readonly TransactionStep[]).map(({ path }) => path);
+  return SINGLE_WRITES.includes(name) ? [target as string] : [];
+}
+
+const hasUnknownOutcome = (error: unknown): boolean =>
+  error instanceof ZkdError && error.details['outcome'] === 'unknown';
+
 class Lease {
   session: ZooKeeperSession;
   isClosed = false;
   readonly #lender: Lender;
   #earlyRead: EarlyRead | undefined;
-  readonly #inFlight = new Set<Promise<unknown>>();
+  /** The requests without a reply, each with the paths that it changes. */
+  readonly #inFlight = new Map<Promise<unknown>, readonly string[]>();
 
   constructor(lender: Lender) {
     this.#lender = lender;
@@ -57,7 +70,7 @@ class Lease {
     if (earlyRead?.request === name && earlyRead.path === args[0]) return earlyRead.reply;
     if (name === 'authenticate') await this.#moveToSeparateSession();
     const reply = (this.session[name] as Request)(...args);
-    this.#inFlight.add(reply);
+    this.#inFlight.set(reply, changedPaths(name, args));
     try {
       const result = await reply;
       if (name === 'create' && (args[2] as CreateOptions | undefined)?.mode?.startsWith('ephemeral'))
@@ -71,10 +84,24 @@ class Lease {
   async close(): Promise<void> {
     if (this.isClosed) return;
     this.isClosed = true;
-    if (this.#inFlight.size > 0) await waitAtMost(DRAIN_TIMEOUT_MS, Promise.allSettled(this.#inFlight));
+    if (this.#inFlight.size > 0) await this.#drain();
     if (this.session === this.#lender.session) return;
     await this.session.close();
     await this.#lender.session.sync('/').catch(ignoreError('The next command reports a lost session'));
+  }
+
+  async #drain(): Promise<void> {
+    this.session.cancelWrites();
+    const uncertain = new Map(this.#inFlight);
+    const endings = [...uncertain.keys()].map((reply) =>
+      reply.then(
+        () => uncertain.delete(reply),
+        (error: unknown) => hasUnknownOutcome(error) || uncertain.delete(reply),
+      ),
+    );
+    await waitAtMost(DRAIN_TIMEOUT_MS, Promise.all(endings));
+    const paths = new Set([...uncertain.values()].flat());
+    if (paths.size > 0) this.#lender.onUnknownOutcome([...paths]);
   }
 
   #rejectIfClosed(): void {

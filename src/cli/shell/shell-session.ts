@@ -13,16 +13,18 @@ export type OpenOnConnection = (auth: Credentials, signal: AbortSignal) => Promi
 export class ShellSession {
   readonly connection: Connection;
   readonly #open: OpenOnConnection;
+  readonly #warn: (text: string) => void;
   /** Undefined after its end has been reported, until a command needs a new session. */
   #session: ZooKeeperSession | undefined;
   #addedCredentials: Credentials = [];
   /** The ephemeral znodes that the session has created. They may have been removed since. */
   readonly #ephemerals = new Set<string>();
 
-  constructor({ session, connection }: ConnectedSession, open: OpenOnConnection) {
+  constructor({ session, connection }: ConnectedSession, open: OpenOnConnection, warn: (text: string) => void) {
     this.#session = session;
     this.connection = connection;
     this.#open = open;
+    this.#warn = warn;
   }
 
   get credentials(): Credentials {
@@ -54,6 +56,8 @@ export class ShellSession {
       session: await this.#current(signal),
       openSeparate: () => this.#open(this.credentials, signal),
       onEphemeral: (path) => this.#ephemerals.add(path),
+      onUnknownOutcome: (paths) =>
+        this.#warn(`The servers have not replied, so these znodes may or may not be changed: ${listPaths(paths)}`),
       earlyRead,
     });
     return { session, connection: this.connection };

@@ -11,7 +11,7 @@ import { Interpreter } from '../../cli/shell/interpreter.js';
 import type { LineEditor } from '../../cli/shell/line-editor.js';
 import { runScript } from '../../cli/shell/run-script.js';
 import type { ShellTarget } from '../../cli/shell/shell-context.js';
-import { ShellSession } from '../../cli/shell/shell-session.js';
+import { ShellSession, type OpenOnConnection } from '../../cli/shell/shell-session.js';
 import { asLine } from '../../cli/terminal/style.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
@@ -76,9 +76,9 @@ With piped input, it prints only the results, and stops at the first error with 
     const { config, context } = this;
     const connected = await this.connect(flags);
     const onOutage = (cause: string): void => this.printWarning(`${cause}; retrying`);
-    const session = new ShellSession(connected, async (auth, signal) => {
-      return (await this.sessions.open(connected.connection, { auth, signal, onOutage })).session;
-    });
+    const open: OpenOnConnection = async (auth, signal) =>
+      (await this.sessions.open(connected.connection, { auth, signal, onOutage })).session;
+    const session = new ShellSession(connected, open, (text) => this.printWarning(text));
     const definitions = targetFlagDefinitions();
     const names = definitions.map(([name]) => name);
     const catalog = new Catalog(config, context, names);

@@ -97,10 +97,13 @@ export class SessionConnection {
     return this.#saslProblem;
   }
 
-  /** Resolves with true when requests can be sent, and with false when the session has ended or the time is up. */
-  async waitUntilConnected(deadline: number): Promise<boolean> {
+  /**
+   * Resolves with true when requests can be sent, and with false when the session has ended or the time is up. It also
+   * resolves with false if `isCancelled` returns true after {@link wakeAll}.
+   */
+  async waitUntilConnected(deadline: number, isCancelled?: () => boolean): Promise<boolean> {
     for (;;) {
-      if (this.#endReason !== undefined) return false;
+      if (this.#endReason !== undefined || isCancelled?.()) return false;
       if (this.#state === 'connected') return true;
       const remainingMs = Math.ceil(deadline - performance.now());
       if (remainingMs <= 0) return false;
@@ -222,7 +225,7 @@ export class SessionConnection {
     if (this.#endReason !== undefined) return;
     this.#state = state;
     this.watches.notifyAll(state);
-    this.#defer(() => this.#wakeAll());
+    this.#defer(() => this.wakeAll());
   }
 
   #finish(reason: EndReason): void {
@@ -233,11 +236,12 @@ export class SessionConnection {
     this.watches.endAll((path) => sessionError(reason, { verb: 'watch', path }));
     this.#defer(() => {
       this.#pending.abandonAll();
-      this.#wakeAll();
+      this.wakeAll();
     });
   }
 
-  #wakeAll(): void {
+  /** Makes everything that waits for a connection check its conditions again. */
+  wakeAll(): void {
     for (const wake of [...this.#wakeups]) wake();
   }
 }

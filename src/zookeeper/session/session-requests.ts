@@ -61,6 +61,8 @@ export class SessionRequests {
   readonly #timeoutMs: number;
   readonly #log = debugLog('zookeeper');
   #knownZxid: RawStat['czxid'] = 0;
+  /** Writes with this deadline or an earlier one had started before the latest cancellation. */
+  #cancelledDeadline = -Infinity;
 
   constructor(connection: SessionConnection, timeoutMs: number) {
     this.#connection = connection;
@@ -75,6 +77,12 @@ export class SessionRequests {
   /** Returns the deadline of an operation that starts now. */
   deadline(): number {
     return performance.now() + this.#timeoutMs;
+  }
+
+  /** Keeps the writes of all operations that have started from being sent. */
+  cancelWrites(): void {
+    this.#cancelledDeadline = this.deadline();
+    this.#connection.wakeAll();
   }
 
   /** Extends the deadline of a read that was queued behind other reads. Throws if the server has stopped replying. */
@@ -125,6 +133,7 @@ export class SessionRequests {
   /** Returns any reply of the server, including errors. Rejects if there is no reply. */
   async send<Response>(request: Request<Response>, first?: FirstAttempt<Response>): Promise<FinalReply<Response>> {
     const { deadline, send, isWrite, lookUp, checkSize } = request;
+    const isCancelled = (): boolean => isWrite === true && deadline <= this.#cancelledDeadline;
     let previous = first;
     let mayBeApplied = false;
     let wasRepeated = false;
@@ -132,7 +141,7 @@ export class SessionRequests {
       const isConnected =
         previous !== undefined ||
         this.#connection.state === 'connected' ||
-        (await this.#connection.waitUntilConnected(deadline));
+        (await this.#connection.waitUntilConnected(deadline, isCancelled));
       if (!isConnected) throw this.#notConnectedError(request, mayBeApplied);
       if (mayBeApplied && checkSize) await waitAtMost(Math.max(0, deadline - performance.now()), checkSize());
       if (mayBeApplied && lookUp) {
@@ -140,6 +149,7 @@ export class SessionRequests {
         if (found !== 'not-applied') return { code: 0, response: found.response, wasRepeated };
         mayBeApplied = false;
       }
+      if (!previous && isCancelled()) throw this.#notConnectedError(request, mayBeApplied);
       const logEnd = this.#log?.(`${request.verb} ${request.path}`);
       const reply = previous ? previous.reply : await this.#connection.requestReply(send, deadline);
       logEnd?.(reply ? `code ${reply.code}` : 'no reply');

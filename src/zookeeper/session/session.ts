@@ -171,6 +171,10 @@ export class Session implements ZooKeeperSession {
     );
   }
 
+  cancelWrites(): void {
+    this.#requests.cancelWrites();
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

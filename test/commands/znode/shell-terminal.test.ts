@@ -101,6 +101,20 @@ describe('Ctrl-C', () => {
     expect((await shell.exit()).exitCode).toBe(0);
   });
 
+  it('drops a write that waits for a connection', async () => {
+    const shell = await startShell();
+    for (const client of world.znodes.clients) world.znodes.disconnect(client);
+    const typing = shell.type('set /app/config red\r', 'Interrupted');
+    await expect.poll(() => world.znodes.inFlight).toBe(1);
+    shell.send('SIGINT');
+    await typing;
+    await shell.type('pwd\r');
+    for (const client of world.znodes.clients) world.znodes.reconnect(client);
+    await shell.type('sync\r');
+    expect((await shell.exit()).stderr).not.toContain('may or may not');
+    expect(world.znodes.text('/app/config')).toBe('blue');
+  });
+
   it('stops the requests of a long command', async () => {
     world.znodes.putAll(Array.from({ length: 3000 }, (_, index) => `/big/${index}`));
     const shell = await startShell();

@@ -167,6 +167,21 @@ describe('a session whose connection breaks', () => {
     expect((await session.get(root)).data.toString()).toBe('3');
   });
 
+  it('does not send a cancelled write after a reconnect', async () => {
+    const { proxy, session } = await wired();
+    const root = await fresh(session);
+    proxy.become('frozen');
+    const sent = failureOf(session.set(root, Buffer.from('sent')));
+    proxy.become('cut');
+    await expect.poll(() => session.state).toBe('disconnected');
+    const waiting = failureOf(session.delete(root));
+    session.cancelWrites();
+    proxy.become('open');
+    expect((await sent).details).toMatchObject({ outcome: 'unknown' });
+    expect((await waiting).details).toMatchObject({ outcome: 'not-applied' });
+    expect(await session.set(root, Buffer.from('later'))).toMatchObject({ version: 1 });
+  });
+
   it('repeats a lost delete, and reports an unknown outcome for a conditional one', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);

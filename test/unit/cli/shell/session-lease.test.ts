@@ -1,0 +1,34 @@
+import { describe, expect, it } from 'vitest';
+import { leaseSession } from '../../../../src/cli/shell/session-lease.js';
+import { markHandled } from '../../../../src/runtime/ignore-error.js';
+import { sessionError, type Outcome } from '../../../../src/zookeeper/errors.js';
+import type { ZooKeeperSession } from '../../../../src/zookeeper/index.js';
+
+const noReply = (): Promise<never> => new Promise(() => undefined);
+const failWith = (outcome: Outcome) => (): Promise<never> =>
+  Promise.reject(sessionError('connection-lost', { verb: 'delete', path: '/a' }, { outcome }));
+
+describe('the end of a lease', () => {
+  it.each([
+    ['names a write without a reply', noReply, ['/a']],
+    ['names a write whose reply was lost', failWith('unknown'), ['/a']],
+    ['does not name a write that was not sent', failWith('not-applied'), []],
+    ['does not name a write that gets its reply', () => Promise.resolve(), []],
+  ])('%s', async (_, remove, expected) => {
+    const named: string[] = [];
+    const lease = leaseSession({
+      session: {
+        delete: remove,
+        get: failWith('unknown'),
+        cancelWrites: () => undefined,
+      } as unknown as ZooKeeperSession,
+      openSeparate: noReply,
+      onEphemeral: () => undefined,
+      onUnknownOutcome: (paths) => named.push(...paths),
+    });
+    void markHandled(lease.get('/read'));
+    void markHandled(lease.delete('/a'));
+    await lease.close();
+    expect(named).toEqual(expected);
+  });
+});
