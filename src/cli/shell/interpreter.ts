@@ -1,5 +1,6 @@
 /** Runs the lines of a shell, each as a command on the shell's session. */
 import type { Config } from '@oclif/core/config';
+import type { ArgInput } from '@oclif/core/interfaces';
 import type { ConnectedSession } from '../../connection/index.js';
 import { unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -79,9 +80,9 @@ export class Interpreter {
   async #runStep(step: Step, line: Line): Promise<number> {
     const { config, outputFlags, rules, session } = this.#options;
     if ('command' in step) {
-      const { command, argv } = step;
+      const { command, argv, data } = step;
       const Command = await rules.catalog.load(command);
-      return this.#execute(new Command([...outputFlags, ...argv], config), command.id, line);
+      return this.#execute(new Command([...outputFlags, ...argv], config), command.id, line, data);
     }
     const help = async (words: readonly string[]): Promise<string[]> =>
       (await import('./help.js')).renderHelp(words, rules.catalog);
@@ -103,7 +104,7 @@ export class Interpreter {
     return this.#execute(new ActionCommand(name, [...outputFlags, ...flags], config, action), name, line);
   }
 
-  async #execute(command: ZkdCommand<object>, id: string, line: Line): Promise<number> {
+  async #execute(command: ZkdCommand<object>, id: string, line: Line, data?: string): Promise<number> {
     const { session, target } = this.#options;
     const { interruption } = line;
     const sessions: ZooKeeperSession[] = [];
@@ -120,7 +121,7 @@ export class Interpreter {
       interruption,
       credentials: session.credentials,
       connect,
-      adaptArguments: (args) => withRelativePaths(args, id, command.argv, this.state.currentPath),
+      adaptArguments: (args) => withRelativePaths(withData(args, data), id, command.argv, this.state.currentPath),
       adaptFailure: (failure) => adaptFailure(failure, line),
     };
     const env = id === 'edit' ? this.#editorEnvironment() : this.#context.env;
@@ -144,6 +145,12 @@ export class Interpreter {
 }
 
 const readExitCode = (): number => Number(process.exitCode ?? 0);
+
+/** Passes data as the default of its argument, because the parser would take a word with a dash for a flag. */
+function withData(args: ArgInput, data: string | undefined): ArgInput {
+  const argument = args['data'];
+  return argument && data !== undefined ? { ...args, data: { ...argument, default: data } } : args;
+}
 
 function adaptFailure(failure: Failure, { text, number }: Line): Failure {
   const secrets = findSecrets(text);

@@ -2,6 +2,7 @@
 import { createInterface, type CompleterResult, type Interface } from 'node:readline';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import type { Input, Output } from '../command-context.js';
+import { asLine } from '../terminal/style.js';
 import { MAX_HISTORY_LINES, type History } from './history.js';
 
 export interface LineEditorOptions {
@@ -34,6 +35,9 @@ export class LineEditor {
 
   /** Returns the next line, or undefined after Ctrl-D. */
   async read(prompt: string): Promise<string | undefined> {
+    const [pasted] = this.#pendingLines;
+    // Repeat a pasted line, so that the user knows which one a question or an error refers to.
+    if (pasted !== undefined) this.#options.output.write(`${prompt}${asLine(pasted)}\n`);
     while (this.#pendingLines.length === 0 && !this.#hasEnded && !this.#options.signal.aborted)
       await this.#edit(prompt);
     return this.#pendingLines.shift();

@@ -4,7 +4,7 @@ import { BUILTINS, checkArguments, type Builtin } from './builtins.js';
 import type { Catalog, CatalogEntry } from './catalog.js';
 import { unknownCommandError } from './unknown-command.js';
 import { literalText, splitWords, type Word } from './words.js';
-import { SPELLINGS, translate } from './zkcli.js';
+import { rejectQuotedFlags, SPELLINGS, translate } from './zkcli.js';
 
 export type Step =
   | {
@@ -13,7 +13,7 @@ export type Step =
       readonly args: readonly string[];
       readonly flags: readonly string[];
     }
-  | { readonly command: CatalogEntry; readonly argv: readonly string[] };
+  | { readonly command: CatalogEntry; readonly argv: readonly string[]; readonly data: string | undefined };
 
 export interface LineRules {
   readonly catalog: Catalog;
@@ -33,6 +33,7 @@ export function planLine(line: string, rules: LineRules): Step[] {
   const texts = words.map(({ text }) => text);
   const [name] = texts;
   if (name === undefined) return [];
+  rejectQuotedFlags(words);
   const ownWords = texts.includes('--') ? texts.slice(0, texts.indexOf('--')) : texts;
   const flags = ownWords.filter((word) => OUTPUT_FLAGS.includes(word));
   if (ownWords.includes('--help')) return [helpStep(ownWords, flags)];
@@ -71,7 +72,8 @@ function planCommands(words: readonly Word[], ownWords: readonly string[], rules
     rejectTargetFlags(ownWords, rules);
     const { command, rest } = found;
     const isConfirmed = rules.yes || (rules.trustsZkCli && translation.isUnaskedInZkCli === true);
-    return { command, argv: isConfirmed && 'yes' in command.flags ? ['--yes', ...rest] : rest };
+    const argv = isConfirmed && 'yes' in command.flags ? ['--yes', ...rest] : rest;
+    return { command, argv, data: translation.data };
   });
 }
 

@@ -8,13 +8,18 @@ const HASH_AND_PERMISSIONS = /^[A-Za-z0-9+/]{27,86}={1,2}:[cdrwa]+['"]?$/;
 const PERMISSIONS = /^[cdrwa]{1,5}['"]?$/;
 /** An ACL entry with a password, even if its scheme is misspelt. */
 const ENTRY_WITH_PASSWORD = /[a-z]+:[^\s:,"'/]+:([^\s,]+:[cdrwa]{1,5})(?=[\s,'"]|$)/gi;
+/** An ACL entry that starts with a user and a password, because its scheme is missing. */
+const ENTRY_WITHOUT_SCHEME =
+  /[\s,='"](?!(?:world|ip|x509|sasl|auth|digest):)[^\s:,='"/]+:([^\s:,]+:[cdrwa]{1,5})(?=[\s,'"]|$)/g;
 const LOGIN_WORDS = ['auth', 'authenticate', 'login'];
 const MAX_TYPOS = 2;
 
 /** Returns the parts of a line that may be passwords. */
 export function findSecrets(line: string): string[] {
   if (!line.includes(':')) return [];
-  const matches = [...line.matchAll(CREDENTIAL), ...line.matchAll(ENTRY_WITH_PASSWORD)];
+  const matches = [CREDENTIAL, ENTRY_WITH_PASSWORD, ENTRY_WITHOUT_SCHEME].flatMap((pattern) => [
+    ...line.matchAll(pattern),
+  ]);
   return matches.flatMap(([match, secret = '']) => {
     const isPlainEntry = /^(auth|sasl):/i.test(match) && PERMISSIONS.test(secret);
     return isPlainEntry || HASH_AND_PERMISSIONS.test(secret) ? [] : [secret.replace(/['"]+$/, '')];

@@ -23,8 +23,8 @@ const DRAIN_TIMEOUT_MS = 2000;
 const SINGLE_WRITES: readonly (keyof ZooKeeperSession)[] = ['create', 'createWithStat', 'set', 'delete', 'setAcl'];
 
 /**
- * Returns a session whose `close` ends only the lease. Later requests are rejected, and writes that wait for a connection
- * are dropped. So the work of a cancelled command stops although the session stays open.
+ * Returns a session whose `close` ends only the lease. Later requests are rejected, and writes that wait for a
+ * connection are dropped. So the work of a cancelled command stops although the session stays open.
  */
 export function leaseSession(lender: Lender): ZooKeeperSession {
   return new Proxy(new Lease(lender), LEASE_HANDLER) as unknown as ZooKeeperSession;

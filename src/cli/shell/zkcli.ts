@@ -5,6 +5,8 @@ import { literalText, type Word } from './words.js';
 /** A `znode` command without `zkd znode`. */
 export interface Translation {
   readonly words: readonly string[];
+  /** Data that starts with a dash. It is not among the words, where it would be a flag. */
+  readonly data?: string | undefined;
   /** Whether zkd would ask a question that zkCli.sh does not ask. */
   readonly isUnaskedInZkCli?: boolean;
 }
@@ -20,6 +22,8 @@ interface Spelling {
   readonly options?: Readonly<Record<string, (value: string) => string[]>>;
   /** Whether `-s` also prints the znode's stat. */
   readonly hasStatSwitch?: boolean;
+  /** Whether the argument after the path is data. */
+  readonly hasData?: boolean;
   /** Rewrites the arguments, which have the path first. */
   readonly rewriteArguments?: (args: readonly Word[]) => string[];
 }
@@ -27,6 +31,7 @@ interface Spelling {
 /** Returns whether a flag of a `znode` command takes a value. */
 export type TakesValue = (command: readonly string[], flag: string) => boolean;
 
+const looksLikeFlag = (text: string): boolean => /^-\D/.test(text);
 const textsOf = (words: readonly Word[]): string[] => words.map(({ text }) => text);
 const renamed = (flag: string) => (value: string) => [flag, value];
 /** In zkCli.sh, the version -1 matches any version. */
@@ -45,6 +50,12 @@ function withDataAndAcl(args: readonly Word[]): string[] {
   return [...withData(args.slice(0, 2)), ...extra, '--acl', withoutAuthIds(acl)];
 }
 
+/** zkCli.sh still accepts `delete PATH VERSION`, which was the only form before ZooKeeper 3.5. */
+function withVersion(args: readonly Word[]): string[] {
+  const [path = '', number = '', ...extra] = textsOf(args);
+  return /^-?\d+$/.test(number) ? [path, ...extra, ...version(number)] : textsOf(args);
+}
+
 const REMOVE_TREE: Spelling = { usage: 'PATH', command: ['rm', '--recursive'], options: { b: () => [] } };
 
 export const SPELLINGS: ReadonlyMap<string, Spelling> = new Map(
@@ -54,6 +65,7 @@ export const SPELLINGS: ReadonlyMap<string, Spelling> = new Map(
       command: ['create'],
       switches: { c: ['--container'] },
       options: { t: ttl },
+      hasData: true,
       rewriteArguments: withDataAndAcl,
     },
     set: {
@@ -61,10 +73,11 @@ export const SPELLINGS: ReadonlyMap<string, Spelling> = new Map(
       command: ['set'],
       options: { v: version },
       hasStatSwitch: true,
+      hasData: true,
       rewriteArguments: withData,
     },
     ls: { usage: '[-s] [-R] PATH', command: ['ls'], hasStatSwitch: true },
-    delete: { usage: '[-v VERSION] PATH', command: ['rm'], options: { v: version } },
+    delete: { usage: '[-v VERSION] PATH', command: ['rm'], options: { v: version }, rewriteArguments: withVersion },
     deleteall: REMOVE_TREE,
     rmr: REMOVE_TREE,
     getAcl: { usage: '[-s] PATH', command: ['acl', 'get'], hasStatSwitch: true },
@@ -120,16 +133,47 @@ const OPTION_REPLACEMENTS: ReadonlyMap<string, string> = new Map([
 /** Returns the commands that a line stands for. A line without any spelling of zkCli.sh is returned as it is. */
 export function translate(line: readonly Word[], takesValue: TakesValue): Translation[] {
   const [name = '', ...rest] = textsOf(line);
-  for (const word of rest) rejectMissingOption(`${name} ${word}`);
+  const flagWords = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest;
+  for (const word of flagWords) rejectMissingOption(`${name} ${word}`);
   const spelling = SPELLINGS.get(name);
   if (!spelling) return [{ words: [name, ...rest] }];
   const { args, flags, hasStat } = readOptions(line.slice(1), spelling, takesValue);
-  const words = [...spelling.command, ...(spelling.rewriteArguments ?? textsOf)(args), ...flags];
+  const rewritten = (spelling.rewriteArguments ?? textsOf)(args);
+  const data = spelling.hasData ? findDataWithDash(args, rewritten) : undefined;
+  const words = [...spelling.command, ...(data === undefined ? rewritten : rewritten.toSpliced(1, 1)), ...flags];
   const isUnaskedInZkCli = spelling === REMOVE_TREE || name === 'setAcl' || name === 'delquota';
-  const translation = { words, isUnaskedInZkCli };
+  const translation = { words, data, isUnaskedInZkCli };
   if (!hasStat) return [translation];
   const format = flags.filter((flag) => flag === '--json');
   return [translation, { words: ['stat', args[0]?.text ?? '.', ...format] }];
+}
+
+/**
+ * Throws `usage` for a quoted word of `create` or `set` that would be taken for a flag. The user most likely means it
+ * as data, and `create PATH "--json"` would succeed without it.
+ */
+export function rejectQuotedFlags([name, ...rest]: readonly Word[]): void {
+  if (!SPELLINGS.get(name?.text ?? '')?.hasData) return;
+  for (const { text, source } of rest) {
+    if (text === '--') return;
+    if (!looksLikeFlag(text) || source.startsWith('-')) continue;
+    throw new ZkdError('usage', 'Data that starts with a dash requires "--" before it', {
+      suggestions: [`${name?.text} PATH -- DATA`],
+    });
+  }
+}
+
+/** Returns the data if it starts with a dash. Throws `usage` if another argument after "--" does, or is left over. */
+function findDataWithDash(args: readonly Word[], rewritten: readonly string[]): string | undefined {
+  const [, data] = rewritten;
+  const hasDash = data !== undefined && looksLikeFlag(data);
+  const hasExtraArgument = hasDash && rewritten.length > 2 && rewritten[2] !== '--acl';
+  if (hasExtraArgument || args.some(({ text }, index) => index !== 1 && looksLikeFlag(text))) {
+    throw new ZkdError('usage', 'Only the path, the data and an ACL can follow "--"', {
+      suggestions: ['Put the flags before "--", and quote data that has spaces'],
+    });
+  }
+  return hasDash ? data : undefined;
 }
 
 function rejectMissingOption(option: string): void {
@@ -141,7 +185,7 @@ function rejectMissingOption(option: string): void {
 /** Separates the arguments from the flags, and replaces the options of zkCli.sh. zkd's own flags are kept. */
 function readOptions(
   words: readonly Word[],
-  { command, switches = {}, options = {}, hasStatSwitch = false }: Spelling,
+  { command, switches = {}, options = {}, hasStatSwitch = false, hasData = false }: Spelling,
   takesValue: TakesValue,
 ): { readonly args: Word[]; readonly flags: string[]; readonly hasStat: boolean } {
   const args: Word[] = [];
@@ -152,7 +196,8 @@ function readOptions(
     const { text } = word;
     const letter = text.length === 2 ? text.slice(1) : '';
     const option = options[letter];
-    if (!/^-\D/.test(text)) args.push(word);
+    if (!looksLikeFlag(text)) args.push(word);
+    else if (text === '--' && hasData) args.push(...remaining.splice(0));
     else if (text === '-s' && hasStatSwitch) hasStat = true;
     else if (option) flags.push(...option(takeValue(text, remaining)));
     else if (takesValue(command, text)) flags.push(text, takeValue(text, remaining));

@@ -78,7 +78,7 @@ it('deleteall asks at a terminal', async () => {
 it('pasted lines run in order, up to the first that fails', async () => {
   const shell = await startShell();
   await shell.type('cd app\rcreate a\rcd missing\rcreate b\r', 'Skipped 1 pasted line');
-  await shell.exit();
+  expect((await shell.exit()).stderr).toContain('/app> cd missing\nError');
   expect([world.znodes.text('/app/a'), world.znodes.text('/app/b')]).toEqual(['', undefined]);
 });
 

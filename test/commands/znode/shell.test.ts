@@ -171,12 +171,28 @@ describe("zkCli's spellings", () => {
     ['\'{"a": 1}\'', '{"a": 1}'],
     ['"$HOME *"', '$HOME *'],
     ['-5', '-5'],
+    ['-- -b', '-b'],
+    ['-- "--help -q"', '--help -q'],
+    ['-- --json', '--json'],
+    ['-- plain', 'plain'],
   ])('write the data %s as zkCli.sh does', async (word, data) => {
     await runScript(`create /new ${word}\nset -v 0 /app/config ${word}\n`);
     expect([world.znodes.text('/new'), world.znodes.text('/app/config')]).toEqual([data, data]);
   });
 
+  it.each(['"--help"', "'--json'", '"-q"', '-- -a b', '-- x --parents'])('reject the data %s', async (words) => {
+    expect((await runScript(`create /new ${words}`)).exitCode).toBe(2);
+    expect(world.znodes.text('/new')).toBeUndefined();
+  });
+
+  it('take an ACL after data that starts with a dash', async () => {
+    const { stdout } = await runScript('create -e /new -- -x world:anyone:r\nget new\ngetAcl new');
+    expect(stdout).toBe('/new\n-x\nworld:anyone:r\n');
+  });
+
   it('check versions, except -1', async () => {
+    expect((await runScript('delete /app/config 7')).exitCode).toBe(4);
+    expect((await runScript('delete /app/empty 0')).exitCode).toBe(0);
     expect((await runScript('delete -v 7 /app/config')).exitCode).toBe(4);
     expect((await runScript('delete -v -1 /app/config')).exitCode).toBe(0);
   });
