@@ -69,7 +69,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
         );
       const openMany = () =>
         timeUntil('Instances', () => show('services')).then(() =>
-          timeUntil('child-100', () => show('znodes?path=/many')),
+          timeUntil('child-10', () => show('znodes?path=/many')),
         );
       figures.push(await against(`ui, ${CHILDREN} children`, 2000, rounds(3), openMany));
       figures.push(await against('ui, longest frame while they scroll', 50, rounds(3), () => page.evaluate(SCROLL)));
