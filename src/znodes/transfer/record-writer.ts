@@ -2,7 +2,7 @@
  * Writes the records of a tree one at a time. It remembers the nodes that failed, so that their children are skipped.
  */
 import { hasReason } from '../../errors.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWorldReadable, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
@@ -90,11 +90,29 @@ export class RecordWriter {
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       failures.add(path, error);
-      // The node exists, so the plan for its children can still be applied.
-      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', exists: true };
+      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return this.#keepChanged(path, record);
       this.#blocked.add(path);
       const isMissing = data && acl && kind && (await readStat(session, path)) === null;
       return { outcome: isMissing ? 'failed' : 'omitted', exists: false };
+    }
+  }
+
+  /**
+   * Leaves a node as another client has written it. The plan for its children can still be applied, unless the node was
+   * to be closed and is open: its ACL may have been their only protection.
+   */
+  async #keepChanged(path: string, { acl }: AnnotatedRecord): Promise<RecordResult> {
+    const isExposed = !isWorldReadable(acl ?? []) && (await this.#mayBeOpen(path));
+    if (isExposed) this.#blocked.add(path);
+    return { outcome: 'kept', exists: !isExposed };
+  }
+
+  async #mayBeOpen(path: string): Promise<boolean> {
+    try {
+      return isWorldReadable((await this.#context.session.getAcl(path)).acl);
+    } catch (error) {
+      if (!concernsNodeOnly(error)) throw error;
+      return !hasReason(error, 'no-auth');
     }
   }
 }

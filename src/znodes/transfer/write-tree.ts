@@ -4,7 +4,13 @@
  */
 import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
-import { OPEN_ACL, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  isWorldReadable,
+  OPEN_ACL,
+  parentPath,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
 import { DEFAULT_COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
 import { createParent } from './create-parent.js';
@@ -19,7 +25,7 @@ import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 import { parentFailedError, reservedPathError, withWrittenCount } from './write-tree-errors.js';
 import type { NodeAction } from './write-tree-node.js';
 import { MAX_BATCH_NODES, MAX_BATCH_BYTES, isSessionOver } from '../tree/batch-limits.js';
-import { absolutePath, isReserved } from '../tree/tree-path.js';
+import { absolutePath, isReserved, isWithin } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { markHandled } from '../../runtime/ignore-error.js';
@@ -79,6 +85,8 @@ class TreeWriter {
   /** Resolves when the parents of the target exist. */
   #parentsReady: Promise<void> | undefined;
   #hasParentFailed = false;
+  /** The highest node of the current branch that the plan closes to the public. */
+  #closedRoot: string | undefined;
   readonly #createdParents: MissingParent[] = [];
   readonly #extras: Extras;
   readonly #counterScope: CounterScope;
@@ -199,6 +207,7 @@ class TreeWriter {
       this.#branches.settle(this.#branches.enter(path, record), 'unchanged');
       return;
     }
+    if (this.#options.plan) await this.#awaitProtection(path, record);
     const pending = this.#enter(path, record);
     if (!pending.step) {
       await this.#flush();
@@ -210,6 +219,19 @@ class TreeWriter {
     this.#batch.push(pending);
     this.#batchBytes += record.data?.length ?? 0;
     if (this.#batch.length >= MAX_BATCH_NODES || this.#batchBytes >= MAX_BATCH_BYTES) await this.#flush();
+  }
+
+  /** Holds back a node that only an ancestor's ACL protects, until it is known whether that ancestor was written. */
+  async #awaitProtection(path: string, { acl }: AnnotatedRecord): Promise<void> {
+    const isOpen = isWorldReadable(acl ?? []);
+    if (this.#closedRoot === undefined || !isWithin(this.#closedRoot, path)) {
+      this.#closedRoot = isOpen ? undefined : path;
+      return;
+    }
+    const writing = this.#pending.get(this.#closedRoot);
+    if (!isOpen || !writing) return;
+    await this.#flush();
+    await writing;
   }
 
   #enter(path: string, record: AnnotatedRecord): PendingNode {
@@ -236,6 +258,7 @@ class TreeWriter {
     const { dryRun = false } = this.#options;
     const mayExist = Boolean(planned) || this.#writer.didLastNodeExist || path === '/' || this.#isReserved(path);
     if (mayExist || dryRun || this.#hasParentFailed) return undefined;
+    if (this.#closedRoot !== undefined && this.#writer.isBlocked(this.#closedRoot)) return undefined;
     if (!isPlain || !data || !acl) return undefined;
     const initialAcl = this.#access.knownInitialAcl(acl, work);
     return initialAcl && { kind: 'create', path, data, acl: branch.trackAcl(initialAcl) };
