@@ -4,10 +4,10 @@ import { advice, type Advice } from '../../runtime/text/suggestion.js';
 import { isWorldReadable, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { isSecret } from '../secret-filter.js';
 
-export function exposureError(path: string, reason: string, command: Advice): ZkdError {
+export function exposureError(path: string, reason: string, command: Advice, notes: readonly string[] = []): ZkdError {
   return new ZkdError('refused', `This would make the secret data of "${path}" readable by everyone: ${reason}`, {
     details: { path, override: null },
-    suggestions: ['If that is what you want, use the command:', advice`${command}`],
+    suggestions: ['If that is what you want, use the command:', advice`${command}`, ...notes],
   });
 }
 

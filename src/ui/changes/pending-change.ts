@@ -2,6 +2,7 @@
 import { messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { formatCount } from '../../runtime/text/plural.js';
 import type { UiContext } from '../context.js';
 import { withoutFilter } from '../secret-filter.js';
 import { makePlan, type RequestBody } from './make-plan.js';
@@ -10,6 +11,8 @@ import type { Outcome, Plan, Preview, PreviewLine } from './plan.js';
 const MAX_LINES = 100;
 const MAX_FAILURES = 100;
 const PLAN_LIFETIME_MS = 600_000;
+/** The fields in the details of an error that count what was done, each with its verb. */
+const DONE_VERBS = { removed: 'deleted', created: 'created', changed: 'changed' } as const;
 
 export const expiredError = (): ZkdError =>
   new ZkdError('conflict', 'Nothing was changed, because this preview has expired', {
@@ -25,15 +28,24 @@ async function takeLines({ lines = [] }: Plan): Promise<PreviewLine[]> {
   return taken;
 }
 
+/** Says what an incomplete change has done, because its error names only what it has left out. */
+function describeDone(details: ZkdError['details']): string[] {
+  return Object.entries(DONE_VERBS).flatMap(([field, verb]) => {
+    const count = Number(details[field] ?? 0);
+    return count > 0 ? [`${formatCount(count, 'other znode was', 'other znodes were')} ${verb}`] : [];
+  });
+}
+
 function describeFailure(error: unknown, ui: UiContext): Omit<Outcome, 'warnings'> {
   const { code, details, suggestions } = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error));
   const failed = (details['failed'] ?? []) as readonly { readonly message: string }[];
-  const failures = failed.slice(0, MAX_FAILURES).map(({ message }) => message);
+  const failures = failed.slice(0, MAX_FAILURES).map((failure) => failure.message);
   // Advice on flags and on repeating a command is meant for the terminal.
   const commands = suggestions.filter((suggestion) => typeof suggestion !== 'string');
+  const message = [messageOf(error), ...(code === 'partial' ? describeDone(details) : [])].join('. ');
   return {
     summary: null,
-    problem: { code, message: messageOf(error), suggestions: ui.renderSuggestions(commands) },
+    problem: { code, message, suggestions: ui.renderSuggestions(commands) },
     failures,
     omittedFailures: Number(details['failedCount'] ?? 0) - failures.length,
   };

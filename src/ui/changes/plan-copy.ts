@@ -2,7 +2,7 @@
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { isReserved, isWithin, planRevert, readStat, readTree, Scratch } from '../../znodes/index.js';
+import { absolutePath, isReserved, isWithin, planRevert, readStat, readTree, Scratch } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { checkTransfer } from './exposure.js';
 import { linesOfWrite } from './lines.js';
@@ -19,6 +19,12 @@ async function checkCopy(from: string, to: string, { session }: PlanContext): Pr
   });
 }
 
+function unreadableError(path: string, part: string): ZkdError {
+  return new ZkdError('denied', `Nothing can be copied: access control denies reading ${part} of znode "${path}"`, {
+    suggestions: ['Start "zkd ui" with credentials that have the read and admin permissions'],
+  });
+}
+
 export async function planCopy(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, signal, defer } = context;
   const command = cmd`zkd znode cp ${from} ${to}`;
@@ -28,7 +34,9 @@ export async function planCopy(from: string, to: string, context: PlanContext): 
   let acl: readonly AclEntry[] = [];
   async function* readRecords() {
     for await (const record of readTree(session, from, { signal })) {
-      if (record.path === '/') acl = record.acl ?? [];
+      if (!record.data || !record.acl)
+        throw unreadableError(absolutePath(from, record.path), record.data ? 'all of the ACL' : 'the data');
+      if (record.path === '/') acl = record.acl;
       yield record;
     }
   }

@@ -15,6 +15,7 @@ import type { Plan, PlanContext } from './plan.js';
 const MAX_SHOWN_BYTES = 2 * MIB;
 /** Matches data that can be an argument of a command as it is. */
 const SHORT_TEXT = /^(?!-)[^\p{Cc}]{1,200}$/u;
+const FILE_NOTE = 'For the command, save the value from "zkd znode history --data" as FILE.';
 
 async function findChange(path: string, id: string, { ui, signal, warn }: PlanContext): Promise<PastChange> {
   const { changes } = await withDataFiles(ui, { signal, warn }, (source) =>
@@ -33,7 +34,7 @@ async function checkValue(path: string, value: PastValue, command: Advice, conte
   if (isHarmless || (await isSecret(context.session, path))) return;
   const past =
     secrecy === 'secret' ? 'the znode or a parent was closed' : 'zkd cannot know whether the znode was closed';
-  throw exposureError(path, `${past} at that time, and it is open now`, command);
+  throw exposureError(path, `${past} at that time, and it is open now`, command, [FILE_NOTE]);
 }
 
 async function planData(path: string, value: PastValue, data: Buffer, context: PlanContext): Promise<Plan> {
@@ -53,10 +54,7 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
     count,
     lineCount: 0,
     diff: count > 0 ? { before, after } : undefined,
-    notes: [
-      'Its ACL and its children stay as they are.',
-      ...(isInline ? [] : ['For the command, save the value from "zkd znode history --data" as FILE.']),
-    ],
+    notes: ['Its ACL and its children stay as they are.', ...(isInline ? [] : [FILE_NOTE])],
     command,
     async apply() {
       await session.sync(path);
@@ -71,7 +69,8 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
 async function planPastAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
   const plan = await planNodeAcl(path, acl, context);
   const checkOpening = async (): Promise<void> => {
-    if (await wouldOpen(context.session, path, acl)) throw exposureError(path, 'the earlier ACL is open', plan.command);
+    if (await wouldOpen(context.session, path, acl))
+      throw exposureError(path, 'the earlier ACL is open', plan.command, plan.notes);
   };
   await checkOpening();
   return {

@@ -17,6 +17,7 @@ export { Table, useTruncatedList } from './table.js';
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
 
 const SLOW_LOADING_MS = 10_000;
+const MAX_WARNINGS = 3;
 
 interface WithChildren {
   readonly children: ComponentChildren;
@@ -90,6 +91,22 @@ export function FeedStatus({ feed: { data, problem } }: Pick<CardProps<unknown>,
   return <Alert message={message} suggestions={problem.suggestions} />;
 }
 
+/** Collapses a long list, such as one warning for each closed znode, so that it does not displace the data. */
+function Warnings({ texts }: { readonly texts: readonly string[] }) {
+  const notices = texts.map((text) => <p class="notice warn">{text}</p>);
+  if (notices.length <= MAX_WARNINGS) return <>{notices}</>;
+  const others = notices.slice(MAX_WARNINGS - 1);
+  return (
+    <>
+      {notices.slice(0, MAX_WARNINGS - 1)}
+      <details>
+        <summary>{others.length.toLocaleString('en')} more warnings</summary>
+        {others}
+      </details>
+    </>
+  );
+}
+
 /** Renders in a component of its own, so that the card's error boundary catches its exceptions. */
 const CardBody = <Data,>({ data, render }: { readonly data: Data; readonly render: CardProps<Data>['children'] }) => (
   <>{render(data)}</>
@@ -106,9 +123,7 @@ export function Card<Data>({ title, feed, children }: CardProps<Data>) {
         {command && <Command text={command} />}
       </header>
       <FeedStatus feed={feed} />
-      {warnings.map((text) => (
-        <p class="notice warn">{text}</p>
-      ))}
+      <Warnings texts={warnings} />
       {data !== undefined && (
         <div class={problem ? 'body stale' : 'body'}>
           <ErrorBoundary>

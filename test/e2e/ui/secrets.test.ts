@@ -126,6 +126,7 @@ describe('an undo', () => {
     const responses = await Promise.all(refusals);
     await session.delete('/closed');
     for (const response of responses) expect(response).toContain('readable by everyone');
+    expect(responses[0]).toContain('as FILE');
     expect(responses.join()).not.toContain('SECRET-');
   });
 });

@@ -6,6 +6,7 @@ import type { ChangeRequest, Outcome, Preview } from '../../../src/ui/changes/pl
 import type { UiContext } from '../../../src/ui/context.js';
 import { withSecretFilter } from '../../../src/ui/secret-filter.js';
 import { handleChange } from '../../../src/ui/write.js';
+import { MAX_BATCH_NODES } from '../../../src/znodes/tree/batch-limits.js';
 import { digestId, formatAclEntry, OPEN_ACL, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 
@@ -149,6 +150,7 @@ describe('a recursive delete', () => {
     const { problem, failures } = await apply(shown);
     expect(pathsBelow('/app')).toEqual(['/app', '/app/a', '/app/b', '/app/b/new']);
     expect(problem?.code).toBe('partial');
+    expect(problem?.message).toContain('1 other znode was deleted');
     expect(failures.join()).toMatch(/"\/app\/a" was changed/);
     expect(failures.join()).toMatch(/"\/app\/b\/new" was created/);
   });
@@ -166,6 +168,37 @@ describe('a copy', () => {
       'theirs',
       'data of /app/b',
     ]);
+  });
+
+  it.each([
+    { acl: OPEN_ACL, copied: [] },
+    { acl: CLOSED, copied: ['/copy/a/key', '/copy/a/key/old'] },
+  ])('writes secrets below a znode that was created meanwhile only if it is closed: $copied', async (expected) => {
+    for (const path of ['/app/a/key', '/app/a/key/old']) world.server.put(path, { data: 'secret' });
+    // This ACL needs no temporary entries, so the znode can be in one transaction with its children.
+    await world.session.setAcl('/app/a', [...CLOSED, ...parseAcl('world:anyone:c')]);
+    const shown = await preview({ kind: 'copy', path: '/app', to: '/copy' });
+    world.server.put('/copy');
+    world.server.put('/copy/a', { data: 'theirs', acl: expected.acl });
+    expect((await apply(shown)).problem?.code).toBe('partial');
+    expect([pathsBelow('/copy/a/'), world.server.text('/copy/b')]).toEqual([expected.copied, 'data of /app/b']);
+  });
+
+  it('writes no secret in a later transaction than its parent, if that was created open meanwhile', async () => {
+    world.server.putAll(Array.from({ length: MAX_BATCH_NODES + 1 }, (_, index) => `/app/a/${index}`));
+    await world.session.setAcl('/app', [...CLOSED, ...parseAcl('world:anyone:c')]);
+    const shown = await preview({ kind: 'copy', path: '/app', to: '/copy' });
+    for (const path of ['/copy', '/copy/a']) world.server.put(path, { data: 'theirs' });
+    await apply(shown);
+    expect(pathsBelow('/copy')).toEqual(['/copy', '/copy/a']);
+  });
+
+  it.each([
+    ['digest:ID:cdrwa', 'the data'],
+    ['digest:ID:cdrwa,world:anyone:r', 'all of the ACL'],
+  ])('names the source that it may not read: %s', async (acl, part) => {
+    world.server.put('/app/c', { acl: parseAcl(acl.replace('ID', digestId('other:password'))) });
+    await expect(preview({ kind: 'copy', path: '/app', to: '/copy' })).rejects.toThrow(`${part} of znode "/app/c"`);
   });
 
   it.each(['/app/a/inner', '/app', '/', '/zookeeper/x'])('is rejected for the target %s', async (to) => {

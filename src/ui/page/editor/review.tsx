@@ -34,6 +34,9 @@ export function labelWrite({ replaced, syntaxError, language }: Review, read: Zn
   return syntaxError === undefined ? verb : `${verb} invalid ${language}`;
 }
 
+/** Whether everyone may read a znode with these ACL entries. */
+const isOpen = ({ acl }: ZnodeData): boolean => acl.some((entry) => /^world:anyone:.*r/.test(entry));
+
 interface ReviewProps {
   readonly review: Review;
   readonly read: ZnodeData | null;
@@ -58,6 +61,11 @@ export function ReviewStep({ review: { text, language, syntaxError, replaced }, 
       {conflict !== undefined && (
         <p class="notice bad" role="alert">
           {conflict} {consequence}
+        </p>
+      )}
+      {read && !isOpen(read) && (!replaced || isOpen(replaced)) && (
+        <p class="notice bad" role="alert">
+          The znode no longer has the ACL that has protected its data, so your text may become readable by everyone.
         </p>
       )}
       {syntaxError !== undefined && (

@@ -1,0 +1,46 @@
+/** Tests the warnings of the web UI about ACLs, in Chromium and on a real ensemble. */
+// @module-tag chromium
+import { beforeAll, expect, it } from 'vitest';
+import { createNode } from '../../../src/znodes/index.js';
+import { openSession, parseAcl, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { useEnsembles } from '../../support/scenario.js';
+import { expectAccessible, openUi, press, see } from '../../support/web-ui.js';
+
+const ensembles = useEnsembles();
+const CREDENTIAL = 'warnings:example';
+let uiArgs: string[];
+let session: ZooKeeperSession;
+
+beforeAll(async () => {
+  const { cluster } = await ensembles.share(1);
+  uiArgs = ['ui', '--no-open', '--write', '--show-secrets', '--connect', cluster.connect];
+  const { servers } = parseConnectString(cluster.connect);
+  session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
+  ensembles.defer(() => session.close());
+  await createNode(session, { path: '/warnings/users', data: Buffer.alloc(0), parents: true });
+});
+
+const putSecret = (path: string) =>
+  createNode(session, { path, data: Buffer.from('secret'), acl: parseAcl('auth::cdrwa'), parents: false });
+
+it('collapses a long list of warnings, so that it does not displace the data', async () => {
+  for (let index = 0; index < 9; index += 1) await putSecret(`/warnings/users/${index}`);
+  const page = await openUi(uiArgs, 'locks?path=/warnings/users');
+  await see(page, /7 more warnings[^]*7 more warnings/);
+  const warnings = page.getByText('locks in it are not shown').filter({ visible: true });
+  expect(await warnings.count()).toBe(2);
+  await page.getByText('7 more warnings').first().click();
+  expect(await warnings.count()).toBe(9);
+  await expectAccessible(page);
+});
+
+it('warns before it creates a deleted secret again without its ACL', async () => {
+  await putSecret('/warnings/password');
+  const page = await openUi(uiArgs, 'znodes?path=/warnings/password', { ZKD_AUTH: `digest:${CREDENTIAL}` });
+  await press(page, 'Edit');
+  await page.getByRole('textbox', { name: 'Your text' }).fill('new secret');
+  await session.delete('/warnings/password');
+  await see(page, 'Another client has deleted');
+  await press(page, 'Review changes');
+  await see(page, 'may become readable by everyone');
+});
