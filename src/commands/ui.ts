@@ -33,7 +33,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
       summary: 'Port of the page. [default: any that is free]',
     })(),
     'no-open': boolean({ summary: 'Do not open the browser.' }),
-    write: boolean({ summary: 'Allow creating, editing and removing znodes.' }),
+    write: boolean({ summary: 'Allow changes: edit, copy, move and delete znodes, set ACLs, and undo.' }),
     ...dryRunFlag,
     ...protectionYesFlag,
     ...showSecretsFlag,

@@ -21,6 +21,7 @@ const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
 const CLOSED = parseAcl('auth::cdrwa');
 const LOCK = '/vault/lock/_c_5f1c3a52-8f0e-4b1a-9a57-0d2f6c1b7e90-lock-0000000000';
+const DELIVERY = '/zkd/config/targets/web:%2Fapp.env@other';
 /** The arguments of the feeds. Every other feed gets "/". */
 const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   node: ['/vault', '/vault/key', LOCK],
@@ -38,7 +39,7 @@ beforeAll(async () => {
   const { servers } = parseConnectString(cluster.connect);
   session = await openSession({ servers, auth: [{ scheme: 'digest', credential: CREDENTIAL }] });
   ensembles.defer(async () => {
-    await removeTree(session, '/vault');
+    for (const path of ['/vault', DELIVERY]) await removeTree(session, path);
     await session.close();
   });
   await put('/vault', 'SECRET-own', CLOSED);
@@ -49,7 +50,18 @@ beforeAll(async () => {
   await put('/vault/election', '');
   const candidate = LOCK.replace('/lock/', '/election/').replace('-lock-', '-latch-');
   await session.create(candidate, Buffer.from('SECRET-leader'), { mode: 'ephemeral' });
-  await put('/vault/registry/web/1', JSON.stringify({ name: 'web', id: '1', address: 'SECRET-address', port: 80 }));
+  await put('/vault/registry/web/1', JSON.stringify({ host: 'SECRET-address', port: 80 }));
+  const file = { engine: { id: 'other', name: 'other' }, container: 'web', path: '/app.env', service: null };
+  const source = { kind: 'keys', prefix: '', format: 'dotenv' };
+  const delivery = {
+    ...file,
+    source,
+    root: '/vault',
+    registry: '/docker',
+    applied: { version: 'SECRET-hash' },
+    version: 1,
+  };
+  await put(DELIVERY, JSON.stringify(delivery), CLOSED);
   await put('/public', 'written by a session that has declared its owner in a secret');
   await put('/reopened', 'SECRET-reopened', CLOSED);
   await session.set('/reopened', Buffer.from(''));
@@ -101,7 +113,7 @@ describe('the feeds', () => {
 
   itInSoak('contain each planted secret with --show-secrets, but no password hash', async () => {
     const { text } = await readAllFeeds('--show-secrets');
-    for (const name of ['own', 'old', 'child', 'owner', 'leader', 'address', 'reopened', 'deleted'])
+    for (const name of ['own', 'old', 'child', 'owner', 'leader', 'address', 'hash', 'reopened', 'deleted'])
       expect(text).toContain(`SECRET-${name}`);
     expect(text).not.toContain(digestId(CREDENTIAL));
   });
@@ -118,12 +130,12 @@ describe('an undo', () => {
       { kind: 'restore', path: '/gone/key', type: 'deleted' },
     ];
     const updates = await read(cases.map(({ path }) => `history ${path}`));
-    const refusals = cases.map(async ({ kind, path, type }) => {
-      const { changes } = updates.get(`history ${path}`)?.data as DataOf<'history'>;
-      const change = changes.find((candidate) => candidate.type === type)?.id;
+    const requests = cases.map(async ({ kind, path, type }) => {
+      const history = updates.get(`history ${path}`)?.data as DataOf<'history'>;
+      const change = history.changes.find((candidate) => candidate.type === type)?.id;
       return (await post('preview', { kind, path, change, id: randomUUID() })).text();
     });
-    const responses = await Promise.all(refusals);
+    const responses = await Promise.all(requests);
     await session.delete('/closed');
     for (const response of responses) expect(response).toContain('readable by everyone');
     expect(responses[0]).toContain('as FILE');
