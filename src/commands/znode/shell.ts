@@ -16,6 +16,7 @@ import { asLine } from '../../cli/terminal/style.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
 import { formatServer } from '../../zookeeper/index.js';
+import { withoutVariables } from '../../cli/flags/without-variable.js';
 
 /** How long the shell waits for the running command after a signal, before it closes the session. */
 const COMMAND_STOP_TIMEOUT_MS = 3000;
@@ -49,7 +50,7 @@ With piped input, it prints only the results, and stops at the first error with 
   ];
   static override flags = {
     yes: boolean({ char: 'y', summary: 'Confirm all changes in advance, also on a protected remote.' }),
-    ...readOnlyFlag,
+    ...withoutVariables(readOnlyFlag),
     ...superUserFlag,
   };
 

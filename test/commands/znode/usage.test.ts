@@ -15,7 +15,7 @@ const REST: Readonly<Record<string, readonly string[]>> = {
 };
 /** The commands whose first argument need not be a znode path. */
 const WITHOUT_PATH = ['import', 'diff'];
-const OPTIONAL_PATH = ['quota:get', 'ls', 'tree', 'du', 'find'];
+const OPTIONAL_PATH = ['quota:get', 'shell', 'ls', 'tree', 'du', 'find'];
 
 let world: ZnodeWorld;
 beforeEach(() => {
