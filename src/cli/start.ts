@@ -35,7 +35,7 @@ const isCommandWord = (word: string): boolean => /^[a-z][a-z-]*$/.test(word);
 
 /** Returns the command that the first words name, or undefined if oclif has to handle these arguments. */
 function findDirectCommand(root: string, args: readonly string[]): DirectCommand | undefined {
-  if (args.includes('--help')) return undefined;
+  if (args.includes('--help') || args.includes('--help-all')) return undefined;
   for (let count = Math.min(args.length, MAX_COMMAND_WORDS); count > 0; count -= 1) {
     const words = args.slice(0, count);
     const file = `${join(root, 'dist/commands', ...words)}.js`;

@@ -2,7 +2,7 @@
  * The protocol between the browser and the server of the web UI. Each request is a POST of JSON with the token.
  * - `/api/tab` stays open, and responds with a `Greeting` and then with one `Update` per line.
  * - `/api/subscribe` sets the feeds of a tab. A feed's key is its name, a space, and its argument.
- * - `/api/create`, `/api/set` and `/api/remove` take a `WriteRequest`.
+ * - `/api/create` and `/api/set` take a `WriteRequest`.
  * - `/api/preview` takes a `ChangeRequest` with a random `id`, and responds with a `Preview`. The server keeps its
  *   plan.
  * - `/api/apply` takes that `id` and the `confirmation`, and responds with the `Outcome` when the change has ended.

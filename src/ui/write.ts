@@ -1,13 +1,13 @@
 /** Performs the changes that users make in the web UI. */
 import { ZkdError } from '../errors.js';
-import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
+import { checkSameNode, decompress, createNode } from '../znodes/index.js';
 import { checkPath, isUnmaskedAcl, parentPath, type ZooKeeperSession } from '../zookeeper/index.js';
 import { ChangeStore } from './changes/change-store.js';
 import { requireText, type RequestBody } from './changes/make-plan.js';
 import type { UiContext } from './context.js';
 import { withoutFilter } from './secret-filter.js';
 
-const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
+const WRITE_ACTIONS = ['create', 'set'] as const;
 type WriteAction = (typeof WRITE_ACTIONS)[number];
 const PLAN_ACTIONS = ['preview', 'apply', 'progress', 'discard'];
 
@@ -67,8 +67,7 @@ async function applyWrite(
     if (!isExactVersion(version) || typeof czxid !== 'string')
       throw new ZkdError('usage', 'A change requires the version of the znode that was read');
     await checkSameNode(session, checkPath(path), czxid);
-    if (action === 'set') await setData(session, path, data, version);
-    else await removeNode(session, path, version);
+    await setData(session, path, data, version);
   } finally {
     await session.close();
   }
@@ -92,9 +91,4 @@ async function setData(session: ZooKeeperSession, path: string, data: Buffer, ve
   const { data: stored } = await session.get(path);
   const newData = decompress(path, stored).compress(data);
   await session.set(path, newData, { version });
-}
-
-async function removeNode(session: ZooKeeperSession, path: string, version: number): Promise<void> {
-  checkRemovable(path, session.chroot);
-  await session.delete(path, { version });
 }

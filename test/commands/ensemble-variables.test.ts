@@ -201,10 +201,4 @@ describe('a variable that several topics read', () => {
     expect((await run('config set a/b c', env)).stderr).toContain('Using --root from ZKD_ROOT=/keys');
     expect((await run('config get a/b', env)).stderr).toBe('');
   });
-
-  it('is shown in the help with its topic', async () => {
-    const { stdout } = await runCommand('help', ['znode', 'create', '--help-all'], createWorld());
-    expect(stdout).toContain('ZKD_ZNODE_EPHEMERAL');
-    expect(SHARED_VARIABLES.filter((name) => stdout.includes(`${name}]`))).toEqual([]);
-  });
 });

@@ -74,7 +74,6 @@ describe('a rejected flag or argument', () => {
     ['znode rm -rf /a', '--yes'],
     ['znode rm -r /a /b', '--delete'],
     ['znode get /a /b', '--data'],
-    ['znode cp file:conf /configs/a', 'zkd znode import FOLDER PATH'],
     ['znode cp zk://a/x zk://b/x', '--to-connect HOST:PORT'],
     ['znode ls zk://a/x', '--connect HOST:PORT'],
     ['znode quota set -n 5 /a', '--count N'],

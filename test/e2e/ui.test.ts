@@ -70,7 +70,7 @@ it('rejects a missing token, another site, a large request, and writes without -
   expect(await send('set', { ...own, 'content-length': '5000000' })).toBe(413);
   await put('/kept', 'old');
   const body = JSON.stringify({ path: '/kept', text: 'new', ...(await session.exists('/kept')) });
-  for (const call of ['create', 'set', 'remove']) expect(await send(call, own, body)).toBe(403);
+  for (const call of ['create', 'set', 'preview', 'apply']) expect(await send(call, own, body)).toBe(403);
   expect(await read('/kept')).toBe('old');
 });
 
