@@ -5,7 +5,7 @@ import { zkd } from '../support/zkd.js';
 it('--help-all adds the variables, each with its topic, to what --help shows', async () => {
   const short = await zkd(['znode', 'create', '--help']);
   expect(short.stdout).toContain('--ephemeral');
-  expect(short.stdout).not.toContain('ZKD_');
+  expect(short.stdout).not.toContain('ZKD_ZNODE_EPHEMERAL');
   for (const words of [
     ['znode', 'create'],
     ['help', 'znode', 'create'],

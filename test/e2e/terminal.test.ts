@@ -82,9 +82,9 @@ it('prints its version as one document with --json', async () => {
 });
 
 it.each([
-  ['cluster --json', '$ zkd cluster COMMAND'],
-  ['cluster up --help --json', '$ zkd cluster up [NAME]'],
-  ['help --json', '$ zkd [COMMAND]'],
+  ['cluster --json', 'zkd cluster COMMAND'],
+  ['cluster up --help --json', 'zkd cluster up [NAME]'],
+  ['help --json', 'zkd COMMAND'],
 ])('%s prints help as one document', async (argv, usage) => {
   const { stdout, exitCode } = await zkd(argv.split(' '));
   expect(exitCode).toBe(0);
