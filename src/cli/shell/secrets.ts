@@ -11,15 +11,17 @@ const ENTRY_WITH_PASSWORD = /[a-z]+:[^\s:,"'/]+:([^\s,]+:[cdrwa]{1,5})(?=[\s,'"]
 /** An ACL entry that starts with a user and a password, because its scheme is missing. */
 const ENTRY_WITHOUT_SCHEME =
   /[\s,='"](?!(?:world|ip|x509|sasl|auth|digest):)[^\s:,='"/]+:([^\s:,]+:[cdrwa]{1,5})(?=[\s,'"]|$)/g;
+/** Only a user and a password, in a place where an ACL entry is expected. */
+const LOGIN_AS_ENTRY =
+  /(?:\b(?:setAcl|acl\s+set)\s.*?\s|--acl[=\s]\s*)['"]?(?!(?:world|ip|x509|sasl|auth|digest):)[^\s:,='"/]+:([^\s:,]+)(?=[\s,]|$)/gi;
+const SECRET_PATTERNS = [CREDENTIAL, ENTRY_WITH_PASSWORD, ENTRY_WITHOUT_SCHEME, LOGIN_AS_ENTRY];
 const LOGIN_WORDS = ['auth', 'authenticate', 'login'];
 const MAX_TYPOS = 2;
 
 /** Returns the parts of a line that may be passwords. */
 export function findSecrets(line: string): string[] {
   if (!line.includes(':')) return [];
-  const matches = [CREDENTIAL, ENTRY_WITH_PASSWORD, ENTRY_WITHOUT_SCHEME].flatMap((pattern) => [
-    ...line.matchAll(pattern),
-  ]);
+  const matches = SECRET_PATTERNS.flatMap((pattern) => [...line.matchAll(pattern)]);
   return matches.flatMap(([match, secret = '']) => {
     const isPlainEntry = /^(auth|sasl):/i.test(match) && PERMISSIONS.test(secret);
     return isPlainEntry || HASH_AND_PERMISSIONS.test(secret) ? [] : [secret.replace(/['"]+$/, '')];
