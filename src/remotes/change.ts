@@ -1,14 +1,14 @@
 /** Plans the addition and removal of remotes. */
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf, ZkdError } from '../errors.js';
+import { ZkdError } from '../errors.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { remoteIn, toEntry, type StoredRemotes } from './format.js';
 import { readRemotes } from './read.js';
 import type { Remote } from './remote.js';
-import { updateRemotes } from './write.js';
+import { toWriteError, updateRemotes } from './write.js';
 
 export type AddAction = 'added' | 'replaced' | 'unchanged';
 
@@ -69,6 +69,6 @@ async function checkFolder(file: string): Promise<void> {
   try {
     await checkCreatable(dirname(file));
   } catch (error) {
-    throw new ZkdError('failure', `Cannot write the remotes file: ${messageOf(error)}`, { cause: error });
+    throw toWriteError(error);
   }
 }

@@ -12,7 +12,7 @@ import { readRemotes } from './read.js';
 const STALE_LOCK_MS = 5000;
 const LOCK_POLL_MS = 20;
 
-function toWriteError(error: unknown): ZkdError {
+export function toWriteError(error: unknown): ZkdError {
   return new ZkdError('failure', `Cannot write the remotes file: ${messageOf(error)}`, { cause: error });
 }
 
