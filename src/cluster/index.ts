@@ -55,6 +55,7 @@ export {
   SETTINGS,
   mergeSettings,
   type ExplicitSettings,
+  type HelpTier,
   type Settings,
 } from './model/settings.js';
 export type { ActionResult } from './actions/member-actions.js';

@@ -14,6 +14,7 @@ import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/sugges
 import { rebuildFlag } from '../flags/member.js';
 import { ClusterCommand } from './cluster-command.js';
 import { clusterArgument } from '../flags/cluster.js';
+import { advanced } from '../flags/help-group.js';
 import { mergeExplicitSettings, settingFlags } from '../flags/settings.js';
 import { pullFlag } from '../flags/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/wait.js';
@@ -51,46 +52,45 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   static override args = clusterArgument;
   static override flags = {
     ...settingFlags(),
-    'allow-plain': boolean({
-      summary: 'With --secure: keep accepting plain clients, so that they can move one by one.',
-      helpGroup: 'ENSEMBLE',
-    }),
-    'rotate-keys': boolean({
-      summary: "Replace the CA and the super user's password of a secure ensemble. Each member restarts twice.",
-      helpGroup: 'ENSEMBLE',
-    }),
     file: string({
       char: 'f',
       env: 'ZKD_FILE',
       helpValue: 'zkd.yaml|-',
-      summary: 'Read settings from a file, or from stdin. Flags and variables take precedence.',
+      summary: 'Read settings from a file or stdin. Flags and variables override them.',
     }),
-    ...pullFlag,
-    ...waitFlag,
-    ...timeoutFlag({ default: '60s' }),
-    'keep-on-failure': boolean({
-      env: 'ZKD_KEEP_ON_FAILURE',
-      summary: 'Keep what was created if the ensemble does not become ready.',
-    }),
-    'accept-data-loss': boolean({
-      summary: 'Continue with the data that is left, even if no quorum has all that the ensemble had.',
-    }),
-    ...yesFlag,
-    ...rebuildFlag,
-    'replace-host': custom<NonNullable<UpRequest['replaceHost']>>({
-      helpValue: 'OLD=NEW',
-      summary: 'On a swarm: replace the member on a host that is lost for good by one on another host.',
-      helpGroup: 'ENSEMBLE',
-      exclusive: ['size', 'observers'],
-      async parse(input) {
-        const [, from, to] = /^([^=\s]+)=([^=\s]+)$/.exec(input) ?? [];
-        if (from !== undefined && to !== undefined) return { from, to };
-        const message = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with host names from "docker node ls"`;
-        throw new ZkdError('usage', message);
-      },
-    })(),
     ...dryRunFlag,
-    ...verboseFlag,
+    ...yesFlag,
+    ...timeoutFlag({ default: '60s' }),
+    ...advanced({
+      'allow-plain': boolean({
+        summary: 'With --secure, keep accepting clients without TLS, so that you can migrate them one by one.',
+      }),
+      'rotate-keys': boolean({
+        summary: "Replace the CA and the super user's password of a secure ensemble. Each member restarts twice.",
+      }),
+      ...pullFlag,
+      ...waitFlag,
+      'keep-on-failure': boolean({
+        env: 'ZKD_KEEP_ON_FAILURE',
+        summary: 'Keep what was created if the ensemble does not become ready.',
+      }),
+      'accept-data-loss': boolean({
+        summary: 'Continue with the data that is left, even if committed writes are lost.',
+      }),
+      ...rebuildFlag,
+      'replace-host': custom<NonNullable<UpRequest['replaceHost']>>({
+        helpValue: 'OLD=NEW',
+        summary: 'On a swarm, replace the member on a permanently lost host with a new member on another host.',
+        exclusive: ['size', 'observers'],
+        async parse(input) {
+          const [, from, to] = /^([^=\s]+)=([^=\s]+)$/.exec(input) ?? [];
+          if (from !== undefined && to !== undefined) return { from, to };
+          const message = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with host names from "docker node ls"`;
+          throw new ZkdError('usage', message);
+        },
+      })(),
+      ...verboseFlag,
+    }),
   };
   protected abstract readonly mode: 'up' | 'run';
 

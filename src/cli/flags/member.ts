@@ -21,7 +21,7 @@ export const membersFlag = {
     multipleNonGreedy: true,
     parse: parseMember,
     helpValue: 'ID',
-    summary: 'Only this member; can be repeated.',
+    summary: 'Select only this member. Can be repeated.',
   })(),
 };
 
@@ -38,6 +38,6 @@ export const rebuildFlag = {
     parse: parseMember,
     helpValue: 'ID',
     summary:
-      'Let a damaged or diverged member get the data of the others; its files are kept in a volume. Can be repeated.',
+      'Resync a damaged or diverged member from the others, and keep its old files in a volume. Can be repeated.',
   })(),
 };

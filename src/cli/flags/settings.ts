@@ -9,14 +9,18 @@ import {
   SETTING_KEYS,
   SETTINGS,
   type ExplicitSettings,
+  type HelpTier,
   type Settings,
 } from '../../cluster/index.js';
+import { ADVANCED_GROUP } from './help-group.js';
 import { repeatedValues } from './repeated.js';
 
-function flagOf(key: keyof Settings): object {
+/** Returns the flag of a setting. It is advanced unless the setting has one of the `describedTiers`. */
+function flagOf(key: keyof Settings, describedTiers: readonly HelpTier[]): object {
   const { flag, help, isRepeated, hasNoVariable, parse } = SETTINGS[key];
   const env = `ZKD_${flag.toUpperCase().replaceAll('-', '_')}`;
-  const common = { ...(!hasNoVariable && { env }), helpGroup: 'ENSEMBLE' };
+  const isDescribed = describedTiers.includes(help.tier);
+  const common = { ...(!hasNoVariable && { env }), ...(!isDescribed && { helpGroup: ADVANCED_GROUP }) };
   if (help.value === undefined) return boolean({ ...common, summary: help.summary, allowNo: true });
   const option = {
     ...common,
@@ -31,14 +35,21 @@ function flagOf(key: keyof Settings): object {
   return string({ ...option, multiple: true, multipleNonGreedy: true, parse: check });
 }
 
-/** Returns the flags for all settings. Commands read the values with {@link mergeExplicitSettings}. */
+/**
+ * Returns the flags for all settings, of which the short help describes only the essential ones. Commands read the
+ * values with {@link mergeExplicitSettings}.
+ */
 export const settingFlags = (...withoutVariable: readonly (keyof Settings)[]): object =>
   Object.fromEntries(
     SETTING_KEYS.map((key) => [
       SETTINGS[key].flag,
-      { ...flagOf(key), ...(withoutVariable.includes(key) && { env: undefined }) },
+      { ...flagOf(key, ['essential']), ...(withoutVariable.includes(key) && { env: undefined }) },
     ]),
   );
+
+/** Returns the same flags for `cluster up`, whose short help also describes the common settings. */
+export const upSettingFlags = (): object =>
+  Object.fromEntries(SETTING_KEYS.map((key) => [SETTINGS[key].flag, flagOf(key, ['essential', 'common'])]));
 
 /** Merges the settings: flags and variables override the file. `set` is merged key by key. */
 export function mergeExplicitSettings(

@@ -22,6 +22,12 @@ import {
 } from './setting-values.js';
 import { GIB, MIB } from '../../runtime/bytes.js';
 
+/**
+ * Decides which short help describes the flag of a setting: that of every command that has the flag (`essential`), only
+ * that of `cluster up` (`common`), or none (`advanced`).
+ */
+export type HelpTier = 'essential' | 'common' | 'advanced';
+
 export interface Setting<T> extends ValueKind<T> {
   /** The name of the flag. The variable and the file key follow from it: `tick-time`, `ZKD_TICK_TIME`, `tickTime`. */
   readonly flag: string;
@@ -32,7 +38,12 @@ export interface Setting<T> extends ValueKind<T> {
   /** The value for a new ensemble, and for one that was stored without this setting. */
   readonly default: NoInfer<T>;
   /** The help text of the flag. A flag without `value` is a boolean flag. */
-  readonly help: { readonly value?: string; readonly summary: string; readonly default?: string };
+  readonly help: {
+    readonly tier: HelpTier;
+    readonly value?: string;
+    readonly summary: string;
+    readonly default?: string;
+  };
   /**
    * What `up` does if the value changes: `replace` the members one by one, `refuse` the change, or only `store` it.
    * `planned` means that `plan/` has special rules for the setting.
@@ -56,7 +67,7 @@ const ROWS = {
     flag: 'size',
     ...integerValue('Size', 1, 9),
     default: 3,
-    help: { value: '1-9', summary: 'Number of voting members.' },
+    help: { tier: 'essential', value: '1-9', summary: 'Number of voting members.' },
     onChange: 'planned',
     isRestored: true,
   }),
@@ -64,7 +75,7 @@ const ROWS = {
     flag: 'observers',
     ...integerValue('Number of observers', 0, 9),
     default: 0,
-    help: { value: '0-9', summary: 'Number of observers: members without a vote.' },
+    help: { tier: 'common', value: '0-9', summary: 'Number of non-voting members.' },
     onChange: 'planned',
     isRestored: true,
   }),
@@ -72,7 +83,7 @@ const ROWS = {
     flag: 'image',
     ...patternValue('Image', 'an image reference such as zookeeper:3.9', /^[A-Za-z0-9][\w./:@-]{0,254}$/),
     default: DEFAULT_IMAGE,
-    help: { value: 'REFERENCE', summary: 'ZooKeeper image to run.' },
+    help: { tier: 'essential', value: 'REFERENCE', summary: 'ZooKeeper image.' },
     onChange: 'planned',
     isRestored: true,
   }),
@@ -83,8 +94,9 @@ const ROWS = {
     parse: (input) => (input === 'auto' ? 'auto' : parseWholeNumber(input, 'Client port', 1024, 65535)),
     default: 'auto',
     help: {
+      tier: 'essential',
       value: 'PORT|auto',
-      summary: 'First client port on the host; the members use consecutive ports.',
+      summary: "First of the members' consecutive host ports.",
       default: '2181 if free, else auto',
     },
     onChange: 'planned',
@@ -96,7 +108,7 @@ const ROWS = {
       isIPv4(input) ? input : undefined,
     ),
     default: '127.0.0.1',
-    help: { value: 'ADDRESS', summary: 'Host address to publish the ports on.' },
+    help: { tier: 'common', value: 'ADDRESS', summary: 'Host address to publish the ports on.' },
     onChange: 'replace',
     isRestored: false,
   }),
@@ -105,7 +117,7 @@ const ROWS = {
     flag: 'network',
     ...NETWORK,
     default: null,
-    help: { value: 'NAME', summary: 'Existing network to use; zkd never removes it.', default: 'a new network' },
+    help: { tier: 'common', value: 'NAME', summary: 'Existing network to join. zkd never removes it.', default: 'a new network' },
     onChange: 'refuse',
     isRestored: false,
   }),
@@ -116,7 +128,7 @@ const ROWS = {
     isRepeated: true,
     hasNoVariable: true,
     default: [],
-    help: { value: 'NAME', summary: 'Let containers on the network connect to NAME:2181. Can be repeated.' },
+    help: { tier: 'common', value: 'NAME', summary: 'Let containers on the network connect to NAME:2181. Can be repeated.' },
     onChange: 'replace',
     isRestored: false,
   }),
@@ -124,7 +136,7 @@ const ROWS = {
     flag: 'subnet',
     ...SUBNET,
     default: null,
-    help: { value: 'CIDR', summary: 'Subnet of the new network.', default: 'chosen by the engine' },
+    help: { tier: 'advanced', value: 'CIDR', summary: 'Subnet of the new network.', default: 'chosen by the engine' },
     onChange: 'refuse',
     isRestored: false,
   }),
@@ -134,7 +146,7 @@ const ROWS = {
     parse: (input) => parseBytes(input, 'Heap', 32 * MIB, 64 * GIB),
     format: formatBytes,
     default: 256 * MIB,
-    help: { value: 'SIZE', summary: 'Java heap size of each member.' },
+    help: { tier: 'essential', value: 'SIZE', summary: 'Java heap of each member.' },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -145,7 +157,7 @@ const ROWS = {
     parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MIB, 256 * GIB)),
     format: (value) => (value === null ? 'heap + 256m' : formatBytes(value)),
     default: null,
-    help: { value: 'SIZE', summary: 'Memory limit of each member.' },
+    help: { tier: 'advanced', value: 'SIZE', summary: 'Memory limit of each member.' },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -154,7 +166,7 @@ const ROWS = {
     allowed: 'a number from 0.1 to 256, or none for no limit',
     parse: (input) => (input === 'none' ? null : parseDecimal(input, 'Number of CPUs', 0.1, 256)),
     default: null,
-    help: { value: 'NUMBER', summary: 'CPU limit of each member.' },
+    help: { tier: 'advanced', value: 'NUMBER', summary: 'CPU limit of each member.' },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -162,7 +174,7 @@ const ROWS = {
     flag: 'tick-time',
     ...TICK_TIME,
     default: 2000,
-    help: { value: 'DURATION', summary: "ZooKeeper's basic time unit." },
+    help: { tier: 'advanced', value: 'DURATION', summary: "ZooKeeper's basic time unit." },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -172,7 +184,7 @@ const ROWS = {
     ...ZOO_SETTINGS,
     isRepeated: true,
     default: {},
-    help: { value: 'KEY=VALUE', summary: 'Any other zoo.cfg setting. Can be repeated; ZKD_SET takes one per line.' },
+    help: { tier: 'common', value: 'KEY=VALUE', summary: 'Any other zoo.cfg setting. Can be repeated; ZKD_SET takes one per line.' },
     onChange: 'planned',
     isRestored: true,
   }),
@@ -182,7 +194,7 @@ const ROWS = {
     allowed: 'options such as -XX:+UseG1GC, separated by spaces, or none',
     parse: parseJavaOptions,
     default: null,
-    help: { value: 'OPTIONS', summary: "Options for the servers' Java, in one argument." },
+    help: { tier: 'advanced', value: 'OPTIONS', summary: 'JVM options of the servers, as one argument.' },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -192,7 +204,7 @@ const ROWS = {
       RESTART_POLICIES.find((policy) => policy === input),
     ),
     default: 'unless-stopped',
-    help: { value: 'unless-stopped|no', summary: 'Restart policy of the containers.' },
+    help: { tier: 'advanced', value: 'unless-stopped|no', summary: 'Restart policy of the containers.' },
     onChange: 'replace',
     isRestored: true,
   }),
@@ -200,7 +212,7 @@ const ROWS = {
     flag: 'growable',
     ...booleanValue('Growable'),
     default: false,
-    help: { summary: 'Prepare a single member so that others can join it later.' },
+    help: { tier: 'advanced', summary: 'Prepare a single member so that others can join later without a restart.' },
     onChange: 'refuse',
     isRestored: true,
   }),
@@ -208,7 +220,7 @@ const ROWS = {
     flag: 'ephemeral',
     ...booleanValue('Ephemeral'),
     default: false,
-    help: { summary: 'Keep the data in anonymous volumes, which are removed with the containers.' },
+    help: { tier: 'common', summary: 'Use anonymous volumes, so that the data is removed with the containers.' },
     onChange: 'refuse',
     isRestored: false,
   }),
@@ -217,7 +229,7 @@ const ROWS = {
     flag: 'swarm',
     ...booleanValue('Swarm'),
     default: false,
-    help: { summary: 'Run each member on another host of the Docker Swarm that the engine manages.' },
+    help: { tier: 'advanced', summary: 'Run each member on a different host of the Docker Swarm that the engine manages.' },
     onChange: 'refuse',
     isRestored: false,
   }),
@@ -229,7 +241,7 @@ const ROWS = {
     flag: 'spread',
     ...patternValue('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),
     default: null,
-    help: { value: 'LABEL', summary: 'Node label, such as zone: new members are spread over its values.' },
+    help: { tier: 'advanced', value: 'LABEL', summary: 'With --swarm, spread new members over the values of this node label, such as zone.' },
     onChange: 'store',
     isRestored: false,
   }),
@@ -238,7 +250,7 @@ const ROWS = {
     flag: 'secure',
     ...booleanValue('Secure'),
     default: false,
-    help: { summary: 'Let only members and users in, with mutual TLS. Converts an ensemble that exists.' },
+    help: { tier: 'common', summary: 'Require mutual TLS from members and clients. Also converts an existing ensemble.' },
     onChange: 'planned',
     isRestored: true,
   }),
@@ -249,8 +261,9 @@ const ROWS = {
     isRepeated: true,
     default: [],
     help: {
+      tier: 'advanced',
       value: 'NAME',
-      summary: 'Further host name or address at which clients reach secure members. Can be repeated.',
+      summary: 'With --secure, another host name or address for the certificates of the members. Can be repeated.',
     },
     onChange: 'replace',
     isRestored: false,

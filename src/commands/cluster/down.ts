@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
@@ -13,21 +14,20 @@ export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['partial', 'refused'];
   static override changes = true;
   static override summary = 'Stop and remove an ensemble, but keep its data volumes.';
-  static override description = `Removes the containers, and the network if zkd has created it. The next "cluster up" uses the data volumes again; --volumes removes them too.
-If other containers use the network, nothing is removed (exit 12); --force disconnects them. The same holds if files were deleted under the servers, so that data is only in their memory. If the ensemble does not exist, the command succeeds.`;
+  static override description = `Removes the containers, and the network if zkd created it. The next "cluster up" brings the ensemble back with its data and settings.
+If other containers still use the network, nothing is removed unless you pass --force. If the ensemble does not exist, the command succeeds.`;
   static override examples = [
-    { description: 'Keep the data', command: '<%= config.bin %> cluster down zk' },
-    { description: 'Remove everything, including the data', command: '<%= config.bin %> cluster down ci --volumes' },
+    { description: 'Remove the ensemble, and keep its data', command: '<%= config.bin %> cluster down zk' },
+    { description: 'Remove the ensemble and its data', command: '<%= config.bin %> cluster down ci --volumes' },
   ];
   static override args = clusterArgument;
   static override flags = {
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     force: boolean({
-      summary: 'Disconnect other containers from the network, and give up data that is only in memory.',
+      summary: 'Disconnect other containers from the network, and discard data that exists only in memory.',
     }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<RemovalResult> {

@@ -19,17 +19,12 @@ async function append(path: string, text: string): Promise<void> {
 
 export default class ClusterEnv extends ClusterCommand<Environment> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
-  static override summary = 'Print the addresses of an ensemble as variables.';
-  static override description = `ZKD_CONNECT works from where zkd runs. ZOOKEEPER_INTERNAL_CONNECT works in containers on the ensemble's network; if zkd runs in such a container, both are the same.
-If the ensemble cannot be reached from here, the error says why and what to do.
-Apache Curator by default connects to the members by their container names. For Curator, add HOSTS_ENTRY to /etc/hosts, or build the client with ensembleTracker(false). An ensemble with an --alias needs neither, and its HOSTS_ENTRY is empty.
---format github appends the variables to the file that GITHUB_ENV names.`;
+  static override summary = 'Print the addresses of an ensemble as environment variables.';
+  static override description = `ZKD_CONNECT is the connection string for programs that run where zkd runs. ZOOKEEPER_INTERNAL_CONNECT is the one for containers on the ensemble's network.
+Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.`;
   static override examples = [
     { description: 'Set the variables in this shell', command: 'eval "$(<%= config.bin %> cluster env zk)"' },
-    {
-      description: 'Print them for docker run --env-file',
-      command: '<%= config.bin %> cluster env zk --format dotenv',
-    },
+    { description: 'Print them in the format of "docker run --env-file"', command: '<%= config.bin %> cluster env zk --format dotenv' },
   ];
   static override args = clusterArgument;
   static override flags = {
@@ -37,7 +32,7 @@ Apache Curator by default connects to the members by their container names. For 
       options: ENVIRONMENT_FORMATS,
       env: 'ZKD_FORMAT',
       default: 'shell',
-      summary: 'Format of the output.',
+      summary: 'Output format; github appends to the file in $GITHUB_ENV.',
     })(),
   };
 

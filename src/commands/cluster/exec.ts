@@ -13,34 +13,26 @@ export default class ClusterExec extends ExecCommand {
   static override changes = true;
   static override summary = "Run a command in a member's container.";
   static override usage = 'cluster exec [NAME] [--member ID] -- COMMAND...';
-  static override description = `Ends with the exit code of the command: 128+n if a signal ended it, 127 if there is no such command, 126 if it cannot be run. If the exit code is zkd's own, the last line on stderr begins with "zkd: ".
-stdin is passed on if it is not a terminal, or with --interactive. If stdin and stdout are a terminal, the command gets a terminal too; otherwise its stdout and stderr stay separate, byte for byte.
-SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the processes it started; in a terminal, SIGTERM becomes SIGHUP. For this the container needs sh, tr and grep. After the third signal within a few seconds zkd exits, and the command keeps running.`;
+  static override description = 'Works like "docker exec", but also forwards signals and piped input to the command. Exits with the exit code of the command.';
   static override examples = [
-    {
-      description: 'List the data files of a member',
-      command: '<%= config.bin %> cluster exec zk --member 1 -- ls -l /data',
-    },
-    {
-      description: 'Pass input to a command',
-      command: 'echo ruok | <%= config.bin %> cluster exec zk --member 2 -- cat',
-    },
+    { description: 'List the data files of a member', command: '<%= config.bin %> cluster exec zk --member 1 -- ls -l /data' },
+    { description: 'Pipe input to a command', command: 'echo ruok | <%= config.bin %> cluster exec zk --member 2 -- cat' },
   ];
   static override args = clusterArgument;
   static override flags = {
-    ...memberFlag('Member to run the command in. Required if the ensemble has several.'),
-    interactive: boolean({ char: 'i', env: 'ZKD_INTERACTIVE', summary: 'Pass stdin on, even if it is a terminal.' }),
+    ...memberFlag('Member to use. Required if there are several.'),
+    interactive: boolean({ char: 'i', env: 'ZKD_INTERACTIVE', summary: 'Forward stdin even if it is a terminal.' }),
     tty: boolean({
       char: 't',
       env: 'ZKD_TTY',
       allowNo: true,
-      summary: 'Run the command in a terminal. [default: if stdin and stdout are one]',
+      summary: 'Allocate a terminal. [default: if stdin and stdout are terminals]',
     }),
     user: string({
       char: 'u',
       env: 'ZKD_USER',
       helpValue: 'USER[:GROUP]',
-      summary: "User to run the command as. [default: the member's own user]",
+      summary: "User to run as. [default: the server's user]",
     }),
   };
 

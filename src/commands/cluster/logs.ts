@@ -3,6 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/engine.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { lineDocuments, renderLines } from '../../cli/render/logs.js';
@@ -23,18 +24,12 @@ import type { Streamed } from '../../cli/base/output-command.js';
 export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
   static override changes = ['export'];
-  static override summary = "Show the members' logs, sorted by time.";
-  static override description = `Shows stdout and stderr of the members' containers, including stopped ones. The log of a removed container is gone.
---follow keeps running while members are restarted or replaced, and while the engine is unavailable. It ends with Ctrl-C (exit 130), or when the ensemble has had no container for 5 seconds (exit 0). Lines that arrive up to 100 ms late are still sorted by time; later ones appear in the order in which they arrive.
---json prints one document per line: {"time","member","stream","line"}.
---export writes a folder instead: the log, container details, configuration and four-letter-word answers of each member, the status, and the engine's version and events. Secrets are removed, and export.json lists what could not be read. The folder must be new, empty or an earlier export, which is replaced (exit 4 otherwise). --dry-run applies only to --export.`;
+  static override summary = 'Show the logs of all members, sorted by time.';
+  static override description = 'Includes stopped members. The log of a removed container is lost.';
   static override examples = [
-    { description: 'The last lines of every member', command: '<%= config.bin %> cluster logs zk --tail 20' },
-    {
-      description: 'One member, the last ten minutes, with times',
-      command: '<%= config.bin %> cluster logs zk --member 2 --since 10m --timestamps',
-    },
-    { description: 'A folder for CI artefacts', command: '<%= config.bin %> cluster logs zk --export zk-logs' },
+    { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
+    { description: 'Show the last ten minutes of one member', command: '<%= config.bin %> cluster logs zk --member 2 --since 10m' },
+    { description: 'Save logs, configuration and status for a bug report, without secrets', command: '<%= config.bin %> cluster logs zk --export zk-logs' },
   ];
   static override args = clusterArgument;
   static override flags = {
@@ -44,22 +39,21 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       env: 'ZKD_TAIL',
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Number of lines', 0, Number.MAX_SAFE_INTEGER),
-      summary: 'Only the last N lines of each member.',
+      summary: 'Show only the last N lines of each member.',
     })(),
     since: custom({
       env: 'ZKD_SINCE',
       helpValue: 'DURATION|TIME',
       parse: async (input) => parsePointInTime(input, 'Time', Date.now()),
-      summary: 'Only lines of the last period, such as 10m, or since an ISO 8601 time.',
+      summary: 'Show only lines newer than a duration, such as 10m, or an ISO 8601 time.',
     })(),
-    timestamps: boolean({ env: 'ZKD_TIMESTAMPS', summary: 'Show the time at which the engine received each line.' }),
+    timestamps: boolean({ env: 'ZKD_TIMESTAMPS', summary: 'Show when the engine received each line.' }),
     export: string({
       env: 'ZKD_EXPORT',
       helpValue: 'DIR',
-      summary: 'Write logs, configuration and status into a folder.',
+      summary: 'Save logs, configuration and status in a folder.',
     }),
-    ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...advanced({ ...dryRunFlag, ...ignoredYesFlag }),
   };
 
   async run(): Promise<ExportResult | Streamed> {

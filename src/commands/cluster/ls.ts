@@ -13,11 +13,10 @@ interface LsResult {
 export default class ClusterLs extends ZkdCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['refused'];
   static override summary = 'List the ensembles on this engine.';
-  static override description =
-    'Needs only the container engine, not ZooKeeper. An ensemble that was removed without its data volumes is listed as stopped.';
+  static override description = 'Queries only the container engine, not ZooKeeper. An ensemble whose data volumes were kept by "cluster down" is listed as stopped.';
   static override examples = [
-    { description: 'All ensembles', command: '<%= config.bin %> cluster ls' },
-    { description: 'Only their names, for scripts', command: '<%= config.bin %> cluster ls --output name' },
+    { description: 'List all ensembles', command: '<%= config.bin %> cluster ls' },
+    { description: 'Print only their names, for a script', command: '<%= config.bin %> cluster ls --output name' },
   ];
   static override flags = { ...outputFlag, ...engineFlags };
 

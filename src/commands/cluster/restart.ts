@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
@@ -15,20 +16,19 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export default class ClusterRestart extends ClusterCommand<RestartResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
   static override changes = true;
-  static override summary = 'Restart an ensemble one member at a time, the leader last.';
-  static override description = `Stops a member only while all others are in sync, and waits until it is in sync again. If a member does not come back, the command ends there (exit 7), and the quorum is kept. Members that are not running are started. While members have different data, it refuses (exit 12) if one could copy the wrong data.
-If members chosen with --member are needed for a healthy quorum, the command refuses to restart them (exit 12); --force does it anyway. The whole ensemble is restarted without this check, which causes an outage if it has only one or two voting members.`;
+  static override summary = 'Restart the members of an ensemble one at a time.';
+  static override description = `Restarts the followers first and the leader last, and waits until each member is in sync again. If a member does not come back, the command stops there, so that the ensemble keeps its quorum.
+An ensemble with only one or two voting members is unavailable meanwhile.`;
   static override examples = [
-    { description: 'The whole ensemble, without an outage', command: '<%= config.bin %> cluster restart zk' },
-    { description: 'One member', command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m' },
+    { description: 'Restart all members', command: '<%= config.bin %> cluster restart zk' },
+    { description: 'Restart one member, and wait up to two minutes for it', command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m' },
   ];
   static override args = clusterArgument;
   static override flags = {
     ...membersFlag,
-    force: boolean({ summary: 'Restart members even if the quorum is lost, without waiting for the others first.' }),
+    force: boolean({ summary: 'Restart even if this loses the quorum, and do not wait for the other members first.' }),
     ...timeoutFlag({ default: '60s' }),
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<RestartResult> {

@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -12,15 +13,11 @@ import type { ExitCodeName } from '../../exit-codes.js';
 export default class ClusterRm extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
   static override changes = true;
-  static override summary = 'Remove stopped containers of an ensemble.';
-  static override description =
-    'Refuses to remove running containers (exit 12) unless --force is given; the error says if the quorum would be lost. Data volumes stay unless --volumes is given. The network is removed with the last container.';
+  static override summary = 'Remove the stopped containers of an ensemble.';
+  static override description = 'Keeps the data volumes unless you pass --volumes, so "cluster up" can recreate the members. To stop and remove an ensemble in one step, use "cluster down".';
   static override examples = [
-    { description: 'Remove a stopped ensemble, but keep its data', command: '<%= config.bin %> cluster rm zk' },
-    {
-      description: 'Remove one running member; "cluster up" creates it again',
-      command: '<%= config.bin %> cluster rm zk --member 2 --force',
-    },
+    { description: 'Remove a stopped ensemble, and keep its data', command: '<%= config.bin %> cluster rm zk' },
+    { description: 'Remove the container of a running member', command: '<%= config.bin %> cluster rm zk --member 2 --force' },
   ];
   static override args = clusterArgument;
   static override flags = {
@@ -28,8 +25,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     force: boolean({ summary: 'Also remove running containers.' }),
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<RemovalResult> {

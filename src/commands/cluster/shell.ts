@@ -7,19 +7,15 @@ import type { ExitCodeName } from '../../exit-codes.js';
 export default class ClusterShell extends ExecCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
   static override changes = true;
-  static override summary = "Open ZooKeeper's own shell in a member.";
-  static override description = `Runs zkCli.sh from the member's image, connected to that member. Ends with the exit code of zkCli.sh.
-At a terminal it is interactive; otherwise it reads commands from stdin, one per line. The output includes the log lines of zkCli.sh.
-For everyday work, use "zkd znode shell": it accepts the same spellings, works with any ZooKeeper, and has cd and Tab completion.`;
+  static override summary = "Open ZooKeeper's zkCli.sh in a member.";
+  static override description = `Runs zkCli.sh from the member's image, connected to that member. Without a terminal, it reads one command per line from stdin.
+For everyday work, use "zkd znode shell". It accepts the same commands, works with any ZooKeeper, and has cd and Tab completion.`;
   static override examples = [
-    { description: 'One command', command: "echo 'ls /' | <%= config.bin %> cluster shell zk" },
-    {
-      description: 'The data as one member sees it',
-      command: "echo 'ls /zookeeper' | <%= config.bin %> cluster shell zk --member 1",
-    },
+    { description: 'Run one command', command: "echo 'ls /' | <%= config.bin %> cluster shell zk" },
+    { description: 'Read the data as one member sees it', command: "echo 'ls /zookeeper' | <%= config.bin %> cluster shell zk --member 1" },
   ];
   static override args = clusterArgument;
-  static override flags = memberFlag('Member to run it in. [default: the first one that serves clients]');
+  static override flags = memberFlag('Member to use. [default: the first that serves clients]');
 
   async run(): Promise<ExecResult> {
     const parsed = await this.parse(ClusterShell);

@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
@@ -13,19 +14,13 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'Start a stopped ensemble, or some of its members.';
-  static override description = `Starts existing containers with their data, and resumes paused ones. Checks each member's configuration first.
-Waits until the ensemble is ready, or with --member until those members are in sync. Members that take longer keep running (exit 7).
-If the members have less data than the ensemble is known to have had, nothing is started (exit 12); "cluster up" repairs that, or accepts it with --accept-data-loss.
-Safe to repeat. For containers that are gone or were never started, use "cluster up".`;
+  static override description = 'Starts stopped containers, resumes paused ones, and waits until the members are in sync. It creates no containers: after "cluster down" or "cluster rm", use "cluster up".';
   static override examples = [
-    { description: 'The whole ensemble', command: '<%= config.bin %> cluster start zk' },
-    {
-      description: 'Two members, with more time to get in sync',
-      command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m',
-    },
+    { description: 'Start all members', command: '<%= config.bin %> cluster start zk' },
+    { description: 'Start two members, and wait up to two minutes for them', command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m' },
   ];
   static override args = clusterArgument;
-  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
+  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...advanced(verboseFlag) };
 
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStart);

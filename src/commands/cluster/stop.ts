@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -13,23 +14,18 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export default class ClusterStop extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
   static override changes = true;
-  static override summary = 'Stop an ensemble or some of its members, and keep their data.';
-  static override description = `Stops all members at the same time. Their containers, data and identity stay, and "cluster start" starts them again. Stopped members stay stopped when the engine restarts.
-If members chosen with --member are needed for a healthy quorum, the command refuses to stop them (exit 12); --force does it anyway. The whole ensemble is stopped without this check. It also refuses if files were deleted under the servers, so that data is only in their memory.
-Safe to repeat: if the members are already stopped, the command succeeds.`;
+  static override summary = 'Stop an ensemble, or some of its members.';
+  static override description = `Keeps the containers and their data. The members stay stopped, even if the engine restarts, until you run "cluster start" or "cluster up".
+With --member, the command refuses to stop members that the quorum needs, unless you pass --force.`;
   static override examples = [
-    { description: 'The whole ensemble', command: '<%= config.bin %> cluster stop zk' },
-    {
-      description: 'One member, even if the quorum is lost',
-      command: '<%= config.bin %> cluster stop zk --member 2 --force',
-    },
+    { description: 'Stop all members', command: '<%= config.bin %> cluster stop zk' },
+    { description: 'Stop one member, even if the ensemble loses its quorum', command: '<%= config.bin %> cluster stop zk --member 2 --force' },
   ];
   static override args = clusterArgument;
   static override flags = {
     ...membersFlag,
-    force: boolean({ summary: 'Stop members even if the quorum, or data that is only in their memory, is lost.' }),
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    force: boolean({ summary: 'Stop the members even if this loses the quorum, or data that exists only in memory.' }),
+    ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<ActionResult> {
