@@ -1,4 +1,4 @@
-# A project whose application expects zookeeper:2181. See ../../compose.md.
+# A Compose project whose application expects zookeeper:2181. See ../../compose.md.
 #
 #   zkd cluster up zk --alias zookeeper
 #   docker compose up --detach
@@ -7,7 +7,7 @@
 services:
   app:
     image: ${APP_IMAGE:-zookeeper:3.9}
-    # Stands for your application: it writes a znode, and keeps running.
+    # A placeholder for your application. It creates a znode and keeps running.
     command: bash -c 'zkCli.sh -server zookeeper:2181 create /hello compose && exec sleep infinity'
     stop_grace_period: 1s
     networks: [default, zookeeper]
