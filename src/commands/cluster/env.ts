@@ -24,7 +24,10 @@ export default class ClusterEnv extends ClusterCommand<Environment> {
 Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.`;
   static override examples = [
     { description: 'Set the variables in this shell', command: 'eval "$(<%= config.bin %> cluster env zk)"' },
-    { description: 'Print them in the format of "docker run --env-file"', command: '<%= config.bin %> cluster env zk --format dotenv' },
+    {
+      description: 'Print them in the format of "docker run --env-file"',
+      command: '<%= config.bin %> cluster env zk --format dotenv',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {

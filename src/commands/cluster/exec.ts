@@ -13,10 +13,17 @@ export default class ClusterExec extends ExecCommand {
   static override changes = true;
   static override summary = "Run a command in a member's container.";
   static override usage = 'cluster exec [NAME] [--member ID] -- COMMAND...';
-  static override description = 'Works like "docker exec", but also forwards signals and piped input to the command. Exits with the exit code of the command.';
+  static override description =
+    'Works like "docker exec", but also forwards signals and piped input to the command. Exits with the exit code of the command.';
   static override examples = [
-    { description: 'List the data files of a member', command: '<%= config.bin %> cluster exec zk --member 1 -- ls -l /data' },
-    { description: 'Pipe input to a command', command: 'echo ruok | <%= config.bin %> cluster exec zk --member 2 -- cat' },
+    {
+      description: 'List the data files of a member',
+      command: '<%= config.bin %> cluster exec zk --member 1 -- ls -l /data',
+    },
+    {
+      description: 'Pipe input to a command',
+      command: 'echo ruok | <%= config.bin %> cluster exec zk --member 2 -- cat',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {

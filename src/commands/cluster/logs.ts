@@ -28,8 +28,14 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
   static override description = 'Includes stopped members. The log of a removed container is lost.';
   static override examples = [
     { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
-    { description: 'Show the last ten minutes of one member', command: '<%= config.bin %> cluster logs zk --member 2 --since 10m' },
-    { description: 'Save logs, configuration and status for a bug report, without secrets', command: '<%= config.bin %> cluster logs zk --export zk-logs' },
+    {
+      description: 'Show the last ten minutes of one member',
+      command: '<%= config.bin %> cluster logs zk --member 2 --since 10m',
+    },
+    {
+      description: 'Save logs, configuration and status for a bug report, without secrets',
+      command: '<%= config.bin %> cluster logs zk --export zk-logs',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {

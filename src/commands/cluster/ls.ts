@@ -13,7 +13,8 @@ interface LsResult {
 export default class ClusterLs extends ZkdCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['refused'];
   static override summary = 'List the ensembles on this engine.';
-  static override description = 'Queries only the container engine, not ZooKeeper. An ensemble whose data volumes were kept by "cluster down" is listed as stopped.';
+  static override description =
+    'Queries only the container engine, not ZooKeeper. An ensemble whose data volumes were kept by "cluster down" is listed as stopped.';
   static override examples = [
     { description: 'List all ensembles', command: '<%= config.bin %> cluster ls' },
     { description: 'Print only their names, for a script', command: '<%= config.bin %> cluster ls --output name' },

@@ -13,7 +13,8 @@ interface PsResult {
 export default class ClusterPs extends ClusterCommand<PsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override summary = 'List the containers of an ensemble.';
-  static override description = 'Queries only the container engine, so it also works without a quorum. To see the roles and the health of the members, use "cluster status".';
+  static override description =
+    'Queries only the container engine, so it also works without a quorum. To see the roles and the health of the members, use "cluster status".';
   static override examples = [
     { description: 'List the containers of the only ensemble on this engine', command: '<%= config.bin %> cluster ps' },
     { description: 'Print only their names, for a script', command: '<%= config.bin %> cluster ps zk --output name' },

@@ -17,7 +17,10 @@ export default class ClusterRescue extends ClusterCommand<RescueResult> {
   static override description = `After you confirm, the member with the most recent data continues, and new members replace the others. Writes that only the lost members had are gone. All sessions end, so clients have to acquire their locks again.
 The command refuses while enough members for a quorum have their data. In that case, "cluster up" repairs the ensemble without any loss.`;
   static override examples = [
-    { description: 'Show which data is left, without changing anything', command: '<%= config.bin %> cluster rescue zk --dry-run' },
+    {
+      description: 'Show which data is left, without changing anything',
+      command: '<%= config.bin %> cluster rescue zk --dry-run',
+    },
     { description: 'Continue with the most recent data', command: '<%= config.bin %> cluster rescue zk --yes' },
   ];
   static override args = clusterArgument;

@@ -21,7 +21,10 @@ export default class ClusterRestart extends ClusterCommand<RestartResult> {
 An ensemble with only one or two voting members is unavailable meanwhile.`;
   static override examples = [
     { description: 'Restart all members', command: '<%= config.bin %> cluster restart zk' },
-    { description: 'Restart one member, and wait up to two minutes for it', command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m' },
+    {
+      description: 'Restart one member, and wait up to two minutes for it',
+      command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {

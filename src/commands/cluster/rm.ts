@@ -14,10 +14,14 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'Remove the stopped containers of an ensemble.';
-  static override description = 'Keeps the data volumes unless you pass --volumes, so "cluster up" can recreate the members. To stop and remove an ensemble in one step, use "cluster down".';
+  static override description =
+    'Keeps the data volumes unless you pass --volumes, so "cluster up" can recreate the members. To stop and remove an ensemble in one step, use "cluster down".';
   static override examples = [
     { description: 'Remove a stopped ensemble, and keep its data', command: '<%= config.bin %> cluster rm zk' },
-    { description: 'Remove the container of a running member', command: '<%= config.bin %> cluster rm zk --member 2 --force' },
+    {
+      description: 'Remove the container of a running member',
+      command: '<%= config.bin %> cluster rm zk --member 2 --force',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {

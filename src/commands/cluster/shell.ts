@@ -12,7 +12,10 @@ export default class ClusterShell extends ExecCommand {
 For everyday work, use "zkd znode shell". It accepts the same commands, works with any ZooKeeper, and has cd and Tab completion.`;
   static override examples = [
     { description: 'Run one command', command: "echo 'ls /' | <%= config.bin %> cluster shell zk" },
-    { description: 'Read the data as one member sees it', command: "echo 'ls /zookeeper' | <%= config.bin %> cluster shell zk --member 1" },
+    {
+      description: 'Read the data as one member sees it',
+      command: "echo 'ls /zookeeper' | <%= config.bin %> cluster shell zk --member 1",
+    },
   ];
   static override args = clusterArgument;
   static override flags = memberFlag('Member to use. [default: the first that serves clients]');

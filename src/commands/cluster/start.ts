@@ -14,10 +14,14 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'Start a stopped ensemble, or some of its members.';
-  static override description = 'Starts stopped containers, resumes paused ones, and waits until the members are in sync. It creates no containers: after "cluster down" or "cluster rm", use "cluster up".';
+  static override description =
+    'Starts stopped containers, resumes paused ones, and waits until the members are in sync. It creates no containers: after "cluster down" or "cluster rm", use "cluster up".';
   static override examples = [
     { description: 'Start all members', command: '<%= config.bin %> cluster start zk' },
-    { description: 'Start two members, and wait up to two minutes for them', command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m' },
+    {
+      description: 'Start two members, and wait up to two minutes for them',
+      command: '<%= config.bin %> cluster start zk --member 1 --member 2 --timeout 2m',
+    },
   ];
   static override args = clusterArgument;
   static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...advanced(verboseFlag) };

@@ -19,7 +19,10 @@ export default class ClusterStop extends ClusterCommand<ActionResult> {
 With --member, the command refuses to stop members that the quorum needs, unless you pass --force.`;
   static override examples = [
     { description: 'Stop all members', command: '<%= config.bin %> cluster stop zk' },
-    { description: 'Stop one member, even if the ensemble loses its quorum', command: '<%= config.bin %> cluster stop zk --member 2 --force' },
+    {
+      description: 'Stop one member, even if the ensemble loses its quorum',
+      command: '<%= config.bin %> cluster stop zk --member 2 --force',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {
