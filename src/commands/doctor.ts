@@ -35,37 +35,34 @@ type DoctorFlags = InferredFlags<typeof Doctor.flags & typeof Doctor.baseFlags>;
 export default class Doctor extends SessionCommand<DoctorResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
-  static override description = `Checks quorum, logs, disks, memory, load, clients, the tree, access and the release. Each finding has its evidence and a fix. It changes nothing, and queries only the servers that you name.
-
-It uses what is available: sessions, four-letter words, the AdminServer, and the engine if the servers are its containers. A check that cannot be made is listed as "unknown", with what would allow it. docs/doctor.md has all checks and their limits.
-
-With --log it reads saved logs. It then queries servers only if you also pass --connect or --cluster.
-
-Exits with 10 if a check fails, and with --strict also for a warning.`;
+  static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and suggests a fix for each finding. It changes no znode, and queries only the servers that you name. Exits with 10 if a check fails.
+A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect or --cluster.`;
   static override examples = [
-    { description: 'The only ensemble on this engine, or that of ZKD_CONNECT', command: '<%= config.bin %> doctor' },
     {
-      description: 'Any server, with its whole tree',
+      description: 'Check the only ensemble on this engine, or the one in ZKD_CONNECT',
+      command: '<%= config.bin %> doctor',
+    },
+    {
+      description: 'Check any server, including all of its znodes',
       command: '<%= config.bin %> doctor --connect 127.0.0.1:2181 --deep',
     },
-    { description: 'A saved log, such as that of kubectl logs', command: '<%= config.bin %> doctor --log zk-0.log' },
-    { description: 'For a textfile collector', command: '<%= config.bin %> doctor --output prometheus' },
+    { description: 'Find the cause of a failure in a saved log', command: '<%= config.bin %> doctor --log zk-0.log' },
   ];
   static override flags = {
-    all: boolean({ summary: 'List each check on a terminal too, instead of folding those that have passed.' }),
-    deep: boolean({ summary: 'Also read the whole tree.' }),
+    deep: boolean({ summary: 'Also read and check all znodes.' }),
     log: string({
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'FILE',
-      summary: 'Read a saved log of a server, or - for stdin. Can be repeated.',
+      summary: 'Read a saved server log, or - for stdin. Can be repeated.',
     }),
-    strict: boolean({ summary: 'Exit 10 for a warning too.' }),
+    all: boolean({ summary: 'Show the details of passed checks on a terminal, too.' }),
+    strict: boolean({ summary: 'Exit with 10 for warnings, too.' }),
     output: option({
       options: ['text', 'prometheus'] as const,
       char: 'o',
       default: 'text',
-      summary: 'Format of the result.',
+      summary: 'Output format.',
     })(),
     ...adminFlag,
   };

@@ -17,7 +17,7 @@ export const timeoutFlag = (options: { readonly default: string }) => ({
 /** The `--timeout` of commands that probe members, but wait for nothing else. */
 export const probeTimeoutFlag = {
   timeout: durationFlag({
-    summary: 'Time for each answer of a busy member, up to 20s. [default: 2s, 4s with TLS, 5s for a write]',
+    summary: 'Time to wait for each response, up to 20s. [default: 2s, 4s with TLS, 5s for a write]',
     label: 'Timeout',
   }),
 };
@@ -32,7 +32,7 @@ const MIN_INTERVAL_MS = 100;
 export const intervalFlag = (options: { readonly default: string; readonly meaning?: string }) => ({
   interval: durationFlag({
     env: 'ZKD_INTERVAL',
-    summary: `${options.meaning ?? 'With --watch: time between two checks'}, at least 100ms.`,
+    summary: `${options.meaning ?? 'Time between checks with --watch'}, at least 100ms.`,
     default: options.default,
     parse: (input) => {
       const intervalMs = parseDurationMs(input, 'Interval');

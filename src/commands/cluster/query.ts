@@ -39,16 +39,14 @@ export default class ClusterQuery extends ProbeCommand<QueryResult> {
   ];
   static override changes = ['word'];
   static override summary = 'Send a four-letter word, such as mntr, to each member.';
-  static override description = `Works with any ZooKeeper, also over TLS. The answer of a single server is printed unchanged. With several servers, each line starts with its member.
-Exits with 9 if only some members answer. If none does, it exits with 11 if they do not allow the word, and otherwise with 6.
-
-crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp can stall a large server, so they go to one member at a time. stmk and words that ZooKeeper does not know are not sent.`;
+  static override description = `Works with any ZooKeeper, also over TLS. The response of a single server is printed unchanged. With several servers, each line starts with the name of its member. Exits with 9 if only some members respond.
+crst and srst require a confirmation, because they reset counters that your monitoring may read.`;
   static override examples = [
-    { description: 'The mode of each member', command: '<%= config.bin %> cluster query srvr | grep Mode' },
-    { description: 'The metrics of one member', command: '<%= config.bin %> cluster query mntr --member 1' },
+    { description: 'Show which member is the leader', command: '<%= config.bin %> cluster query srvr | grep Mode' },
+    { description: 'Print the metrics of one member', command: '<%= config.bin %> cluster query mntr --member 1' },
   ];
   static override args = {
-    word: stringArg({ description: 'The word, such as srvr, mntr, conf or ruok.', required: true, ignoreStdin: true }),
+    word: stringArg({ description: 'Word to send, such as srvr, mntr or conf.', required: true, ignoreStdin: true }),
     ...clusterArgument,
   };
   static override flags = { member: withoutVariable(membersFlag.member), ...yesFlag, ...dryRunFlag };

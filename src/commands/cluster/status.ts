@@ -28,24 +28,23 @@ const WAIT_LONGER = 'if the members are only busy, run the same command with --t
 
 export default class ClusterStatus extends ClusterCommand<StatusResult<string>> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
-  static override summary = 'Show the members as ZooKeeper sees them.';
-  static override description = `Asks every member on its client port for its mode, version, zxid, lag, connections and latency. Then sends a write through each member that changes no znode, and compares their data. Prints one cause for each member that is not healthy, and the commands that help. Warns of servers that follow the leader without being members.
-Exit 0 if the ensemble is healthy: a write succeeds through every member, all have the same data, and none keeps crashing. Exit 10 otherwise.
-A narrow terminal shows fewer columns. A pipe and --json always have all of them.
-
-With --connect, it judges any ZooKeeper in the same way. It checks the servers that you name, and through a tunnel also the other members. ZKD_CONNECT does not count here.
---watch repeats this until Ctrl-C (exit 130), and writes only when something has changed. On a terminal the table is updated in place. Elsewhere a new table, or one line with --json, is printed at the start and after each change, except if only counters have changed. It keeps running while the engine is unavailable, and ends with exit 3 when nothing of the ensemble is left.`;
+  static override summary = 'Check the health of an ensemble and show its members.';
+  static override description = `Sends a test write through each member and compares their data. The write changes no znode. Exits with 0 if all members are healthy. Otherwise it shows what is wrong and how to fix it, and exits with 10.
+To check a ZooKeeper that zkd does not manage, pass --connect or the name of a remote. This command ignores ZKD_CONNECT.`;
   static override examples = [
-    { description: 'The only ensemble on this engine', command: '<%= config.bin %> cluster status' },
-    { description: 'For a script', command: '<%= config.bin %> cluster status zk --json' },
+    { description: 'Check the only ensemble on this engine', command: '<%= config.bin %> cluster status' },
     {
-      description: 'The first line that a script reads while it watches',
-      command: '<%= config.bin %> cluster status zk --watch --json | head -1',
+      description: 'Give busy members more time to respond',
+      command: '<%= config.bin %> cluster status zk --timeout 20s',
+    },
+    {
+      description: 'Print the cause for each unhealthy member as JSON',
+      command: "<%= config.bin %> cluster status zk --json | jq '.causes'",
     },
   ];
   static override args = clusterArgument;
   static override flags = {
-    watch: boolean({ char: 'w', summary: 'Keep watching until Ctrl-C.' }),
+    watch: boolean({ char: 'w', summary: 'Keep checking until you press Ctrl-C.' }),
     ...intervalFlag({ default: '2s' }),
     ...probeTimeoutFlag,
     ...externalServerFlags,

@@ -19,22 +19,20 @@ const numberFlag = custom<number>({
 export default class ClusterTop extends ProbeCommand<LoadReport> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable'];
   static override summary = 'Show the load of each member, and the busiest sessions and paths.';
-  static override description = `Works with any ZooKeeper. For each member it shows the requests per second, latencies, fsync time and queue of the last interval. Below are the busiest sessions with their containers, and the busiest top-level paths.
-It sends only the four-letter words mntr and cons, opens no session, and says what it cannot see. If a server allows only srvr, it still shows the request rate.
-
-On a terminal the view is redrawn in place. Elsewhere each interval is appended, as one line with --json. It runs until Ctrl-C (exit 130), also while members are down. It exits with 6 if no server answers at the start. docs/top.md explains the columns.`;
+  static override description = `Shows request rates, latencies and fsync times for the last interval, and updates them until you press Ctrl-C. If a client runs in a container on this engine, its session is shown with the name of that container.
+Works with any ZooKeeper, and opens no session. If a server does not allow the four-letter words mntr and cons, a note explains what is missing.`;
   static override examples = [
-    { description: 'Measure for two seconds', command: '<%= config.bin %> cluster top --count 1' },
+    { description: 'Measure for two seconds, then exit', command: '<%= config.bin %> cluster top --count 1' },
     {
-      description: 'The busiest session, for a script',
+      description: 'Print the busiest session as JSON',
       command: "<%= config.bin %> cluster top zk --interval 500ms --count 1 --json | jq '.sessions[0]'",
     },
   ];
   static override args = clusterArgument;
   static override flags = {
-    interval: withoutVariable(intervalFlag({ default: '2s', meaning: 'Time between two samples' }).interval),
-    count: numberFlag({ summary: 'Exit after this many intervals. [default: run until Ctrl-C]' }),
-    limit: numberFlag({ default: 10, summary: 'Show at most this many sessions and paths.' }),
+    interval: withoutVariable(intervalFlag({ default: '2s', meaning: 'Time between samples' }).interval),
+    count: numberFlag({ summary: 'Exit after this many intervals.' }),
+    limit: numberFlag({ default: 10, summary: 'Number of sessions and paths to show.' }),
     'admin-url': withoutVariable(adminFlag['admin-url']),
   };
 

@@ -14,17 +14,15 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export default class ClusterWait extends ClusterCommand<WaitResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'timeout', 'refused'];
   static override summary = 'Wait until an ensemble is ready, stopped or gone.';
-  static override description = `Only waits, and changes no container and no znode.
-ready: a write succeeds through every member and all have the same data. It also waits for members that are not running, but a crash loop ends the wait at once (exit 7).
-stopped: no container of a member is running.
-gone: no container, network or data volume of the ensemble is left, and "cluster ls" does not list it any more.
-If the ensemble does not exist, the command fails (exit 3), or succeeds with --for gone. If the time runs out (exit 7), the error says what is missing.
-
-With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not count here.`;
+  static override description = `An ensemble is ready when a write succeeds through every member and all have the same data. It is stopped when no member is running, and gone when its containers, network and data volumes have been removed.
+This command starts and stops nothing. It exits with 7 after --timeout, or as soon as a member is in a crash loop. To wait for a ZooKeeper that zkd does not manage, pass --connect; ZKD_CONNECT is ignored.`;
   static override examples = [
-    { description: 'After "cluster up --no-wait"', command: '<%= config.bin %> cluster wait zk --timeout 2m' },
     {
-      description: 'Until another script has removed the ensemble',
+      description: 'Wait for an ensemble that was started with --no-wait',
+      command: '<%= config.bin %> cluster wait zk --timeout 2m',
+    },
+    {
+      description: 'Wait until another script has removed an ensemble',
       command: '<%= config.bin %> cluster wait ci --for gone --timeout 5m',
     },
   ];
