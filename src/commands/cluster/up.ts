@@ -30,6 +30,8 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
     },
     { description: 'Grow it to five members', command: '<%= config.bin %> cluster up --size 5' },
   ];
+  // The parser of oclif does not see inherited arguments.
+  static override args = UpCommand.args;
   static override flags = { ...UpCommand.flags, ...upSettingFlags() };
   protected readonly mode = 'up';
 
