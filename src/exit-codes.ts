@@ -3,27 +3,27 @@
  * table. Scripts rely on these numbers, so a released one never changes its meaning.
  */
 export const EXIT_CODES = {
-  ok: { number: 0, meaning: 'success, or nothing to do' },
-  failure: { number: 1, meaning: 'unexpected failure' },
-  usage: { number: 2, meaning: 'invalid flags, arguments or input file' },
-  'not-found': { number: 3, meaning: 'the ensemble, member, container, znode, key or lock does not exist' },
+  ok: { number: 0, meaning: 'The command succeeded, or had nothing to do.' },
+  failure: { number: 1, meaning: 'An unexpected error occurred.' },
+  usage: { number: 2, meaning: 'A flag, argument or input file is invalid, or a confirmation is missing.' },
+  'not-found': { number: 3, meaning: 'The ensemble, member, container, znode, key or lock does not exist.' },
   conflict: {
     number: 4,
-    meaning: 'something already exists, has another version or is not empty, or a port or name is taken',
+    meaning: 'Something already exists, has a different version or is not empty, or a port or name is in use.',
   },
   'engine-unavailable': {
     number: 5,
-    meaning: 'no container engine, no permission to use it, or an image is not available',
+    meaning: 'The container engine is unreachable or denies access, or an image is not available.',
   },
-  'zookeeper-unavailable': { number: 6, meaning: 'no connection to ZooKeeper, or no quorum' },
-  timeout: { number: 7, meaning: 'the time to wait ran out, for example for a lock' },
-  lost: { number: 8, meaning: 'the lock or leadership was lost while the command ran' },
-  partial: { number: 9, meaning: 'only a part was done; the details list what was done and what was not' },
-  negative: { number: 10, meaning: 'the answer is "no": unhealthy, out of date, different or held' },
-  denied: { number: 11, meaning: 'authentication failed, or access was denied' },
-  refused: { number: 12, meaning: 'refused for safety; the details name the flag that overrides it' },
-  interrupted: { number: 130, meaning: 'interrupted by SIGINT, after clean-up' },
-  terminated: { number: 143, meaning: 'ended by SIGTERM or SIGHUP, after clean-up' },
+  'zookeeper-unavailable': { number: 6, meaning: 'ZooKeeper is unreachable or has no quorum.' },
+  timeout: { number: 7, meaning: 'The command timed out, for example while it waited for a lock.' },
+  lost: { number: 8, meaning: 'The lock or the leadership was lost while your command was running.' },
+  partial: { number: 9, meaning: 'The command succeeded only in part. Its output shows what was done and what was not.' },
+  negative: { number: 10, meaning: 'The result of a check is negative: unhealthy, out of date, different or held.' },
+  denied: { number: 11, meaning: 'Authentication failed, or access was denied.' },
+  refused: { number: 12, meaning: 'zkd refused an unsafe operation. If a flag overrides this, the error names it.' },
+  interrupted: { number: 130, meaning: 'zkd received SIGINT (Ctrl-C), cleaned up and exited.' },
+  terminated: { number: 143, meaning: 'zkd received SIGTERM or SIGHUP, cleaned up and exited.' },
 } as const satisfies Record<string, { number: number; meaning: string }>;
 
 /** The name of an exit code; it is also the `code` of an error document. */

@@ -46,7 +46,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
   static override enableJsonFlag = true;
   static override baseFlags = {
     quiet: boolean({ char: 'q', env: 'ZKD_QUIET', summary: 'Print only errors on stderr.', helpGroup: 'GLOBAL' }),
-    'no-color': boolean({ summary: 'Print without colours and animation (like NO_COLOR=1).', helpGroup: 'GLOBAL' }),
+    'no-color': boolean({ summary: 'Turn off colours and animation, like NO_COLOR=1.', helpGroup: 'GLOBAL' }),
   };
   /** The exit codes that this command can return, besides those that all commands share. The help text lists them. */
   static exits: readonly ExitCodeName[] = [];

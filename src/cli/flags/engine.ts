@@ -13,13 +13,13 @@ export const engineFlags = {
     env: 'ZKD_DOCKER_HOST',
     helpValue: 'URL',
     summary:
-      'Container engine to use: unix://, tcp:// or ssh://. Several managers of a swarm, with commas. Also DOCKER_HOST.',
+      'Container engine (unix://, tcp:// or ssh://), or a comma-separated list of swarm managers. Overrides DOCKER_HOST.',
     helpGroup: 'ENGINE',
   }),
   context: string({
     env: 'ZKD_CONTEXT',
     helpValue: 'NAME',
-    summary: 'Docker context to use. Also DOCKER_CONTEXT.',
+    summary: 'Docker context to use. Overrides DOCKER_CONTEXT.',
     helpGroup: 'ENGINE',
   }),
 };

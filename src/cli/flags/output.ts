@@ -16,6 +16,6 @@ export const outputFlag = {
     char: 'o',
     env: 'ZKD_OUTPUT',
     default: 'table',
-    summary: 'Format of the list; "name" prints only the names, one per line.',
+    summary: 'Output format. "name" prints one name per line.',
   })(),
 };

@@ -15,7 +15,7 @@ export function sessionTimeoutFlag(options: { readonly default: string }) {
   return {
     'session-timeout': durationFlag({
       env: 'ZKD_SESSION_TIMEOUT',
-      summary: `How long the servers keep the session after they lose contact with zkd.`,
+      summary: 'Time until the session expires if zkd loses its connection.',
       default: options.default,
       label: 'Session timeout',
       helpGroup: GROUP,
@@ -28,7 +28,7 @@ export const sessionFlags = {
     env: 'ZKD_CONNECT',
     parse: async (input) => parseConnectString(input),
     helpValue: 'HOST:PORT,...[/CHROOT]',
-    summary: 'Servers of any ZooKeeper. No container engine is needed then.',
+    summary: 'Connection string of any ZooKeeper. Needs no container engine.',
     helpGroup: GROUP,
   })(),
   cluster: string({
@@ -39,7 +39,7 @@ export const sessionFlags = {
   }),
   timeout: durationFlag({
     env: 'ZKD_TIMEOUT',
-    summary: 'Maximum time to wait for the connection, and for each answer.',
+    summary: 'Time to wait for the connection and for each response.',
     default: '10s',
     label: 'Timeout',
     helpGroup: GROUP,
@@ -48,7 +48,7 @@ export const sessionFlags = {
   'auth-file': string({
     env: 'ZKD_AUTH_FILE',
     helpValue: 'FILE',
-    summary: 'File with credentials, one scheme:credential per line. [default: the variable ZKD_AUTH]',
+    summary: 'File with credentials, one scheme:credential per line. [default: the value of ZKD_AUTH]',
     helpGroup: GROUP,
   }),
   ...tlsFlags,
@@ -74,13 +74,13 @@ export const otherSideFlags = {
     env: 'ZKD_TO_CONNECT',
     parse: async (input) => parseConnectString(input),
     helpValue: 'HOST:PORT,...[/CHROOT]',
-    summary: 'Servers of the second path, if it is in another ZooKeeper.',
+    summary: 'Connection string for the second path, if it is in a different ZooKeeper.',
     helpGroup: GROUP,
   })(),
   'to-cluster': string({
     env: 'ZKD_TO_CLUSTER',
     helpValue: 'NAME',
-    summary: 'Ensemble or remote of the second path, if it is another one.',
+    summary: 'Ensemble or remote for the second path, if it is in a different ZooKeeper.',
     helpGroup: GROUP,
   }),
   'to-auth-file': string({
@@ -117,7 +117,7 @@ export const adminFlag = {
     multipleNonGreedy: true,
     helpValue: 'URL,...',
     summary:
-      'AdminServer of each server, for four-letter words that it does not allow. [default: inside its container]',
+      'AdminServer of each server, used if a four-letter word is not allowed. [default: the one in the server container]',
     helpGroup: GROUP,
   }),
 };

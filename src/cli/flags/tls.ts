@@ -8,12 +8,12 @@ import type { TlsOptions } from '../../zookeeper/index.js';
 import type { RemoteFlagValues } from './remote.js';
 
 const SUMMARIES = {
-  ca: 'Connect with TLS, and trust the certificate authorities in this file: PEM, DER or PKCS12.',
-  cert: 'Client certificate for TLS: PEM, DER or PKCS12.',
-  key: 'Private key of the client certificate. [default: in the file of the certificate]',
+  ca: 'Connect with TLS, and trust the CAs in this file (PEM, DER or PKCS12).',
+  cert: 'Client certificate (PEM, DER or PKCS12).',
+  key: 'Private key of the client certificate. [default: the key in the certificate file]',
   'passphrase-file':
-    'File with the passphrase of an encrypted key or store. [default: the variable ZKD_TLS_PASSPHRASE]',
-  'server-name': "Name that the servers' certificates must have. [default: the host in --connect]",
+    'File with the passphrase of an encrypted key or store. [default: the value of ZKD_TLS_PASSPHRASE]',
+  'server-name': "Host name to expect in the server certificates. [default: the host in --connect]",
 };
 
 type Part = keyof typeof SUMMARIES;
@@ -42,7 +42,7 @@ export const tlsFlags = flagsOf('tls', (part) => SUMMARIES[part]);
 export const otherSideTlsFlags = {
   ...flagsOf('to-tls', (part) => `Like --tls-${part}, for the second ZooKeeper.`),
   'to-plain': boolean({
-    summary: 'Connect to the second ZooKeeper without TLS, although --tls-ca is given.',
+    summary: 'Connect to the second ZooKeeper without TLS, even if --tls-ca is set.',
     exclusive: PARTS.map((part) => `to-tls-${part}`),
     helpGroup: 'ZOOKEEPER',
   }),

@@ -4,5 +4,5 @@
 import { boolean } from '@oclif/core/flags';
 
 export const verboseFlag = {
-  verbose: boolean({ summary: 'Without a terminal, print the start and the duration of every step.' }),
+  verbose: boolean({ summary: 'Log every step, even without a terminal.' }),
 };

@@ -22,10 +22,10 @@ const commandFlag = (name: string, summary: string) =>
   });
 
 export const viaFlags = {
-  via: sshFlag('via', 'Reach the servers in --connect through this ssh host, which also resolves their names.'),
+  via: sshFlag('via', 'Connect through this ssh host, which also resolves the host names in --connect.'),
   'via-command': commandFlag(
     'via-command',
-    'Reach the servers in --connect through stdin and stdout of this command. %h is the host, and %p the port.',
+    'Connect through the stdin and stdout of this command. zkd replaces %h with the host and %p with the port.',
   ),
 };
 
