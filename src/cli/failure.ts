@@ -33,6 +33,15 @@ interface ParseError extends Error {
   };
 }
 
+/** oclif's definition of an argument, with the fields used here. */
+interface ArgumentDefinition {
+  readonly name: string;
+  readonly options?: readonly string[];
+}
+
+const isArgumentDefinition = (value: unknown): value is ArgumentDefinition =>
+  typeof value === 'object' && value !== null && 'name' in value;
+
 /** Suggestions, keyed by the rejected flag or argument that they replace. */
 export type Hints = ReadonlyMap<string, Suggestion>;
 
@@ -67,6 +76,14 @@ function restoreFlag(flag: string, words: readonly string[]): string {
 const withoutParserText = (message: string): string =>
   message.replace(/^Parsing --\S+ \n\t/, '').replace(/\nSee more help with --help$/, '');
 
+/** Returns the message for missing arguments, with their names as the usage line shows them. */
+function describeMissingArguments(missing: readonly ArgumentDefinition[]): string {
+  const names = missing.map(({ name }) => name.toUpperCase()).join(' and ');
+  const message = `The ${names} ${pluralize(missing.length, 'argument is', 'arguments are')} required`;
+  const choices = missing.length === 1 ? missing[0]?.options : undefined;
+  return choices ? `${message}: use ${choices.join(' or ')}` : message;
+}
+
 /** Returns the message of a parse error without oclif's additions and colour codes. */
 function parseMessage(error: ParseError): string {
   const unknown = unknownFlagsOf(error);
@@ -76,6 +93,8 @@ function parseMessage(error: ParseError): string {
     const masked = unexpected.map((argument) => maskValue(argument).replace(/\s+/g, ' '));
     return `Unexpected ${pluralize(masked.length, 'argument')}: ${masked.join(', ')}`;
   }
+  const missing = (error.args ?? []).filter(isArgumentDefinition);
+  if (missing.length > 0 && error.message.startsWith('Missing')) return describeMissingArguments(missing);
   const plain = error.message.replace(new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g'), '');
   const lines = withoutParserText(plain)
     .replace(/^The following errors? occurred:\s*/, '')

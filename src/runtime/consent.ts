@@ -23,7 +23,8 @@ export async function requireConsent(
 ): Promise<void> {
   if (yes) return;
   if (!confirm) {
-    const message = `Confirmation is required, but there is no terminal to prompt on: ${text} Use --yes to confirm`;
+    const problem = 'Confirmation is required, but zkd cannot prompt without a terminal, or with --json or --quiet';
+    const message = `${problem}. Use --yes to answer this question: ${text}`;
     throw noTerminalError ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
   }
   if (await confirm(text)) return;

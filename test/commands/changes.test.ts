@@ -269,7 +269,7 @@ describe.each(Object.entries(WITHOUT_DRY_RUN))('%s', (id, rejected) => {
 async function expectRejection(id: string, line: string): Promise<void> {
   const { exitCode, stderr, mutations } = await (await worldFor(id)).run(id, line);
   expect(exitCode, stderr).toBeOneOf(REJECTIONS);
-  expect(stderr).not.toMatch(/Unknown flag|Unexpected argument|Missing \d required/);
+  expect(stderr).not.toMatch(/Unknown flag|Unexpected argument|arguments? (is|are) required/);
   expect(mutations).toEqual([]);
 }
 

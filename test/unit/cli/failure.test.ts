@@ -45,11 +45,13 @@ describe('a failure', () => {
     );
   });
 
-  it('of the parser names what is missing on the same line', () => {
-    const message = 'Missing 1 required arg:\nshell  (bash|zsh) Which shell.\nSee more help with --help';
-    expect(toFailure(parseError(message), 'completion', FLAGS).message).toBe(
-      'Missing 1 required arg: shell (bash|zsh) Which shell.',
-    );
+  it.each([
+    ['The PATH argument is required', [{ name: 'path' }]],
+    ['The FROM and TO arguments are required', [{ name: 'from' }, { name: 'to' }]],
+    ['The SHELL argument is required: use bash or zsh', [{ name: 'shell', options: ['bash', 'zsh'] }]],
+  ])('of the parser names missing arguments in a sentence: %s', (message, args) => {
+    const error = parseError(`Missing ${args.length} required args:\nname  Description.`, { args });
+    expect(toFailure(error, 'znode cp', FLAGS)).toMatchObject({ code: 'usage', message });
   });
 
   it('of any other error has the code failure, and shows no stack', () => {
