@@ -18,7 +18,10 @@ export const EXIT_CODES = {
   'zookeeper-unavailable': { number: 6, meaning: 'ZooKeeper is unreachable or has no quorum.' },
   timeout: { number: 7, meaning: 'The command timed out, for example while it waited for a lock.' },
   lost: { number: 8, meaning: 'The lock or the leadership was lost while your command was running.' },
-  partial: { number: 9, meaning: 'The command succeeded only in part. Its output shows what was done and what was not.' },
+  partial: {
+    number: 9,
+    meaning: 'The command succeeded only in part. Its output shows what was done and what was not.',
+  },
   negative: { number: 10, meaning: 'The result of a check is negative: unhealthy, out of date, different or held.' },
   denied: { number: 11, meaning: 'Authentication failed, or access was denied.' },
   refused: { number: 12, meaning: 'zkd refused an unsafe operation. If a flag overrides this, the error names it.' },

@@ -8,7 +8,9 @@ export const yesFlag = { yes: boolean({ char: 'y', summary: 'Skip the confirmati
  * A `--yes` flag that has no effect. Commands that remove or replace something without a prompt accept it, because
  * people pass it by habit.
  */
-export const ignoredYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect, because this command never prompts.' }) };
+export const ignoredYesFlag = {
+  yes: boolean({ char: 'y', summary: 'Has no effect, because this command never prompts.' }),
+};
 
 /** The `--yes` flag of commands that ask only before they change a protected remote. */
 export const protectionYesFlag = { yes: boolean({ char: 'y', summary: 'Confirm a change on a protected remote.' }) };

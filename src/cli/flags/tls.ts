@@ -13,7 +13,7 @@ const SUMMARIES = {
   key: 'Private key of the client certificate. [default: the key in the certificate file]',
   'passphrase-file':
     'File with the passphrase of an encrypted key or store. [default: the value of ZKD_TLS_PASSPHRASE]',
-  'server-name': "Host name to expect in the server certificates. [default: the host in --connect]",
+  'server-name': 'Host name to expect in the server certificates. [default: the host in --connect]',
 };
 
 type Part = keyof typeof SUMMARIES;
