@@ -1,5 +1,5 @@
 /** Writes the files that the examples of `lb up` refer to. */
-import { rename, writeFile } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeCertificates } from './certificates.js';
 
@@ -7,5 +7,4 @@ export async function writeBalancerFiles(folder: string): Promise<void> {
   makeCertificates(folder, ['shop.example']);
   await rename(join(folder, 'cert.pem'), join(folder, 'fullchain.pem'));
   await rename(join(folder, 'key.pem'), join(folder, 'privkey.pem'));
-  await writeFile(join(folder, 'further.cfg'), 'defaults\n  timeout client 5m\n');
 }

@@ -3,6 +3,7 @@ import type { DeploymentContext } from '../../deployment/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import type { EngineFlagValues } from '../flags/engine.js';
+import { advanced } from '../flags/help-group.js';
 import { rootFlag } from '../flags/registry.js';
 import type { SessionFlagValues } from '../flags/session.js';
 import { parseVia } from '../flags/via.js';
@@ -24,7 +25,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
   // For its manifest, oclif stops collecting static properties at the first base class that has none.
   static override enableJsonFlag = true;
   static override baseFlags = SessionCommand.baseFlags;
-  static override flags = { ...rootFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
+  static override flags = { ...timeoutFlag({ default: '60s' }), ...advanced({ ...rootFlag, ...verboseFlag }) };
 
   protected async deploymentContext(
     flags: SessionFlagValues & EngineFlagValues & { readonly root: string; readonly timeout: number },

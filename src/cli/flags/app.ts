@@ -13,7 +13,14 @@ import {
 } from '../../registry/index.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { containerFlags, containerSettings, type ContainerFlagValues } from './container.js';
-import { instanceDetailFlags, instanceDetailsOf, serviceFlags, type InstanceDetailFlagValues } from './registry.js';
+import { advanced } from './help-group.js';
+import {
+  instanceDetailFlags,
+  instanceDetailsOf,
+  instanceIdFlag,
+  serviceFlags,
+  type InstanceDetailFlagValues,
+} from './registry.js';
 import { repeatedValues } from './repeated.js';
 
 const MAX_REPLICAS = 100;
@@ -23,27 +30,23 @@ export const replicasFlag = {
     env: 'ZKD_REPLICAS',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Number of replicas', 1, MAX_REPLICAS),
-    summary: `How many containers to run, 1 to ${MAX_REPLICAS}. [default: 1]`,
+    summary: `Number of containers, 1 to ${MAX_REPLICAS}. [default: 1]`,
   })(),
 };
 
 export const instanceFlags = {
-  id: string({
-    env: 'ZKD_ID',
-    helpValue: 'ID',
-    summary: "Name of the instance. [default: the container's short id and the port]",
-  }),
+  ...instanceIdFlag,
   ...instanceDetailFlags,
   health: option({
     options: HEALTH_POLICIES,
     env: 'ZKD_HEALTH',
-    summary: 'Whether the health check has to succeed for a container to be registered. [default: required]',
+    summary: 'Whether a container must pass its health check to be registered. [default: required]',
   })(),
   payload: option({
     options: PAYLOADS,
     env: 'ZKD_PAYLOAD',
     summary:
-      "Payload of the records; Curator clients without Spring Cloud cannot read Spring's. [default: the agent's]",
+      "Payload of the records. Curator clients without Spring Cloud cannot read Spring's. [default: the agent's]",
   })(),
 };
 
@@ -53,7 +56,7 @@ export const connectEnvFlag = {
     helpValue: 'NAME',
     multiple: true,
     multipleNonGreedy: true,
-    summary: `Another variable for the connection string, besides ${CONNECT_VARIABLE}. Can be repeated.`,
+    summary: `Additional variable for the connection string, besides ${CONNECT_VARIABLE}. Can be repeated.`,
   }),
 };
 
@@ -95,8 +98,8 @@ export async function appSettings(
 /** Makes flags optional, and removes their variables and defaults, so that omitted settings stay unchanged. */
 function asChanges<Flags extends Record<string, { readonly summary?: string }>>(flags: Flags): Flags {
   const changed = Object.entries(flags).map(([name, flag]) => {
-    const summary = flag.summary?.replace(/; ZKD_\w+ takes one per line| \[default: (?!the engine).*\]/, '');
-    return [name, { ...flag, summary, env: undefined, default: undefined, required: false, helpGroup: 'SETTINGS' }];
+    const summary = flag.summary?.replace(/ \(required\)| \[default: (?!the engine).*\]/, '');
+    return [name, { ...flag, summary, env: undefined, default: undefined, required: false }];
   });
   return Object.fromEntries(changed) as Flags;
 }
@@ -118,16 +121,14 @@ function parseRemoval(input: string): Removal {
 
 export const changeFlags = asChanges({
   ...replicasFlag,
-  port: serviceFlags.port,
-  ...instanceFlags,
-  ...connectEnvFlag,
   ...containerFlags,
   unset: custom<Removal>({
     helpValue: 'SETTING[=KEY]',
     multiple: true,
     parse: async (input) => parseRemoval(input),
-    summary: 'Remove a setting or one of its items: memory, command, env=NAME, volume=/TARGET. Can be repeated.',
+    summary: 'Remove a setting or one of its items, such as memory or env=NAME. Can be repeated.',
   })({ multiple: true, multipleNonGreedy: true }),
+  ...advanced({ port: serviceFlags.port, ...instanceFlags, ...connectEnvFlag }),
 });
 
 interface ChangeFlagValues extends AppFlagValues {

@@ -16,6 +16,7 @@ import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
+import { advanced } from './help-group.js';
 
 const readTextFile = async (label: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
@@ -33,75 +34,77 @@ async function parsePemPath(input: string): Promise<string> {
 }
 
 export const balancerFlags = {
+  'check-path': custom<string | null>({
+    env: 'ZKD_CHECK_PATH',
+    helpValue: 'PATH|none',
+    parse: async (input) => (input === 'none' ? null : parseCheckPath(input)),
+    summary: 'HTTP path for health checks; none checks only the connection. [default when created: none]',
+  })(),
   mode: option({
     options: MODES,
     env: 'ZKD_MODE',
     summary: 'Balance HTTP requests or TCP connections. [default when created: http]',
   })(),
-  'check-path': custom<string | null>({
-    env: 'ZKD_CHECK_PATH',
-    helpValue: 'PATH|none',
-    parse: async (input) => (input === 'none' ? null : parseCheckPath(input)),
-    summary: 'HTTP path for health checks; none: only test the connection. [default when created: none]',
-  })(),
-  'check-host': custom({
-    env: 'ZKD_CHECK_HOST',
-    helpValue: 'NAME',
-    parse: async (input) => parseCheckHost(input),
-    summary: 'Host name in the requests of the health check. [default when created: zkd]',
-  })(),
-  'check-status': custom({
-    env: 'ZKD_CHECK_STATUS',
-    helpValue: 'CODES',
-    parse: async (input) => parseCheckStatus(input),
-    summary: 'Status codes that the health check accepts. [default when created: 200-399]',
-  })(),
-  'request-timeout': durationFlag({
-    env: 'ZKD_REQUEST_TIMEOUT',
-    label: 'Request timeout',
-    summary: 'How long a server may take to answer an HTTP request. [default when created: 10m]',
-  }),
-  sticky: boolean({
-    env: 'ZKD_STICKY',
-    allowNo: true,
-    summary: 'Send a client to the same server each time, by a cookie or, with --mode tcp, by its address.',
-  }),
-  'proxy-protocol': boolean({
-    env: 'ZKD_PROXY_PROTOCOL',
-    allowNo: true,
-    summary: "Tell the servers the client's address by the PROXY protocol, which they have to expect.",
-  }),
   certificate: custom({
     env: 'ZKD_CERTIFICATE',
     helpValue: 'FILE|none',
     parse: parsePemPath,
-    summary: 'Serve HTTPS, or TLS with --mode tcp, with the certificate in this PEM file. [default when created: none]',
+    summary: 'Terminate TLS with the certificate in this PEM file. [default when created: none]',
   })(),
   'certificate-key': custom({
     env: 'ZKD_CERTIFICATE_KEY',
     helpValue: 'FILE',
     parse: parsePemPath,
     dependsOn: ['certificate'],
-    summary: 'PEM file with the private key of the certificate. [default: the file of the certificate]',
+    summary: 'PEM file with the private key. [default: the certificate file]',
   })(),
-  'haproxy-config': custom<LiveSettings['furtherLines']>({
-    env: 'ZKD_HAPROXY_CONFIG',
-    helpValue: 'FILE|none',
-    parse: async (input) =>
-      input === 'none' ? [] : parseCustomLines(await readTextFile('The HAProxy configuration', input)),
-    summary: "File with lines for HAProxy's global, defaults, frontend and backend. [default when created: none]",
-  })(),
-  hold: durationFlag({
-    env: 'ZKD_HOLD',
-    parse: (input) => (/^0(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Hold')),
-    summary: 'How long to keep servers that disappear all at once; 0s: not at all. [default when created: 60s]',
+  ...advanced({
+    'check-host': custom({
+      env: 'ZKD_CHECK_HOST',
+      helpValue: 'NAME',
+      parse: async (input) => parseCheckHost(input),
+      summary: 'Host header of the health checks. [default when created: zkd]',
+    })(),
+    'check-status': custom({
+      env: 'ZKD_CHECK_STATUS',
+      helpValue: 'CODES',
+      parse: async (input) => parseCheckStatus(input),
+      summary: 'Status codes that the health check accepts. [default when created: 200-399]',
+    })(),
+    'request-timeout': durationFlag({
+      env: 'ZKD_REQUEST_TIMEOUT',
+      label: 'Request timeout',
+      summary: "Time limit for a server's response to an HTTP request. [default when created: 10m]",
+    }),
+    sticky: boolean({
+      env: 'ZKD_STICKY',
+      allowNo: true,
+      summary: 'Always send a client to the same server, selected by a cookie or, with --mode tcp, by its address.',
+    }),
+    'proxy-protocol': boolean({
+      env: 'ZKD_PROXY_PROTOCOL',
+      allowNo: true,
+      summary: "Pass the client's address with the PROXY protocol. The servers must expect it.",
+    }),
+    'haproxy-config': custom<LiveSettings['furtherLines']>({
+      env: 'ZKD_HAPROXY_CONFIG',
+      helpValue: 'FILE|none',
+      parse: async (input) =>
+        input === 'none' ? [] : parseCustomLines(await readTextFile('The HAProxy configuration', input)),
+      summary: "File with additional lines for HAProxy's global, defaults, frontend and backend sections. [default when created: none]",
+    })(),
+    hold: durationFlag({
+      env: 'ZKD_HOLD',
+      parse: (input) => (/^0(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Hold')),
+      summary: 'How long to keep servers that disappear from the registry all at once; 0s turns this off. [default when created: 60s]',
+    }),
+    slots: custom<number>({
+      env: 'ZKD_SLOTS',
+      helpValue: 'N',
+      parse: async (input) => parseWholeNumber(input, 'Number of slots', 1, MAX_SLOTS),
+      summary: 'Number of servers that HAProxy can have without a reload. [default when created: 16]',
+    })(),
   }),
-  slots: custom<number>({
-    env: 'ZKD_SLOTS',
-    helpValue: 'N',
-    parse: async (input) => parseWholeNumber(input, 'Number of slots', 1, MAX_SLOTS),
-    summary: 'Number of servers that HAProxy can have without a reload. [default when created: 16]',
-  })(),
 };
 
 /** Parsed values of {@link balancerFlags}. */

@@ -10,9 +10,9 @@ import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { repeatedValues } from './repeated.js';
 import { GIB, MIB } from '../../runtime/bytes.js';
 import { durationFlag } from './duration.js';
+import { advanced } from './help-group.js';
 
-const GROUP = 'CONTAINER';
-const REPEATABLE = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
+const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 /** The smallest memory limit that engines accept. */
 const MIN_MEMORY_BYTES = 6 * MIB;
 const MAX_MEMORY_BYTES = 1024 * GIB;
@@ -22,7 +22,6 @@ const healthDurationFlag = (name: string, summary: string) =>
     env: `ZKD_${name.toUpperCase().replaceAll('-', '_')}`,
     dependsOn: ['health-cmd'],
     summary,
-    helpGroup: GROUP,
   });
 
 export const containerFlags = {
@@ -31,87 +30,81 @@ export const containerFlags = {
     char: 'e',
     env: 'ZKD_ENV',
     helpValue: 'NAME[=VALUE]',
-    summary:
-      "Set an environment variable; without a value, take it from zkd's environment. Can be repeated; ZKD_ENV takes one per line.",
-  }),
-  // The flag is not called `--env-file`, because Node 20 interprets that option itself, anywhere on the command line.
-  'env-from': string({
-    ...REPEATABLE,
-    env: 'ZKD_ENV_FROM',
-    helpValue: 'FILE',
-    summary: 'Read variables from a file, as docker run --env-file does. --env takes precedence. Can be repeated.',
+    summary: 'Set an environment variable. Can be repeated.',
   }),
   publish: string({
     ...REPEATABLE,
     char: 'p',
     env: 'ZKD_PUBLISH',
     helpValue: '[[ADDRESS:]HOST:]PORT',
-    summary:
-      'Publish a port, by default on 127.0.0.1. Without HOST the engine chooses the host port. Can be repeated; ZKD_PUBLISH takes one per line.',
+    summary: 'Publish a port, by default on 127.0.0.1. Can be repeated.',
   }),
   volume: string({
     ...REPEATABLE,
     char: 'v',
     env: 'ZKD_VOLUME',
     helpValue: 'NAME|/PATH:/TARGET[:ro]',
-    summary: "Mount a volume, or a path of the engine's host. Can be repeated; ZKD_VOLUME takes one per line.",
+    summary: 'Mount a volume or a host path. Can be repeated.',
   }),
   memory: custom<number>({
     env: 'ZKD_MEMORY',
     helpValue: 'SIZE',
     parse: async (input) => parseBytes(input, 'Memory', MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
     summary: 'Memory limit, including swap.',
-    helpGroup: GROUP,
   })(),
-  cpus: custom<number>({
-    env: 'ZKD_CPUS',
-    helpValue: 'NUMBER',
-    parse: async (input) => parseDecimal(input, 'Number of CPUs', 0.01, 256),
-    summary: 'CPU limit.',
-    helpGroup: GROUP,
-  })(),
-  user: string({
-    env: 'ZKD_USER',
-    helpValue: 'UID[:GID]',
-    summary: "User to run as. [default: the image's]",
-    helpGroup: GROUP,
-  }),
   restart: option({
     options: ['no', 'unless-stopped'] as const,
     env: 'ZKD_RESTART',
     default: 'no',
     summary: 'Restart policy.',
-    helpGroup: GROUP,
   })(),
-  label: string({
-    ...REPEATABLE,
-    env: 'ZKD_LABEL',
-    helpValue: 'KEY[=VALUE]',
-    summary: 'Add a label. Can be repeated; ZKD_LABEL takes one per line.',
-  }),
   'health-cmd': string({
     env: 'ZKD_HEALTH_CMD',
     helpValue: 'COMMAND',
-    summary: `Health check, run by the shell of the image. For an image without a shell, use JSON: '["server", "check"]'.`,
-    helpGroup: GROUP,
+    summary: 'Health check: a shell command, or a JSON array.',
   }),
-  'health-interval': healthDurationFlag(
-    'health-interval',
-    "Time between two health checks. [default: the engine's, 30s]",
-  ),
-  'health-timeout': healthDurationFlag('health-timeout', "Time limit of a health check. [default: the engine's, 30s]"),
-  'health-start-period': healthDurationFlag(
-    'health-start-period',
-    'Time after the start in which failures do not count.',
-  ),
-  'health-retries': custom<number>({
-    env: 'ZKD_HEALTH_RETRIES',
-    helpValue: 'N',
-    parse: async (input) => parseWholeNumber(input, 'Number of failures', 1, 1000),
-    dependsOn: ['health-cmd'],
-    summary: "Consecutive failures after which the container is unhealthy. [default: the engine's, 3]",
-    helpGroup: GROUP,
-  })(),
+  ...advanced({
+    // The flag is not called `--env-file`, because Node 20 interprets that option itself, anywhere on the command line.
+    'env-from': string({
+      ...REPEATABLE,
+      env: 'ZKD_ENV_FROM',
+      helpValue: 'FILE',
+      summary: 'Read variables from a file, as docker run --env-file does. --env takes precedence. Can be repeated.',
+    }),
+    cpus: custom<number>({
+      env: 'ZKD_CPUS',
+      helpValue: 'NUMBER',
+      parse: async (input) => parseDecimal(input, 'Number of CPUs', 0.01, 256),
+      summary: 'CPU limit.',
+    })(),
+    user: string({
+      env: 'ZKD_USER',
+      helpValue: 'UID[:GID]',
+      summary: "User to run as. [default: the image's]",
+    }),
+    label: string({
+      ...REPEATABLE,
+      env: 'ZKD_LABEL',
+      helpValue: 'KEY[=VALUE]',
+      summary: 'Add a label. Can be repeated.',
+    }),
+    'health-interval': healthDurationFlag(
+      'health-interval',
+      "Time between two health checks. [default: the engine's, 30s]",
+    ),
+    'health-timeout': healthDurationFlag('health-timeout', "Time limit of a health check. [default: the engine's, 30s]"),
+    'health-start-period': healthDurationFlag(
+      'health-start-period',
+      'Time after the start during which failed health checks are ignored.',
+    ),
+    'health-retries': custom<number>({
+      env: 'ZKD_HEALTH_RETRIES',
+      helpValue: 'N',
+      parse: async (input) => parseWholeNumber(input, 'Number of failures', 1, 1000),
+      dependsOn: ['health-cmd'],
+      summary: "Consecutive failures after which the container is unhealthy. [default: the engine's, 3]",
+    })(),
+  }),
 };
 
 /** Parsed values of {@link containerFlags}. */

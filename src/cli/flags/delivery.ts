@@ -16,6 +16,7 @@ import { parseSignal } from './hold.js';
 import { parseMode } from './out-file.js';
 import { repeatedValues } from './repeated.js';
 import { durationFlag } from './duration.js';
+import { advanced } from './help-group.js';
 
 /** The flag that names a file in a container to which the configuration is written. */
 export const targetFlag = custom<NamedTarget>({
@@ -28,71 +29,73 @@ export const targetFlag = custom<NamedTarget>({
 export const deliveryFlags = {
   target: targetFlag({
     env: 'ZKD_TARGET',
-    summary: 'File in a container to deliver to. Can be repeated.',
+    summary: 'File to write in a container. Can be repeated.',
     exclusive: ['service'],
   }),
   service: string({
     env: 'ZKD_SERVICE',
     helpValue: 'NAME',
-    summary: 'Deliver to every registered instance of a service that runs on this engine.',
+    summary: 'Deliver to all instances of a service on this engine.',
     dependsOn: ['path'],
   }),
   path: custom({
     env: 'ZKD_PATH',
     helpValue: 'PATH',
     parse: async (input) => parseFilePath(input),
-    summary: 'With --service: the file to write in each container.',
+    summary: 'File to write in each instance of --service.',
   })(),
   template: string({
     env: 'ZKD_TEMPLATE',
     helpValue: 'FILE',
-    summary: 'Template to render and deliver, as for "zkd config render"; - reads stdin.',
+    summary: 'Template as for "zkd config render", or - for stdin.',
     exclusive: ['format'],
   }),
   format: option({
     options: KEY_FORMATS,
     env: 'ZKD_FORMAT',
-    summary: 'Format in which the keys below PREFIX are delivered. [default: dotenv]',
+    summary: 'File format of the keys. [default: dotenv]',
   })(),
   signal: custom<NodeJS.Signals>({
     env: 'ZKD_SIGNAL',
     helpValue: 'SIGNAL',
     parse: async (input) => parseSignal(input),
-    summary: 'After the delivery, send this signal to the program in the container.',
+    summary: 'Send this signal to the container afterwards.',
     exclusive: ['exec', 'restart'],
   })(),
   exec: string({
     env: 'ZKD_EXEC',
     helpValue: 'COMMAND',
-    summary: "After the delivery, run this command in the container's shell.",
+    summary: 'Run this shell command in the container afterwards.',
     exclusive: ['signal', 'restart'],
   }),
   // This flag has no variable, because ZKD_RESTART is the restart policy of new containers.
-  restart: boolean({ summary: 'After the delivery, restart the container.', exclusive: ['signal', 'exec'] }),
-  'max-unavailable': custom<MaxUnavailable>({
-    env: 'ZKD_MAX_UNAVAILABLE',
-    helpValue: 'N|N%',
-    parse: async (input) => parseMaxUnavailable(input),
-    summary: 'Number or share of containers to update at a time. [default: 1]',
-  })(),
-  'health-timeout': durationFlag({
-    env: 'ZKD_HEALTH_TIMEOUT',
-    default: '60s',
-    label: 'Health timeout',
-    summary: 'How long to wait for each container to be healthy again.',
+  restart: boolean({ summary: 'Restart the container afterwards.', exclusive: ['signal', 'exec'] }),
+  ...advanced({
+    'max-unavailable': custom<MaxUnavailable>({
+      env: 'ZKD_MAX_UNAVAILABLE',
+      helpValue: 'N|N%',
+      parse: async (input) => parseMaxUnavailable(input),
+      summary: 'Number or percentage of containers to update at a time. [default: 1]',
+    })(),
+    'health-timeout': durationFlag({
+      env: 'ZKD_HEALTH_TIMEOUT',
+      default: '60s',
+      label: 'Health timeout',
+      summary: 'How long to wait for each container to be healthy again.',
+    }),
+    mode: custom<number>({
+      env: 'ZKD_MODE',
+      helpValue: 'MODE',
+      parse: async (input) => parseMode(input),
+      summary: 'Permissions of the file, such as 0640. [default: unchanged]',
+    })(),
+    owner: custom<{ readonly uid: number; readonly gid: number }>({
+      env: 'ZKD_OWNER',
+      helpValue: 'UID[:GID]',
+      parse: async (input) => parseOwner(input),
+      summary: 'Owner of the file, as numeric IDs. [default: unchanged]',
+    })(),
   }),
-  mode: custom<number>({
-    env: 'ZKD_MODE',
-    helpValue: 'MODE',
-    parse: async (input) => parseMode(input),
-    summary: 'Permissions of the file, such as 0640. [default: unchanged]',
-  })(),
-  owner: custom<{ readonly uid: number; readonly gid: number }>({
-    env: 'ZKD_OWNER',
-    helpValue: 'UID[:GID]',
-    parse: async (input) => parseOwner(input),
-    summary: 'Owner of the file, as numeric IDs. [default: unchanged]',
-  })(),
 };
 
 /** Parsed values of {@link deliveryFlags}. */

@@ -5,18 +5,18 @@ import { FILE_FORMATS, parseKey } from '../../configuration/index.js';
 
 const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(input) });
 
-export const keyArgument = { key: key({ description: 'Name of the key, such as app/db.url.', required: true }) };
+export const keyArgument = { key: key({ description: 'Name of the key, such as shop/db.url.', required: true }) };
 export const valueArgument = {
-  value: stringArg({ description: 'Value as text; - reads it from stdin.', ignoreStdin: true }),
+  value: stringArg({ description: 'Value as text, or - for stdin.', ignoreStdin: true }),
 };
 
 export const prefixArgument = {
-  prefix: key({ description: 'An application, or the beginning of key names, such as app/db.' }),
+  prefix: key({ description: 'Application or key prefix, such as shop or shop/db.' }),
 };
 
 export const fileArgument = {
   file: stringArg({
-    description: 'YAML, JSON, .properties or .env file; - reads from stdin.',
+    description: 'YAML, JSON, .properties or .env file, or - for stdin.',
     required: true,
     ignoreStdin: true,
   }),
@@ -35,11 +35,11 @@ export const appFlag = {
 export const fileFormatFlag = {
   format: option({
     options: FILE_FORMATS,
-    summary: "Format of the file, instead of what its name suggests. plain-yaml ignores Spring's profiles.",
+    summary: 'Format of the file. [default: from its name]',
   })(),
 };
 
 /** This flag has no variable: secrets are shown only on explicit request. */
 export const showSecretsFlag = {
-  'show-secrets': boolean({ summary: 'Also show secret values, which not everybody may read.' }),
+  'show-secrets': boolean({ summary: 'Also show the values of secret keys.' }),
 };

@@ -8,35 +8,38 @@ import {
   type OutputFile,
 } from '../../configuration/index.js';
 import { invalidValue, ZkdError } from '../../errors.js';
+import { advanced } from './help-group.js';
 import { parseSignal } from './hold.js';
 
 export const outFileFlags = {
   out: string({ env: 'ZKD_OUT', helpValue: 'FILE', summary: 'File to write. [default: stdout]' }),
-  mode: custom<number>({
-    env: 'ZKD_MODE',
-    helpValue: 'MODE',
-    parse: async (input) => parseMode(input),
-    summary: 'Permissions of the file, such as 0640.',
-  })(),
-  owner: string({ env: 'ZKD_OWNER', helpValue: 'USER[:GROUP]', summary: 'Owner of the file.' }),
   check: string({
     env: 'ZKD_CHECK',
     helpValue: 'COMMAND',
-    summary: 'Shell command that checks the new file, whose path is in ZKD_RENDERED. If it fails, the old file stays.',
+    summary: 'Shell command that validates the new file, $ZKD_RENDERED.',
   }),
   exec: string({
     env: 'ZKD_EXEC',
     helpValue: 'COMMAND',
-    summary: 'Shell command to run after the file has been replaced.',
+    summary: 'Shell command to run after the file has changed.',
   }),
-  signal: custom<NodeJS.Signals>({
-    env: 'ZKD_SIGNAL',
-    helpValue: 'SIGNAL',
-    parse: async (input) => parseSignal(input),
-    summary: 'Signal to send after the file has been replaced, to the process of --pid-file.',
-    exclusive: ['exec'],
-  })(),
-  'pid-file': string({ env: 'ZKD_PID_FILE', helpValue: 'FILE', summary: 'File with the process ID for --signal.' }),
+  ...advanced({
+    mode: custom<number>({
+      env: 'ZKD_MODE',
+      helpValue: 'MODE',
+      parse: async (input) => parseMode(input),
+      summary: 'Permissions of the file, such as 0640. [default: unchanged, or 0600 for a new file]',
+    })(),
+    owner: string({ env: 'ZKD_OWNER', helpValue: 'USER[:GROUP]', summary: 'Owner of the file.' }),
+    signal: custom<NodeJS.Signals>({
+      env: 'ZKD_SIGNAL',
+      helpValue: 'SIGNAL',
+      parse: async (input) => parseSignal(input),
+      summary: 'Signal to send to the process in --pid-file after the file has changed.',
+      exclusive: ['exec'],
+    })(),
+    'pid-file': string({ env: 'ZKD_PID_FILE', helpValue: 'FILE', summary: 'File with the process ID for --signal.' }),
+  }),
 };
 
 /** Parsed values of {@link outFileFlags}. */

@@ -48,41 +48,63 @@ function parseRoot(input: string): string {
 }
 
 /** Flags that select the registered address. */
-export const advertiseFlags = {
+export const addressFlags = {
   advertise: option({
     options: ADVERTISE_MODES,
     env: 'ZKD_ADVERTISE',
     default: 'network',
-    summary: 'Which address to register.',
+    summary: 'Kind of address to register.',
   })(),
   'host-address': string({
     env: 'ZKD_HOST_ADDRESS',
     helpValue: 'ADDRESS',
     parse: async (input) => parseHost(input),
-    summary: "Name or address under which others reach the engine's host.",
+    summary: "Address at which clients reach the engine's host.",
   }),
+};
+
+/** The flag of commands that decide the address of every container on an engine. */
+export const preferredNetworkFlag = {
+  network: string({
+    env: 'ZKD_NETWORK',
+    helpValue: 'NAME',
+    summary: 'Network to use for a container that is on several and has no label zkd.network.',
+  }),
+};
+
+/** Flags for the content of the records that a command writes. */
+export const recordFlags = {
   ...tagFlag,
   payload: option({
     options: PAYLOADS,
     env: 'ZKD_PAYLOAD',
     default: 'none',
-    summary: 'Add the payload of Spring Cloud; plain Curator clients cannot read such a service.',
+    summary: "Payload of the records. Curator clients without Spring Cloud cannot read Spring's.",
   })(),
 };
+
 export const serviceFlags = {
   service: string({
     env: 'ZKD_SERVICE',
     helpValue: 'NAME',
     required: true,
-    summary: 'Service that the container is an instance of.',
+    summary: 'Name of the service (required).',
   }),
   port: custom<number>({
     env: 'ZKD_PORT',
     helpValue: 'PORT',
     required: true,
     parse: async (input) => parsePort(input),
-    summary: 'Port that the program in the container listens on.',
+    summary: 'Port that the program listens on (required).',
   })(),
+};
+
+export const instanceIdFlag = {
+  id: string({
+    env: 'ZKD_ID',
+    helpValue: 'ID',
+    summary: "Id of the instance. [default: the container's short id and the port]",
+  }),
 };
 
 /** Flags for additional information about an instance. */

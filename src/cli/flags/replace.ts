@@ -9,6 +9,6 @@ export const replaceFlags = {
       'Whether a new container starts before the old one stops. [default: stop-first for the only writer of a volume, otherwise start-first]',
   })(),
   'stop-timeout': durationFlag({
-    summary: "Time that a container gets to stop before it is killed. [default: the engine's, usually 10s]",
+    summary: "Time to wait for a container to stop before it is killed. [default: the engine's, usually 10s]",
   }),
 };

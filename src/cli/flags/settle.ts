@@ -5,7 +5,7 @@ export const settleFlag = {
   settle: durationFlag({
     env: 'ZKD_SETTLE',
     label: 'Time to settle',
-    summary: 'Act on changes only after nothing has changed for this long, or after 10s at the latest.',
+    summary: 'Wait until nothing has changed for this long before acting, but at most 10s.',
     default: '100ms',
   }),
 };

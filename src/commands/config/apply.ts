@@ -1,6 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/keys.js';
 import { formatKeyCount } from '../../cli/render/configuration.js';
@@ -17,28 +18,24 @@ export default class ConfigApply extends ConfigurationCommand<ChangeDocument> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Apply a configuration file.';
-  static override description = `FILE is YAML or JSON, unless it ends with .properties or .env or you pass --format; - is stdin. With --app it is read as Spring reads it, with its profiles. Otherwise the top level names the applications. Their keys are below, nested or with dots. zkd stores each value as the text in the file, reads !!binary as base64, and does not change keys that are marked with !secret.
-A slash in a key becomes a dot, with a warning. Without --format, a file keeps the meaning that it had in an earlier release if the stored keys show that meaning.
-The command shows the differences and asks before it changes anything; --yes or --prune gives the answer in advance. Values are not shown if more than a thousand keys differ: use "zkd config diff" to see them.
-Either all changes are written or none. zkd's own commands never see a part of the changes; other ZooKeeper clients may see one key change after the other. If somebody else changes a key in the meantime, nothing is written (exit code 4). You can always run the command again: it also completes a change that was interrupted.
-Keys that are not in the file stay. With --prune they are removed from the applications that the file names, except for ephemeral znodes of live sessions and their parents. A list in the file replaces the whole list.`;
+  static override summary = 'Write the keys of a configuration file to ZooKeeper.';
+  static override description = `Shows the differences, prompts for confirmation, and writes all changes or none. Keys that are not in the file stay, unless you pass --prune.
+The top level of the file names the applications. For a file that has the keys of one application, such as Spring's application.yml or a .env file, pass --app.`;
   static override examples = [
-    { description: 'Show what would change', command: '<%= config.bin %> config apply config.yaml --dry-run' },
+    { description: 'Preview the changes', command: '<%= config.bin %> config apply config.yaml --dry-run' },
     {
-      description: 'Apply the file in a script, and remove all other keys',
+      description: 'Apply a file without a prompt, and remove the keys that it does not have',
       command: '<%= config.bin %> config apply config.yaml --prune',
     },
   ];
   static override args = fileArgument;
   static override flags = {
-    ...configurationRootFlag,
     ...appFlag,
-    ...fileFormatFlag,
-    prune: boolean({ summary: 'Remove keys that are not in the file.' }),
+    prune: boolean({ summary: 'Remove keys that are not in the file; implies --yes.' }),
     ...dryRunFlag,
-    ...showSecretsFlag,
     ...yesFlag,
+    ...fileFormatFlag,
+    ...advanced({ ...showSecretsFlag, ...configurationRootFlag }),
   };
 
   async run(): Promise<ChangeDocument> {

@@ -18,10 +18,9 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
     'refused',
   ];
   static override summary = 'Compare a file with the keys in ZooKeeper.';
-  static override description = `Prints a line for each difference: + for a key that "config apply" would add, ~ for a key with another value, and - for a key that is not in the file and that --prune would remove. The file is read as by "config apply". Only the applications that the file names are compared. Ephemeral znodes and their parents are ignored unless they are in the file. The exit code is 0 if there is no difference, and 10 if there is one.
-A key is secret if it is below a znode that not everybody may read. Secret values are compared, but shown only with --show-secrets. The exit code is 9 if something cannot be read.`;
+  static override description = `Prints + for a key that "zkd config apply" would add, ~ for one that it would change, and - for one that is not in the file. Only the applications in the file are compared. Exits with 10 if there is a difference.`;
   static override examples = [
-    { description: 'Show what "apply" would change', command: '<%= config.bin %> config diff config.yaml' },
+    { description: 'Show how ZooKeeper differs from a file', command: '<%= config.bin %> config diff config.yaml' },
     {
       description: 'Read the file from a pipe',
       command: '<%= config.bin %> config export shop | <%= config.bin %> config diff -',
@@ -29,13 +28,11 @@ A key is secret if it is below a znode that not everybody may read. Secret value
   ];
   static override args = fileArgument;
   static override flags = {
-    ...configurationRootFlag,
     ...appFlag,
+    'ignore-extra': boolean({ summary: 'Ignore keys that are not in the file.' }),
     ...fileFormatFlag,
-    'ignore-extra': boolean({
-      summary: 'Ignore keys that are not in the file, as "config apply" does without --prune.',
-    }),
     ...showSecretsFlag,
+    ...configurationRootFlag,
   };
 
   async run(): Promise<DiffResult> {

@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom } from '@oclif/core/flags';
 import { type ChildResult } from '../../cli/child-report.js';
 import { childFlags } from '../../cli/flags/child.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { parseSignal } from '../../cli/flags/hold.js';
 import { settleFlag } from '../../cli/flags/settle.js';
@@ -39,18 +40,16 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     'denied',
     'refused',
   ];
-  static override summary = 'Run a command with configuration keys as environment variables.';
+  static override summary = 'Run a command with keys as environment variables.';
   static override usage = 'config exec PREFIX -- COMMAND...';
-  static override description = `Each key below PREFIX becomes a variable: with the prefix shop, the key shop/db.url is the variable db_url. Characters that a variable name cannot have become _. The keys replace existing variables of the same name, and their values are not changed in any way. A PREFIX without keys is an error, and so is a value that contains null bytes or is larger than 128 KiB.
-When the keys change, the command is restarted: it gets SIGTERM, and SIGKILL after --grace, with its process group. Changes that follow each other quickly cause one restart: see --settle. With --on-change HUP the command gets that signal instead. With --on-change ignore it is left alone, and zkd does not stay connected. If a new value cannot be a variable, or if the ensemble is lost, the command keeps running as it is.
-zkd ends with the command's exit code. It passes signals on to the command; the third one kills it. If zkd itself is killed, the command keeps running. The command has its own process group unless stdin is a terminal. If the exit code is zkd's own, the last line on stderr begins with "zkd: ".`;
+  static override description = `Each key below PREFIX becomes a variable: with the prefix shop, the key shop/db.url becomes db_url. When a key changes, zkd restarts the command. zkd exits with the command's exit code.`;
   static override examples = [
     {
-      description: 'Restart a server whenever its configuration changes',
+      description: 'Run a server with DB_URL, and restart it when a key changes',
       command: '<%= config.bin %> config exec shop --upcase -- node server.js',
     },
     {
-      description: 'Do not restart the command when keys change',
+      description: 'Run a script that must not be restarted',
       command: '<%= config.bin %> config exec shop --on-change ignore -- ./migrate.sh',
     },
     {
@@ -60,33 +59,32 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
   ];
   static override args = {
     prefix: stringArg({
-      description: 'A key, or the beginning of keys, such as an application.',
+      description: 'Application or key prefix, such as shop or shop/db.',
       required: true,
       ignoreStdin: true,
     }),
   };
   static override baseFlags = { ...SessionCommand.baseFlags, ...childFlags };
   static override flags = {
-    pristine: boolean({
-      env: 'ZKD_PRISTINE',
-      summary: 'Pass only the keys, not the variables of the current environment.',
-    }),
-    upcase: boolean({ env: 'ZKD_UPCASE', summary: 'Write variable names in capital letters.' }),
+    upcase: boolean({ env: 'ZKD_UPCASE', summary: 'Convert the variable names to upper case.' }),
     'on-change': custom<OnChange | 'ignore'>({
       env: 'ZKD_ON_CHANGE',
       helpValue: 'restart|ignore|SIGNAL',
       default: 'restart',
       parse: async (input) => (input === 'restart' || input === 'ignore' ? input : parseSignal(input)),
-      summary: 'What to do with the command when its variables change.',
+      summary: 'What to do when a key changes.',
     })(),
-    grace: durationFlag({
-      env: 'ZKD_GRACE',
-      label: 'Grace',
-      summary: 'Time for the command to stop before it is killed, when it is restarted.',
-      default: '10s',
+    pristine: boolean({ env: 'ZKD_PRISTINE', summary: 'Pass only the keys, not the current environment.' }),
+    ...advanced({
+      grace: durationFlag({
+        env: 'ZKD_GRACE',
+        label: 'Grace',
+        summary: 'Time between SIGTERM and SIGKILL when the command is restarted.',
+        default: '10s',
+      }),
+      ...settleFlag,
+      ...configurationRootFlag,
     }),
-    ...settleFlag,
-    ...configurationRootFlag,
   };
   /** Replaces zkd's signal handling once the child command is running. It aborts only when the child has exited. */
   #running: AbortController | undefined;

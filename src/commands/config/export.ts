@@ -21,13 +21,13 @@ interface ExportResult {
 export default class ConfigExport extends ConfigurationCommand<ExportResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied', 'refused'];
   static override summary = 'Export keys as YAML.';
-  static override description = `Writes all keys, or those below PREFIX, to stdout, in the format that "config apply" reads. The output has all keys as they were at one moment. A key is secret if it is below a znode that not everybody may read: its value is replaced with !secret, and "apply" does not change such keys. --show-secrets writes these values, too. Keys that cannot be read are reported and left out (exit code 9).`;
+  static override description = `Prints a consistent snapshot of the keys, in the format that "zkd config apply" reads. Secret values are replaced with !secret, which leaves the key unchanged when you apply the file.`;
   static override examples = [
     { description: 'Export all keys to a file', command: '<%= config.bin %> config export > config.yaml' },
-    { description: 'Export one application, for a script', command: '<%= config.bin %> config export shop --json' },
+    { description: 'Export one application as JSON', command: '<%= config.bin %> config export shop --json' },
   ];
   static override args = prefixArgument;
-  static override flags = { ...configurationRootFlag, ...showSecretsFlag };
+  static override flags = { ...showSecretsFlag, ...configurationRootFlag };
 
   async run(): Promise<ExportResult> {
     const { args, flags } = await this.parse(ConfigExport);

@@ -18,12 +18,11 @@ interface GetResult {
 export default class ConfigGet extends SessionCommand<GetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
   static override summary = 'Print the value of a key.';
-  static override description = `Writes the bytes of the value without any change, even if the key is secret. Only on a terminal, a value that is not text is shown in hexadecimal.
-While a large "config apply" is being written, this command already prints the new value. Other ZooKeeper clients see one key change after the other.`;
+  static override description = `Prints the value byte for byte, even if the key is secret. On a terminal, a binary value is shown in hexadecimal.`;
   static override examples = [
-    { description: 'Store the value in a shell variable', command: 'url=$(<%= config.bin %> config get shop/db.url)' },
+    { description: 'Store a value in a shell variable', command: 'url=$(<%= config.bin %> config get shop/db.url)' },
     {
-      description: 'Also get the version, for "set --version"',
+      description: 'Also print the version, for "zkd config set --version"',
       command: '<%= config.bin %> config get shop.db.url --json',
     },
   ];

@@ -13,13 +13,13 @@ interface LsResult {
 export default class ConfigLs extends ConfigurationCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied', 'refused'];
   static override summary = 'List configuration keys.';
-  static override description = `Lists all keys, or those below PREFIX, sorted by name, without their values. The list is empty if there are no keys. Keys that cannot be read are reported (exit code 9).`;
+  static override description = `Lists all keys, or those below PREFIX, sorted by name. To see their values, use "zkd config export".`;
   static override examples = [
     { description: 'List the keys of an application', command: '<%= config.bin %> config ls shop' },
     { description: 'Print only the names, for a pipe', command: '<%= config.bin %> config ls shop/db --output name' },
   ];
   static override args = prefixArgument;
-  static override flags = { ...configurationRootFlag, ...outputFlag };
+  static override flags = { ...outputFlag, ...configurationRootFlag };
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ConfigLs);

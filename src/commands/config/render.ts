@@ -1,6 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { outFileFlags, filePlacementOf } from '../../cli/flags/out-file.js';
 import { registryFlag } from '../../cli/flags/registry.js';
@@ -49,20 +50,17 @@ export default class ConfigRender extends SessionCommand<RenderResult> {
   static override changes = ['out'];
   static override changesOnlyFiles = true;
   static override summary = 'Create a file from a template, keys and registered services.';
-  static override description = `Templates use Handlebars, without escaping: {{get "shop/db.url"}}, {{#each (ls "shop")}}, {{#each (services "web")}}, {{env "HOME"}}. docs/configuration.md describes all functions. Something that is missing or cannot be read is an error, unless the template gives default= or min=0. Values are written byte for byte.
-Without --out the result goes to stdout. With --out the file is replaced in one step, and only if it differs. It keeps its permissions and owner unless you give others; only its owner can read a new file. If the template or --check fails, the old file stays (exit code 12 for --check). After a new file, zkd runs --exec or sends --signal; if that fails, the exit code is 9, and the next run tries it again.
-With --watch the command continues until Ctrl-C (exit code 130), also after a lost connection, and prints a line for each new file. If the first file fails, the command ends. Later errors are reported, and the old file stays.
-With --dry-run zkd reports once whether it would write the file. It does not print the content, and runs neither --check nor --exec nor --signal.`;
+  static override description = `Templates use Handlebars, with helpers such as {{get "shop/db.url"}}, {{#each (ls "shop")}}, {{#each (services "web")}} and {{env "HOME"}}. A missing value is an error, unless the helper has default= or min=0.
+With --out, the file is replaced atomically, and only if its content changes. If the template or --check fails, the old file stays.`;
   static override examples = [
-    { description: 'Show the result', command: '<%= config.bin %> config render shop.hbs' },
+    { description: 'Print the result', command: '<%= config.bin %> config render shop.hbs' },
     {
       description: 'Keep the configuration of a proxy up to date',
       command: `<%= config.bin %> config render haproxy.hbs --watch --out haproxy.cfg --check 'haproxy -c -f "$ZKD_RENDERED"' --exec 'systemctl reload haproxy'`,
     },
     {
-      description: 'Let only one group read the file, and signal the program',
-      command:
-        '<%= config.bin %> config render shop.hbs --out shop.conf --mode 0440 --owner root:shop --signal HUP --pid-file shop.pid',
+      description: 'Write a file that only one group can read, and signal the program',
+      command: '<%= config.bin %> config render shop.hbs --out shop.conf --mode 0440 --owner root:shop --signal HUP --pid-file shop.pid',
     },
   ];
   static override args = {
@@ -70,12 +68,9 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
   };
   static override flags = {
     ...outFileFlags,
-    watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }),
-    ...settleFlag,
-    ...configurationRootFlag,
-    ...registryFlag,
+    watch: boolean({ summary: 'Keep running, and update the file until Ctrl-C.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...advanced({ ...settleFlag, ...configurationRootFlag, ...registryFlag, ...ignoredYesFlag }),
   };
 
   async run(): Promise<RenderResult> {

@@ -27,21 +27,26 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   ];
   static override changes = true;
   static override summary = 'Remove a key, or all keys below a prefix.';
-  static override description = `Removes one key. The exit code is 3 if there is no such key. With --recursive all keys below the prefix are removed at once, and the key with the name of the prefix, too. The command shows their number, and how many are ephemeral znodes of live sessions, and asks first; --yes gives the answer in advance. If somebody changes one of the keys in the meantime, nothing is removed (exit code 4). Keys that are created in the meantime stay, and zkd warns of them.`;
+  static override description = `With --recursive, the command shows how many keys it will remove, and prompts for confirmation. It removes all of them at once, or none if another client changes one in the meantime.`;
   static override examples = [
     { description: 'Remove one key', command: '<%= config.bin %> config rm shop/db.url' },
     {
-      description: 'Remove an application, in a script',
+      description: 'Remove all keys of an application, without a prompt',
       command: '<%= config.bin %> config rm shop --recursive --yes',
     },
   ];
   static override args = keyArgument;
   static override flags = {
-    ...configurationRootFlag,
-    recursive: boolean({ char: 'r', aliases: ['R'], env: 'ZKD_RECURSIVE', summary: 'Also remove all keys below it.' }),
+    recursive: boolean({
+      char: 'r',
+      aliases: ['R'],
+      env: 'ZKD_RECURSIVE',
+      summary: 'Also remove all keys below KEY.',
+    }),
     ...versionFlag('the key'),
     ...dryRunFlag,
     ...yesFlag,
+    ...configurationRootFlag,
   };
 
   async run(): Promise<RmResult> {

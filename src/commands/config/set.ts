@@ -1,5 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { keyArgument, valueArgument } from '../../cli/flags/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode.js';
@@ -14,24 +15,22 @@ export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'zookeeper-unavailable', 'denied', 'refused'];
   static override changes = true;
   static override summary = 'Set the value of a key.';
-  static override description = `VALUE is text. Use - to read the value from stdin, or --file to read it from a file; both take any bytes, also a line break at the end, which --trim removes. A value that begins with a dash needs one of them. Dots and slashes separate the parts of a key. The first part is the application.
-Pass secrets by stdin or a file, because other users can read the arguments of a command. A key is secret if it is below a znode that not everybody may read; zkd refuses an argument as its value (exit code 12). A new key can be read by those who can read the znode above it.
-With --version nothing is written if somebody else has changed the key in the meantime (exit code 4).`;
+  static override description = `A key starts with the name of its application; dots or slashes separate its parts. The value is stored byte for byte, including a trailing newline from stdin or a file.
+Pass a secret on stdin or with --file, because other users can see the arguments of a command.`;
   static override examples = [
-    { description: 'Set a text', command: '<%= config.bin %> config set shop/db.url jdbc:postgresql://db/shop' },
+    { description: 'Set a key', command: '<%= config.bin %> config set shop/db.url jdbc:postgresql://db/shop' },
     {
-      description: 'Set a secret, or a value that is not text',
+      description: 'Read a secret or a binary value from a file',
       command: '<%= config.bin %> config set shop/logo --file logo.png',
     },
   ];
   static override args = { ...keyArgument, ...valueArgument };
   static override flags = {
-    ...configurationRootFlag,
     ...dataFlag,
-    trim: boolean({ summary: 'Remove the line break at the end of a value from stdin or a file.' }),
+    trim: boolean({ summary: 'Remove the trailing newline from stdin or the file.' }),
     ...versionFlag('the key'),
     ...dryRunFlag,
-    ...protectionYesFlag,
+    ...advanced({ ...configurationRootFlag, ...protectionYesFlag }),
   };
 
   async run(): Promise<ChangeDocument> {

@@ -34,26 +34,24 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
   ];
   static override changes = ['prune', 'forget'];
   static override summary = 'Show whether containers have their current configuration.';
-  static override description = `Lists all files that "zkd config sync" delivers to containers, from any machine. For each file it shows the version that the container should have, according to the current keys and services, and the version it got last. Files with the same content have the same version. For containers on this engine, zkd also checks that the file still exists unchanged and that the container was not replaced. The exit code is 10 unless all containers have their current configuration. A file for a service is due in all instances that live now.
-Files with secret keys are shown only to those who have the credentials that were used for the delivery. The exit code is 9 if some files are not shown.
-With --dry-run, --prune and --forget remove no record, and the list is shown as it would be afterwards.`;
+  static override description = `Lists the files that "zkd config sync" has delivered, with the expected version and the one that each container received. It works from any machine, and exits with 10 unless all files are up to date.`;
   static override examples = [
-    { description: 'Show all files', command: '<%= config.bin %> config status' },
+    { description: 'Show all delivered files', command: '<%= config.bin %> config status' },
     {
-      description: 'Print files that are out of date, for a script',
+      description: 'Print the files that are out of date, for a script',
       command: `<%= config.bin %> config status --json | jq '.targets[] | select(.inStep | not)'`,
     },
     { description: 'Forget containers that no longer exist', command: '<%= config.bin %> config status --prune' },
     {
-      description: 'Forget a file that is no longer delivered, or that had a wrong path',
+      description: 'Forget a file that is no longer needed',
       command: '<%= config.bin %> config status --forget shop-1:/srv/app.env',
     },
   ];
   static override flags = {
-    prune: boolean({ summary: 'First forget files of containers that no longer exist on this engine.' }),
+    prune: boolean({ summary: 'Forget the files of containers that this engine no longer has.' }),
     forget: targetFlag({
       env: 'ZKD_FORGET',
-      summary: 'First forget this file; it stays in the container. Can be repeated.',
+      summary: 'Forget this file, without removing it from the container. Can be repeated.',
     }),
     ...outputFlag,
     ...dryRunFlag,

@@ -1,5 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/delivery.js';
 import { prefixArgument } from '../../cli/flags/keys.js';
@@ -58,21 +59,17 @@ export default class ConfigSync extends SessionCommand<SyncResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Deliver configuration files to running containers.';
-  static override description = `Creates a file from the keys below PREFIX, or from a template, and copies it into each container. Then zkd sends a signal to the program, runs a command in the container, or restarts it. It updates one container after the other, or --max-unavailable at a time. Each container has to be healthy again before the next one is updated; without a health check it has to keep running. If a container fails, zkd restores its old file, stops, and reports which containers are done (exit code 9). You can repeat the command: containers that are up to date are left alone.
-With --service and --restart, zkd drains each instance before its restart, and continues when it gets requests again.
-zkd records each delivery in ZooKeeper, for "zkd config status". Templates cannot use environment variables here, because they differ between machines.
-With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each container. Changes that follow each other quickly are delivered together. New and replaced containers get the file, too.
-With --dry-run zkd reports once which containers would get the file. It does not print the content.`;
+  static override summary = 'Deliver a configuration file to running containers.';
+  static override description = `Creates a file from the keys below PREFIX or from a template, copies it into each container, and notifies the program with --signal, --exec or --restart.
+Containers are updated one at a time, and each must be healthy again before the next. If one fails, zkd restores its old file and stops. Running the command again skips the containers that are up to date.`;
   static override examples = [
     {
-      description: 'Deliver keys as a file of variables, and restart the container',
+      description: 'Deliver keys as a .env file, and restart the container',
       command: '<%= config.bin %> config sync shop --target shop-1:/srv/app.env --restart',
     },
     {
       description: 'Keep the configuration of a proxy up to date',
-      command:
-        '<%= config.bin %> config sync --template haproxy.cfg.hbs --target proxy:/etc/haproxy/haproxy.cfg --signal USR2 --watch',
+      command: '<%= config.bin %> config sync --template haproxy.cfg.hbs --target proxy:/etc/haproxy/haproxy.cfg --signal USR2 --watch',
     },
     {
       description: 'Update all instances of a service, a quarter at a time',
@@ -82,12 +79,9 @@ With --dry-run zkd reports once which containers would get the file. It does not
   static override args = prefixArgument;
   static override flags = {
     ...deliveryFlags,
-    watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }),
-    ...settleFlag,
-    ...configurationRootFlag,
-    ...registryFlag,
+    watch: boolean({ summary: 'Keep running, and deliver each change until Ctrl-C.' }),
     ...dryRunFlag,
-    ...protectionYesFlag,
+    ...advanced({ ...settleFlag, ...configurationRootFlag, ...registryFlag, ...protectionYesFlag }),
   };
 
   #delivering: Promise<unknown> | undefined;

@@ -9,9 +9,8 @@ import { formatCount } from '../../runtime/text/plural.js';
 
 export default class ConfigWatch extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied', 'refused'];
-  static override summary = 'Report changes of configuration keys.';
-  static override description = `Prints a line for each key that is created, changed or deleted from now on, until Ctrl-C (exit code 130). Values are not shown. With --json each line is a document. PREFIX does not have to exist yet.
-Changes of one "config apply" are reported together. After a lost connection the command reports how the keys differ from before, no matter how long it took. The exit code is 6 if no server answers at the start.`;
+  static override summary = 'Print changes to configuration keys as they happen.';
+  static override description = `Prints a line for each key that is created, changed or deleted, until you press Ctrl-C. Values are not shown. PREFIX does not have to exist yet.`;
   static override examples = [
     { description: 'Watch all keys', command: '<%= config.bin %> config watch' },
     {

@@ -1,6 +1,7 @@
-import { boolean, option, string } from '@oclif/core/flags';
+import { boolean, option } from '@oclif/core/flags';
 import { findRegistryBalancers, runAgentWithBalancers } from '../../balancer/index.js';
-import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
+import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/registry.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
@@ -38,52 +39,43 @@ export default class ContainersAgent extends SessionCommand<AgentResult> {
     'denied',
   ];
   static override changes = true;
-  static override summary = 'Register running containers and keep the registry up to date.';
-  static override description = `Registers every running container of this engine; one with a health check only while it is healthy. The record is removed as soon as the container is told to stop, dies, is paused or becomes unhealthy. Besides, the agent checks all containers at the start and every --resync.
-Labels say how to register a container: zkd.service, zkd.port, zkd.id, zkd.network, zkd.tags (comma-separated), zkd.weight, zkd.health (required or ignore), zkd.payload (none or spring) and zkd.metadata.KEY. The variables and labels of registrator work, too (SERVICE_NAME, SERVICE_80_NAME, SERVICE_TAGS, SERVICE_IGNORE, ...). Other containers are registered by their published ports, under the name of their image, unless you give --explicit. See docs/registry.md.
-If several agents run for one engine, one registers and the others stand by. It also updates the load balancers of this engine that use this registry (see "zkd help lb up"). If the engine or ZooKeeper is away, the agent says so and waits.
-Ctrl-C (exit code 130) or SIGTERM (143) ends the agent. Its records disappear with its session, also if it is killed. With --on-exit keep, they stay until the session expires, so that the next agent can take them over.
---once checks the containers once and writes records that stay. The exit code is 4 if an agent is running, and 9 if something could not be registered.
-With --dry-run, the command shows the changes of the first pass and ends.
-With --json, each line of the log is a document.`;
+  static override summary = 'Register running containers, and keep the registry up to date.';
+  static override description = `The agent runs until you stop it. It registers each container of this engine while the container is running and healthy, and it updates the load balancers of this engine. Its records disappear when it exits.
+The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, set the service name and the port. Other containers that publish a port are registered under the name of their image, unless you pass --explicit.`;
   static override examples = [
+    { description: 'Register the containers of this engine', command: '<%= config.bin %> containers agent' },
     {
-      description: 'Register all published ports, and containers that name a service',
-      command: '<%= config.bin %> containers agent',
-    },
-    {
-      description: 'Register only containers that name a service, with their published ports',
+      description: 'Register labelled containers only, for clients on other hosts',
       command: '<%= config.bin %> containers agent --explicit --advertise published --host-address 10.0.0.5',
     },
     {
-      description: 'Register once, from a script, with records that stay',
+      description: 'Register the current containers permanently, and exit',
       command: '<%= config.bin %> containers agent --once --json',
     },
   ];
   static override flags = {
     explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Register only containers that name a service.' }),
-    ...advertiseFlags,
-    network: string({
-      env: 'ZKD_NETWORK',
-      helpValue: 'NAME',
-      summary: 'Network whose address counts if a container is on several; the label zkd.network wins.',
-    }),
-    resync: durationFlag({
-      env: 'ZKD_RESYNC',
-      summary: 'How often to check all containers.',
-      default: '60s',
-      label: 'Resync',
-    }),
-    'on-exit': option({
-      options: ['deregister', 'keep'] as const,
-      env: 'ZKD_ON_EXIT',
-      default: 'deregister',
-      summary: 'What to do with the records when the agent ends.',
-    })(),
-    once: boolean({ env: 'ZKD_ONCE', summary: 'Check once, write records that stay, and end.' }),
-    ...rootFlag,
+    ...addressFlags,
+    once: boolean({ env: 'ZKD_ONCE', summary: 'Write persistent records once, and exit.' }),
     ...dryRunFlag,
-    ...protectionYesFlag,
+    ...advanced({
+      ...preferredNetworkFlag,
+      ...recordFlags,
+      resync: durationFlag({
+        env: 'ZKD_RESYNC',
+        summary: 'Time between two full checks of all containers.',
+        default: '60s',
+        label: 'Resync',
+      }),
+      'on-exit': option({
+        options: ['deregister', 'keep'] as const,
+        env: 'ZKD_ON_EXIT',
+        default: 'deregister',
+        summary: 'Remove the records when the agent exits, or keep them until its session expires.',
+      })(),
+      ...rootFlag,
+      ...protectionYesFlag,
+    }),
   };
 
   async run(): Promise<AgentResult> {

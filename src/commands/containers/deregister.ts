@@ -15,20 +15,20 @@ interface DeregisterResult {
 export default class ContainersDeregister extends SessionCommand<DeregisterResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
-  static override summary = 'Remove the records of a container.';
-  static override description = `Give the name or id of a container to remove its records from all services, or SERVICE/ID to remove one instance. The container does not have to exist any more.
-A "containers register" that keeps one of these records ends with exit code 3. A running agent registers the container again at its next check of all containers.`;
+  static override summary = 'Remove a container from the registry.';
+  static override description = `Pass the name or id of a container to remove it from all services, or SERVICE/ID to remove one instance. The container may already be gone.
+A running agent registers the container again. To keep it out of service, use "zkd containers drain" instead.`;
   static override examples = [
-    { description: 'All records of a container', command: '<%= config.bin %> containers deregister web-1' },
+    { description: 'Remove all records of a container', command: '<%= config.bin %> containers deregister web-1' },
     {
-      description: 'One instance, as "containers ls -o name" prints it',
+      description: 'Remove one instance, named as in "zkd containers ls -o name"',
       command: '<%= config.bin %> containers deregister web/web-1',
     },
   ];
   static override args = {
-    instance: stringArg({ description: 'Container, or SERVICE/ID.', required: true, ignoreStdin: true }),
+    instance: stringArg({ description: 'Name or id of a container, or SERVICE/ID.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...rootFlag, ...dryRunFlag, ...protectionYesFlag };
+  static override flags = { ...dryRunFlag, ...rootFlag, ...protectionYesFlag };
 
   async run(): Promise<DeregisterResult> {
     const { args, flags } = await this.parse(ContainersDeregister);

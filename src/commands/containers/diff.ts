@@ -1,5 +1,5 @@
-import { boolean, string } from '@oclif/core/flags';
-import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
+import { boolean } from '@oclif/core/flags';
+import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { readDrift, type Drift } from '../../registry/index.js';
@@ -25,23 +25,19 @@ export default class ContainersDiff extends SessionCommand<DiffResult> {
     'negative',
     'denied',
   ];
-  static override summary = 'Compare the registry with the running containers; exit code 10 if they differ.';
-  static override description = `Compares the registry with what "containers agent" would register with the same flags. Nothing is changed.
-It reports containers that should be registered and are not. It also reports records whose container does not run, is not healthy or has another address, records without a valid address or port, and addresses that are registered more than once.
-Records of other engines are compared only with each other.`;
+  static override summary = 'Compare the registry with the running containers.';
+  static override description = `Reports containers that are not registered, and records that are outdated, duplicated or invalid. Exits with 10 if there is a difference. Pass the same flags as to "zkd containers agent", because they decide which records are expected.`;
   static override examples = [
     { description: 'Check whether the registry is up to date', command: '<%= config.bin %> containers diff' },
-    { description: 'For a script', command: '<%= config.bin %> containers diff --explicit --json' },
+    {
+      description: 'Check the work of an agent that runs with --explicit, as JSON',
+      command: '<%= config.bin %> containers diff --explicit --json',
+    },
   ];
   static override flags = {
     explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Compare only containers that name a service.' }),
-    advertise: advertiseFlags.advertise,
-    'host-address': advertiseFlags['host-address'],
-    network: string({
-      env: 'ZKD_NETWORK',
-      helpValue: 'NAME',
-      summary: 'Network whose address counts if a container is on several; the label zkd.network wins.',
-    }),
+    ...addressFlags,
+    ...preferredNetworkFlag,
     ...rootFlag,
   };
 

@@ -11,15 +11,18 @@ interface ContainersDrainResult extends DrainResult {
 export default class ContainersDrain extends DeploymentCommand<ContainersDrainResult> {
   static override exits = DeploymentCommand.exits;
   static override changes = true;
-  static override summary = 'Take a container out of service, and wait for its open connections.';
-  static override description = `Balancers, "resolve", templates and Curator's providers stop using it. It keeps running, and stays out of service until "containers undrain", also after a restart of it or of the agent.
-If connections are still open after --timeout, the exit code is 7.`;
+  static override summary = 'Take a container out of service without stopping it.';
+  static override description = `Load balancers, "zkd containers resolve", templates and Curator clients stop using the container. The command waits until its connections have closed, and exits with 7 if some are still open after --timeout.
+The container stays drained until you run "zkd containers undrain", even if it or the agent restarts.`;
   static override examples = [
-    { description: 'Before you stop it', command: '<%= config.bin %> containers drain web-1' },
-    { description: 'With time for long requests', command: '<%= config.bin %> containers drain web-1 --timeout 10m' },
+    { description: 'Drain a container before you stop it', command: '<%= config.bin %> containers drain web-1' },
+    {
+      description: 'Allow ten minutes for long requests',
+      command: '<%= config.bin %> containers drain web-1 --timeout 10m',
+    },
   ];
   static override args = instanceArgument;
-  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag, ...protectionYesFlag };
+  static override flags = { ...dryRunFlag, ...DeploymentCommand.flags, ...protectionYesFlag };
 
   async run(): Promise<ContainersDrainResult> {
     const { args, flags } = await this.parse(ContainersDrain);

@@ -33,18 +33,15 @@ function parseInstance(input: string): readonly [InstanceName, ...InstanceName[]
 export default class ContainersInspect extends RegistryCommand<InspectResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'Show the details of a registered container.';
-  static override description = `Shows its record, the znode of the record, and the state of the container on the engine.`;
+  static override description = `Shows the instance's record, the znode that holds it, and the state of the container on the engine.`;
   static override examples = [
+    { description: 'Show one instance', command: '<%= config.bin %> containers inspect web/web-1' },
     {
-      description: 'An instance that "containers ls" lists',
-      command: '<%= config.bin %> containers inspect web/web-1',
-    },
-    {
-      description: 'As JSON, for example to read the session that owns the record',
+      description: 'Print all fields, including the session that owns the record',
       command: '<%= config.bin %> containers inspect web/web-1 --json',
     },
   ];
-  static override args = { instance: stringArg({ description: 'SERVICE/ID.', required: true, ignoreStdin: true }) };
+  static override args = { instance: stringArg({ description: 'SERVICE/ID, as "zkd containers ls -o name" prints it.', required: true, ignoreStdin: true }) };
   static override flags = { ...rootFlag };
 
   async run(): Promise<InspectResult> {

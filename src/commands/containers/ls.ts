@@ -12,20 +12,18 @@ interface LsResult {
 
 export default class ContainersLs extends RegistryCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'List registered containers, with their state on the engine.';
-  static override description = `Lists the instances of all services below --root, or of one service. The engine's container is found by the id in the record, or else by the address. An instance is stale if its container does not run any more. Without an engine, only the records are shown.
-Records of Curator's service discovery (which zkd uses, too), Spring Cloud, registrator and nerve are understood. Other records are shown with the reason why they cannot be used. The name of an instance is the one that its record gives.
-The exit code is 9 if you may not read some of the records.`;
+  static override summary = 'List registered containers and their state.';
+  static override description = `Lists the instances of all services, or of one. An instance is stale if its container is no longer running. Records that Curator, Spring Cloud, registrator or nerve wrote are listed too; pass their parent znode as --root.`;
   static override examples = [
-    { description: 'All services', command: '<%= config.bin %> containers ls' },
+    { description: 'List the instances of all services', command: '<%= config.bin %> containers ls' },
     {
-      description: 'One service, with images and sessions',
+      description: 'List one service, with more columns',
       command: '<%= config.bin %> containers ls web --output wide',
     },
-    { description: 'With all details, for a script', command: '<%= config.bin %> containers ls --json' },
+    { description: 'Print all fields, for a script', command: '<%= config.bin %> containers ls --json' },
   ];
-  static override args = { service: stringArg({ description: 'Only this service.', ignoreStdin: true }) };
-  static override flags = { ...rootFlag, ...outputFlag };
+  static override args = { service: stringArg({ description: 'Service to list. [default: all]', ignoreStdin: true }) };
+  static override flags = { ...outputFlag, ...rootFlag };
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ContainersLs);

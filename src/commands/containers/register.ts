@@ -1,12 +1,15 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import {
-  advertiseFlags,
+  addressFlags,
   instanceDetailFlags,
   instanceDetailsOf,
+  instanceIdFlag,
+  recordFlags,
   rootFlag,
   serviceFlags,
 } from '../../cli/flags/registry.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
@@ -35,16 +38,16 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Register a running container as an instance of a service.';
-  static override description = `Writes a record in the format of Curator's service discovery below --root. The command keeps the record until you press Ctrl-C (exit code 130) or the container ends (exit code 0). It ends with exit code 6 if the session is lost, and with 3 if somebody removes the record. With --persistent, the command ends at once and the record stays.
-By default, the container's address on its network is registered. --advertise published registers the address at which the engine publishes the port, and --advertise host the address of the engine's host. A port that is published only on the host's loopback address is refused (exit code 12), unless you give --host-address.
-An existing record of the same container is replaced. If the record belongs to another container, the exit code is 4.`;
+  static override summary = 'Register one container as an instance of a service.';
+  static override description = `The command keeps running, and the record exists until you press Ctrl-C or the container exits. With --persistent, the command exits at once and the record stays. To register all containers automatically, use "zkd containers agent".`;
   static override examples = [
-    { description: 'Until Ctrl-C', command: '<%= config.bin %> containers register web-1 --service web --port 80' },
     {
-      description: 'With a tag and metadata, and a record that stays',
-      command:
-        '<%= config.bin %> containers register web-1 --service web --port 80 --persistent --tag blue --metadata zone=a',
+      description: 'Register a container until Ctrl-C',
+      command: '<%= config.bin %> containers register web-1 --service web --port 80',
+    },
+    {
+      description: 'Register it permanently, with a tag and metadata',
+      command: '<%= config.bin %> containers register web-1 --service web --port 80 --persistent --tag blue --metadata zone=a',
     },
   ];
   static override args = {
@@ -52,22 +55,21 @@ An existing record of the same container is replaced. If the record belongs to a
   };
   static override flags = {
     ...serviceFlags,
-    id: string({
-      env: 'ZKD_ID',
-      helpValue: 'ID',
-      summary: "Name of the instance. [default: the container's short id and the port]",
-    }),
-    ...advertiseFlags,
-    network: string({
-      env: 'ZKD_NETWORK',
-      helpValue: 'NAME',
-      summary: "Network whose address is registered. [default: the container's only one]",
-    }),
-    ...instanceDetailFlags,
-    persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record when the command ends.' }),
-    ...rootFlag,
+    persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record after the command exits.' }),
+    ...addressFlags,
     ...dryRunFlag,
-    ...protectionYesFlag,
+    ...advanced({
+      ...instanceIdFlag,
+      network: string({
+        env: 'ZKD_NETWORK',
+        helpValue: 'NAME',
+        summary: "Network whose address is registered. [default: the container's only one]",
+      }),
+      ...instanceDetailFlags,
+      ...recordFlags,
+      ...rootFlag,
+      ...protectionYesFlag,
+    }),
   };
 
   async run(): Promise<RegisterResult> {

@@ -26,24 +26,23 @@ const toResolvedInstance = ({ service, address, port, id }: AddressedRegistratio
 export default class ContainersResolve extends RegistryCommand<ResolveResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'Print the address of an instance of a service.';
-  static override description = `Prints one address as HOST:PORT, or all of them with --all. Instances that are unhealthy, stale or out of service are left out. If no instance is left, the exit code is 3.
---strategy round-robin takes the next instance at each call, also across processes: a znode below /zkd counts the calls. random takes any instance. hash chooses by --key: the same key gets the same instance as long as that one exists. All three respect the weights.`;
+  static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.`;
   static override examples = [
     {
       description: 'Send a request to the next instance',
       command: 'curl "http://$(<%= config.bin %> containers resolve web)/"',
     },
+    { description: 'Print all instances, one per line', command: '<%= config.bin %> containers resolve web --all' },
     {
-      description: 'Always use the same instance for the same user',
+      description: 'Always choose the same instance for the same user',
       command: '<%= config.bin %> containers resolve web --strategy hash --key alice',
     },
-    { description: 'All instances, one per line', command: '<%= config.bin %> containers resolve web --all' },
   ];
   static override args = {
     service: stringArg({ description: 'Name of the service.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    ...rootFlag,
+    all: boolean({ env: 'ZKD_ALL', summary: 'Print every usable instance.' }),
     strategy: option({
       options: STRATEGIES,
       env: 'ZKD_STRATEGY',
@@ -51,7 +50,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
       summary: 'How to choose an instance.',
     })(),
     key: string({ env: 'ZKD_KEY', helpValue: 'TEXT', summary: 'Key for --strategy hash.' }),
-    all: boolean({ env: 'ZKD_ALL', summary: 'Print every usable instance.' }),
+    ...rootFlag,
   };
 
   async run(): Promise<ResolveResult> {

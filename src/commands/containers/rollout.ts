@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { changeFlags, settingChanges } from '../../cli/flags/app.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { replaceFlags } from '../../cli/flags/replace.js';
@@ -21,40 +22,36 @@ export default class ContainersRollout extends DeploymentCommand<ContainersRollo
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
   static override takesChild = true;
   static override changes = true;
-  static override summary = 'Update the image, settings or replicas of a service with no downtime.';
-  static override description = `For each container of "containers run" in this ensemble and root: starts a new one with the same delivered files, waits until it is registered and passes its checks, drains the old one, removes it, and gives its name to the new one. An agent has to run.
-A new container that is not ready within --timeout is removed, and the others keep serving (exit code 7). Connections that stay open for longer than --timeout are cut. If an earlier replacement has failed, the remaining old containers stay (exit code 7).
-The only replica that writes to a volume stops before its replacement starts, and starts again if that fails; see --order.
-Settings that you do not name stay as they are. --env and other repeatable flags add or replace single items, and --unset removes them. What follows "--" is the new command.
-After an interruption, run the command again. A second rollout of the service waits for the first.`;
+  static override summary = 'Update a service with no downtime.';
+  static override description = `Replaces the containers of "zkd containers run" one at a time, and drains each old one when its replacement is ready. If a new container fails, the rollout stops and the old ones keep serving. An agent must be running.
+Settings that you omit keep their values, and a new command follows "--". The only replica that writes to a volume is stopped before its replacement starts.`;
   static override examples = [
+    { description: 'Deploy a new image', command: '<%= config.bin %> containers rollout web --image nginx:1.28' },
     {
-      description: 'Only show what would be done',
-      command: '<%= config.bin %> containers rollout web --image nginx:1.28 --dry-run',
-    },
-    { description: 'A new version', command: '<%= config.bin %> containers rollout web --image nginx:1.28' },
-    {
-      description: 'Change a variable, and run two containers',
+      description: 'Change a variable, and scale to two containers',
       command: '<%= config.bin %> containers rollout web --env MODE=live --replicas 2',
     },
-    { description: 'Return to the previous settings', command: '<%= config.bin %> containers rollout web --undo' },
+    { description: 'Roll back', command: '<%= config.bin %> containers rollout web --undo' },
+    {
+      description: 'Preview a rollout',
+      command: '<%= config.bin %> containers rollout web --image nginx:1.28 --dry-run',
+    },
   ];
   static override args = {
     service: stringArg({ description: 'Name of the service.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    image: string({ helpValue: 'REFERENCE', summary: 'The new image. [default: the one that each container runs]' }),
-    undo: boolean({
-      default: false,
-      summary: 'Return to the state before the last rollout, also if that has stopped halfway.',
-    }),
-    name: string({ helpValue: 'NAME', summary: 'Change only the containers that were run with this --name.' }),
+    image: string({ helpValue: 'REFERENCE', summary: 'New image. [default: unchanged]' }),
+    undo: boolean({ default: false, summary: 'Return to the state before the last rollout.' }),
     ...changeFlags,
-    ...replaceFlags,
     ...dryRunFlag,
-    pull: withoutVariable(pullFlag.pull),
     ...DeploymentCommand.flags,
-    ...protectionYesFlag,
+    ...advanced({
+      name: string({ helpValue: 'NAME', summary: 'Change only the containers that were started with this --name.' }),
+      ...replaceFlags,
+      pull: withoutVariable(pullFlag.pull),
+      ...protectionYesFlag,
+    }),
   };
 
   async run(): Promise<ContainersRolloutResult> {

@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import { readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
 import { appSettings, connectEnvFlag, instanceFlags, replicasFlag, type AppFlagValues } from '../../cli/flags/app.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { containerFlags } from '../../cli/flags/container.js';
 import type { EngineFlagValues } from '../../cli/flags/engine.js';
 import { rootFlag, serviceFlags } from '../../cli/flags/registry.js';
@@ -66,26 +67,19 @@ export default class ContainersRun extends SessionCommand<ContainersRunResult | 
   static override takesChild = true;
   static override changes = true;
   static override summary = "Start containers of a service on an ensemble's network.";
-  static override description = `The containers get the connection string of the ensemble in the variable ${CONNECT_VARIABLE}, and labels by which "zkd containers agent" registers them. They are called SERVICE-1, SERVICE-2 and so on, unless you give --name. What follows "--" is the command for the image.
-You can repeat the command: it creates missing containers, starts stopped ones, and changes nothing else. If a container of that name has other settings or was not created by this command, the exit code is 4; it is never replaced. Use "containers rollout" to change settings. A new container that cannot be started is removed again (exit code 9 if others run).
-With --wait, the command waits until all containers are registered below --root and usable. If that takes longer than --timeout, the exit code is 7, and the error says what each container lacks.
-With --connect, you have to give --network, too.`;
+  static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels that make "zkd containers agent" register them. A command for the image follows "--".
+Running the command again creates missing containers and starts stopped ones, but never replaces one. To change settings, use "zkd containers rollout".`;
   static override examples = [
     {
-      description: 'Start one container, on the network of the only ensemble',
-      command: '<%= config.bin %> containers run --service web --port 80 nginx:1.28',
-    },
-    {
-      description: 'Start three, and wait until an agent has registered them',
+      description: 'Start three replicas, and wait until the agent has registered them',
       command: '<%= config.bin %> containers run --service web --port 80 --replicas 3 --wait nginx:1.28',
     },
     {
-      description: 'Set a variable, a volume, a memory limit and a port on the host',
-      command:
-        '<%= config.bin %> containers run --service web --port 80 --name shop --env MODE=live --volume shop:/srv --memory 64m --publish 8080:80 nginx:1.28',
+      description: 'Set a variable, a volume, a memory limit and a host port',
+      command: '<%= config.bin %> containers run --service web --port 80 --name shop --env MODE=live --volume shop:/srv --memory 64m --publish 8080:80 nginx:1.28',
     },
     {
-      description: 'Run another command than the one of the image',
+      description: "Override the image's command",
       command: '<%= config.bin %> containers run --service files --port 8000 python:3.13 -- python -m http.server',
     },
   ];
@@ -95,37 +89,39 @@ With --connect, you have to give --network, too.`;
   static override flags = {
     ...serviceFlags,
     ...replicasFlag,
-    name: string({
-      env: 'ZKD_NAME',
-      helpValue: 'NAME',
-      summary: 'Name of the container; with several, a number is appended.',
-    }),
-    ...instanceFlags,
-    network: custom({
-      env: 'ZKD_NETWORK',
-      helpValue: 'NAME',
-      parse: async (input) => SETTINGS.network.parse(input) ?? undefined,
-      summary: "Network of the containers; required with --connect. [default: the ensemble's]",
-    })(),
-    ...connectEnvFlag,
-    'user-files': string({
-      env: 'ZKD_USER_FILES',
-      helpValue: 'DIR',
-      summary: 'Folder of a user of a secure ensemble. The containers get its files in /zkd-user.',
-    }),
-    ...pullFlag,
     wait: boolean({
       env: 'ZKD_WAIT',
       allowNo: true,
       default: false,
-      summary: 'Wait until all of them are registered.',
+      summary: 'Wait until all containers are registered.',
     }),
-    ...timeoutFlag({ default: '30s' }),
-    ...rootFlag,
+    name: string({
+      env: 'ZKD_NAME',
+      helpValue: 'NAME',
+      summary: 'Container name; replicas get a number appended.',
+    }),
     ...containerFlags,
+    network: custom({
+      env: 'ZKD_NETWORK',
+      helpValue: 'NAME',
+      parse: async (input) => SETTINGS.network.parse(input) ?? undefined,
+      summary: "Network to join; required with --connect. [default: the ensemble's]",
+    })(),
     ...dryRunFlag,
-    ...protectionYesFlag,
-    ...verboseFlag,
+    ...advanced({
+      ...instanceFlags,
+      ...connectEnvFlag,
+      'user-files': string({
+        env: 'ZKD_USER_FILES',
+        helpValue: 'DIR',
+        summary: 'Folder of a user of a secure ensemble. The containers get its files in /zkd-user.',
+      }),
+      ...pullFlag,
+      ...timeoutFlag({ default: '30s' }),
+      ...rootFlag,
+      ...protectionYesFlag,
+      ...verboseFlag,
+    }),
   };
 
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {

@@ -10,14 +10,17 @@ interface ContainersUndrainResult extends DrainResult {
 export default class ContainersUndrain extends DeploymentCommand<ContainersUndrainResult> {
   static override exits = DeploymentCommand.exits;
   static override changes = true;
-  static override summary = 'Put a container into service, and wait until it gets requests.';
-  static override description = `Ends a drain. Waits until the container is registered, and the balancers of this engine have checked it (exit code 7 after --timeout). So it also tells a script when a new container is ready.`;
+  static override summary = 'Put a drained container back into service.';
+  static override description = `Waits until the container is registered and passes the health checks of the load balancers on this engine, and exits with 7 after --timeout. It also accepts a container that was never drained, so a script can use it to wait for a new one.`;
   static override examples = [
-    { description: 'After a drain', command: '<%= config.bin %> containers undrain web-1' },
-    { description: 'With time to warm up', command: '<%= config.bin %> containers undrain web-1 --timeout 10m' },
+    { description: 'End a drain', command: '<%= config.bin %> containers undrain web-1' },
+    {
+      description: 'Allow ten minutes for the program to warm up',
+      command: '<%= config.bin %> containers undrain web-1 --timeout 10m',
+    },
   ];
   static override args = instanceArgument;
-  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag, ...protectionYesFlag };
+  static override flags = { ...dryRunFlag, ...DeploymentCommand.flags, ...protectionYesFlag };
 
   async run(): Promise<ContainersUndrainResult> {
     const { args, flags } = await this.parse(ContainersUndrain);

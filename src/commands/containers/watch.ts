@@ -8,18 +8,16 @@ import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ContainersWatch extends RegistryCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied'];
-  static override summary = 'Report changes of registered containers.';
-  static override description = `Prints a line for each change from now on, until you press Ctrl-C (exit code 130). "up" is a new instance, and "down" one that is no longer registered. "changed" means that the record has changed, or that the instance has become usable or unusable.
-The service does not have to exist yet. With --json, each line is a document.
-After a lost connection, the command reports how the registry differs from before. It ends with exit code 6 if the session is lost and no new one can be opened.`;
+  static override summary = 'Print changes to the registry as they happen.';
+  static override description = `Prints a line for each change until you press Ctrl-C: "up" for a new instance, "down" for a removed one, and "changed" if a record changes or an instance becomes usable or unusable. The service does not have to exist yet.`;
   static override examples = [
-    { description: 'All services', command: '<%= config.bin %> containers watch' },
+    { description: 'Watch all services', command: '<%= config.bin %> containers watch' },
     {
       description: 'Wait for the next change of one service, in a script',
       command: '<%= config.bin %> containers watch web --json | head -1',
     },
   ];
-  static override args = { service: stringArg({ description: 'Only this service.', ignoreStdin: true }) };
+  static override args = { service: stringArg({ description: 'Service to watch. [default: all]', ignoreStdin: true }) };
   static override flags = { ...rootFlag };
 
   protected override isStream = true;

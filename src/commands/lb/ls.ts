@@ -11,7 +11,7 @@ interface LsResult {
 
 export default class LbLs extends ZkdCommand<LsResult> {
   static override summary = 'List the load balancers on this engine.';
-  static override description = `Lists the load balancers and how many of their servers pass their health check. zkd asks the container engine and each HAProxy. If an HAProxy does not answer, the list says why.`;
+  static override description = `Shows how many servers of each load balancer pass their health check, and how many connections are open. If HAProxy does not respond, the list shows why.`;
   static override examples = [
     { description: 'List all load balancers', command: '<%= config.bin %> lb ls' },
     { description: 'Also show networks, health checks and images', command: '<%= config.bin %> lb ls --output wide' },

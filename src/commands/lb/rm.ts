@@ -17,13 +17,13 @@ export default class LbRm extends ZkdCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override changes = true;
   static override summary = 'Remove a load balancer.';
-  static override description = `Removes the container of the load balancer. If it is running, this needs --force (exit code 12 otherwise) and closes its connections. The service and its registered instances stay.`;
+  static override description = `Removes the load balancer's container, which closes its connections. A running load balancer requires --force. The service's containers and their records are not affected.`;
   static override examples = [
-    { description: 'Name the service', command: '<%= config.bin %> lb rm web --force' },
-    { description: 'Name the container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },
+    { description: 'Remove the load balancer of the service web', command: '<%= config.bin %> lb rm web --force' },
+    { description: 'Select it by the name of its container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },
   ];
   static override args = {
-    name: stringArg({ description: 'Name of the service or of the container.', required: true, ignoreStdin: true }),
+    name: stringArg({ description: "Name of the service, or of the load balancer's container.", required: true, ignoreStdin: true }),
   };
   static override flags = {
     force: boolean({ summary: 'Remove the load balancer even if it is running.' }),

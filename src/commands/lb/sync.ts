@@ -32,11 +32,8 @@ export default class LbSync extends SessionCommand<SyncResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Update load balancers to match the registered instances.';
-  static override description = `Updates the load balancers on this engine that follow this registry: all of them, or those of the services or containers that you name. The exit code is 9 if one cannot be updated, and 6 if the registry cannot be reached; then nothing is changed.
-Servers are changed while HAProxy runs. HAProxy reloads only if there are more servers than slots. Servers that disappear all at once are kept for some time: see --hold in "zkd help lb up".
-With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each change. It follows the registry, includes load balancers that are created later, and reconnects to the engine and the ensemble. "zkd containers agent" does the same, so you need only one of them.
-With --dry-run the command shows the changes of one pass and ends, also with --watch.`;
+  static override summary = 'Update load balancers to match the registry.';
+  static override description = `Adds and removes the servers of the load balancers on this engine, without closing connections. "zkd containers agent" does this continuously, so you need this command only on an engine that has no agent.`;
   static override examples = [
     { description: 'Update all load balancers once', command: '<%= config.bin %> lb sync' },
     {
@@ -46,13 +43,13 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
   ];
   static override args = {
     name: stringArg({
-      description: 'Names of services or containers. Without a name: all load balancers.',
+      description: 'Services, or containers of load balancers. [default: all]',
       multiple: true,
       ignoreStdin: true,
     }),
   };
   static override flags = {
-    watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }),
+    watch: boolean({ summary: 'Keep running, and apply each change until Ctrl-C.' }),
     ...dryRunFlag,
     ...protectionYesFlag,
   };

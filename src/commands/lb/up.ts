@@ -12,6 +12,7 @@ import {
   type UpResult,
 } from '../../balancer/index.js';
 import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
@@ -51,26 +52,20 @@ export default class LbUp extends SessionCommand<LbUpResult | LbUpDryRun> {
   ];
   static override changes = true;
   static override summary = 'Put a load balancer in front of a registered service.';
-  static override description = `Runs HAProxy in a container, with the available instances of the service as its servers. Containers on the same network reach it at NAME:8080. It is published on the host only if you give --publish. The command waits until HAProxy answers and has all servers; a service without instances is not an error. To keep the servers up to date, run "zkd containers agent" or "zkd lb sync".
-You can repeat the command: settings that you do not give keep their values. A changed setting of HAProxy, or a higher number of slots, reloads HAProxy without closing connections, and is undone if HAProxy does not start with it. A new address, network or image replaces the container. If the name or port is already in use, the exit code is 4, and what this run has created is removed.
-HAProxy checks the servers itself. If all instances disappear from the registry, or more than half of them within a session timeout, HAProxy keeps and checks these servers for the time given with --hold. If a connection to a server fails, the request goes to another server. If a connection breaks without an answer, only GET and HEAD requests are repeated.
-A dry run starts nothing, so it does not detect a port that is in use, or a line that HAProxy rejects.`;
+  static override description = `Runs HAProxy in a container, with the service's instances as its servers. Containers on the same network reach it at zkd-lb-SERVICE:8080, and --publish adds a port on the host. "zkd containers agent" keeps the servers up to date.
+Run the command again to change a setting; those that you omit keep their values. Connections stay open, unless you change --publish, --network or --image, which replaces the container.`;
   static override examples = [
     {
-      description: 'Publish the service web on this machine only',
+      description: 'Balance the service web on port 8080 of this machine',
       command: '<%= config.bin %> lb up web --publish 127.0.0.1:8080',
     },
     {
-      description: 'Use only servers that answer /health with a status from 200 to 399',
-      command: '<%= config.bin %> lb up web --publish 8080 --check-path /health --hold 2m',
+      description: 'Use only servers that pass an HTTP health check',
+      command: '<%= config.bin %> lb up web --publish 8080 --check-path /health',
     },
     {
-      description: 'Serve HTTPS; repeat this with a renewed certificate',
+      description: 'Serve HTTPS, or install a renewed certificate',
       command: '<%= config.bin %> lb up web --publish 8443 --certificate fullchain.pem --certificate-key privkey.pem',
-    },
-    {
-      description: "Add lines to HAProxy's configuration",
-      command: '<%= config.bin %> lb up web --haproxy-config further.cfg',
     },
     {
       description: 'Balance TCP connections instead of HTTP requests',
@@ -85,14 +80,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       env: 'ZKD_PUBLISH',
       helpValue: '[ADDRESS:]PORT',
       parse: async (input) => parsePublication(input),
-      summary:
-        'Host address and port to publish on; a port alone is on 127.0.0.1. [default when created: not published]',
-    })(),
-    name: custom({
-      env: 'ZKD_NAME',
-      helpValue: 'NAME',
-      parse: async (input) => parseContainerName(input),
-      summary: 'Name of the container. [default: zkd-lb-SERVICE]',
+      summary: 'Host port to listen on, on 127.0.0.1 unless you add an address. [default when created: none]',
     })(),
     ...balancerFlags,
     network: custom({
@@ -101,17 +89,25 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       parse: async (input) => parseNetwork(input),
       summary: "Network of the servers. [default when created: the ensemble's]",
     })(),
-    image: string({
-      env: 'ZKD_IMAGE',
-      helpValue: 'REFERENCE',
-      summary: `HAProxy image to run, based on Debian. [default when created: ${DEFAULT_IMAGE}]`,
-    }),
-    ...pullFlag,
-    ...rootFlag,
-    ...timeoutFlag({ default: '30s' }),
     ...dryRunFlag,
-    ...protectionYesFlag,
-    ...verboseFlag,
+    ...advanced({
+      name: custom({
+        env: 'ZKD_NAME',
+        helpValue: 'NAME',
+        parse: async (input) => parseContainerName(input),
+        summary: 'Name of the container. [default: zkd-lb-SERVICE]',
+      })(),
+      image: string({
+        env: 'ZKD_IMAGE',
+        helpValue: 'REFERENCE',
+        summary: `Debian-based HAProxy image to run. [default when created: ${DEFAULT_IMAGE}]`,
+      }),
+      ...pullFlag,
+      ...rootFlag,
+      ...timeoutFlag({ default: '30s' }),
+      ...protectionYesFlag,
+      ...verboseFlag,
+    }),
   };
 
   async run(): Promise<LbUpResult | LbUpDryRun> {

@@ -62,8 +62,10 @@ it('a drain waits for open connections, and a rollout keeps the settings', async
   const limits = ['--memory-swap=48m', '--memory-reservation=16m', '--cpu-shares=512', '--pids-limit=77'];
   await docker('update', '--restart=on-failure:4', ...limits, name);
   const before = await settings();
-  // The first two are a dry run and a new image.
-  for (const example of examplesOf('containers:rollout').slice(0, isSoak ? undefined : 2)) {
+  // The dry run goes first, while there is something to preview. The next example is the one with a new image.
+  const isDryRun = (example: string): boolean => example.endsWith('--dry-run');
+  const examples = examplesOf('containers:rollout').toSorted((a, b) => Number(isDryRun(b)) - Number(isDryRun(a)));
+  for (const example of examples.slice(0, isSoak ? undefined : 2)) {
     const words = example.replace('web', service).replace('nginx:1.28', next).split(' ').slice(2);
     expect(await containers(...words)).toMatchObject({ exitCode: 0 });
   }
