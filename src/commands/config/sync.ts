@@ -28,6 +28,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../sessions/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
@@ -198,12 +199,10 @@ function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome
   const causes = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
   const details = { version, containers: outcomes.map(documentOf) };
   if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${causes}`, { details });
-  return new ZkdError(
-    'partial',
-    `The delivery stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${causes}`,
-    {
-      details,
-      suggestions: ['Run the same command again to continue the delivery'],
-    },
-  );
+  const waitingCount = outcomes.length - doneCount - failed.length;
+  const progress = `${formatCount(doneCount, 'container')} done, ${failed.length} failed, ${waitingCount} not started`;
+  return new ZkdError('partial', `The delivery stopped: ${progress}\n  ${causes}`, {
+    details,
+    suggestions: ['Fix the cause, and run the command again to continue the delivery'],
+  });
 }

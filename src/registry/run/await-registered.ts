@@ -34,7 +34,7 @@ interface Cause {
   readonly text: string;
 }
 
-const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'is waiting for its file from "zkd config sync"' };
+const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'it is waiting for its file from "zkd config sync"' };
 
 interface UnregisteredContainer {
   readonly container: string;
@@ -117,14 +117,14 @@ function causeOf(
   path: string,
   takenIds: ReadonlySet<string>,
 ): Cause {
-  if (!container) return { kind: 'container', text: 'has been removed' };
+  if (!container) return { kind: 'container', text: 'it has been removed' };
   const problem = findContainerProblem(container);
   if (problem !== undefined) return { kind: 'container', text: problem };
   const id = container.labels[SERVICE_LABEL.id];
   if (!record && id !== undefined && takenIds.has(id))
     return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
-  if (!record) return { kind: 'no-record', text: `has no record below ${path}: is an agent running?` };
-  if (record.drained) return { kind: 'record', text: 'is drained' };
+  if (!record) return { kind: 'no-record', text: `it has no record below ${path}: is an agent running?` };
+  if (record.drained) return { kind: 'record', text: 'it is drained' };
   const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
   return { kind: 'record', text: `its record ${record.path} cannot be used: ${reason}` };
 }
@@ -132,12 +132,12 @@ function causeOf(
 function findContainerProblem(container: ContainerDetails): string | undefined {
   const { state, exitCode, health, lastHealthCheck, outOfMemory } = container;
   if (state !== 'running') {
-    if (exitCode === null) return `is not running (${state})`;
-    return `is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
+    if (exitCode === null) return `it is not running (${state})`;
+    return `it is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
   }
   // Podman never runs a health check without systemd.
   if (health === 'starting') return `its health check has not ${lastHealthCheck === null ? 'run' : 'succeeded'} yet`;
-  return health === 'unhealthy' ? 'is unhealthy' : undefined;
+  return health === 'unhealthy' ? 'it is unhealthy' : undefined;
 }
 
 export async function readLogTail(engine: Engine, id: string): Promise<string[]> {

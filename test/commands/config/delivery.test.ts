@@ -118,7 +118,7 @@ describe('config sync', () => {
     expect(exitCode).toBe(9);
     expect(stdout).toBe(`web-1: delivered ${PATH}\n`);
     expect(stderr).toContain(
-      'The delivery stopped: 1 of 3 containers have the new file\n  web-2: "reload" exited with code 3: no good',
+      'The delivery stopped: 1 container done, 1 failed, 1 not started\n  web-2: "reload" exited with code 3: no good',
     );
     const again = await syncJson(argv);
     expect(again.exitCode).toBe(9);

@@ -681,13 +681,13 @@ describe('containers run --wait', () => {
     expect(exitCode).toBe(7);
     expect(document).toMatchObject({
       error: {
-        message: expect.stringContaining('were not all registered within 500 ms\n  web-2: is unhealthy') as string,
+        message: expect.stringContaining('were not all registered within 500 ms\n  web-2: it is unhealthy') as string,
         suggestions: ['zkd containers agent --cluster zk', 'zkd containers ls web'],
         details: {
           lacking: [
-            { container: 'web-2', cause: 'is unhealthy' },
+            { container: 'web-2', cause: 'it is unhealthy' },
             { container: 'web-3', cause: 'its health check has not succeeded yet' },
-            { container: 'web-4', cause: 'has no record below /docker/web: is an agent running?' },
+            { container: 'web-4', cause: 'it has no record below /docker/web: is an agent running?' },
           ],
         },
       },
@@ -720,7 +720,7 @@ describe('containers run --wait', () => {
     const startedAt = Date.now();
     const { stderr, exitCode } = await run(['--wait', 'web:1']);
     expect([exitCode, Date.now() - startedAt < 5000]).toEqual([7, true]);
-    expect(stderr).toContain('web-1: is not running (exited, exit code 3)\n    | cannot find its settings');
+    expect(stderr).toContain('web-1: it is not running (exited, exit code 3)\n    | cannot find its settings');
   });
 
   it('starts nothing if ZooKeeper is unreachable', async () => {
