@@ -22,7 +22,7 @@ function noteOf({ problem, up, total, held, certificate }: BalancerSummary, styl
   else if (up === 0) notes.push(style.bad('no server passes its health check'));
   const expiry = certificate && expiryWarning(certificate);
   if (expiry) notes.push(style.warning(expiry));
-  if (held > 0) notes.push(style.warning(`${held} held, registered no more`));
+  if (held > 0) notes.push(style.warning(`${held} held, no longer registered`));
   return notes.join(', ');
 }
 
@@ -64,6 +64,24 @@ export function renderSynced(name: string, synced: SyncOutcome, style: Style, is
   const changes = parts.length > 0 ? parts.join('; ') : 'nothing to do';
   return `${style.strong(name)}: ${changes}${how === 'reload' ? ' (by reloading)' : ''}`;
 }
+
+/** The past tense of the verbs that start the lines of a plan. */
+const PAST_TENSE: Readonly<Record<string, string>> = {
+  add: 'added',
+  change: 'changed',
+  create: 'created',
+  pull: 'pulled',
+  reload: 'reloaded',
+  remove: 'removed',
+  rename: 'renamed',
+  replace: 'replaced',
+  save: 'saved',
+  start: 'started',
+};
+
+/** Formats a plan that has been applied as one line, such as `reloaded HAProxy, added server 10.0.0.2:80`. */
+export const renderApplied = (plan: readonly string[]): string =>
+  plan.map((line) => line.replace(/^\w+/, (verb) => PAST_TENSE[verb] ?? verb)).join(', ');
 
 const MAX_LISTED_CHECKS = 20;
 

@@ -19,7 +19,7 @@ import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
-import { renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
+import { renderApplied, renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -200,7 +200,7 @@ Run the command again to change a setting; those that you omit keep their values
     if (failedChecks.length > 0) this.printWarning(renderFailedChecks(failedChecks));
     if (total === 0) this.printWarning(`Service "${service}" has no available instance yet`);
     if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
-    const changes = changed ? plan.join(', ') : 'nothing to do';
+    const changes = changed ? renderApplied(plan) : 'nothing to do';
     this.summarize(`${style.strong(name)}: ${changes}`);
     this.print(`${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`);
     this.suggestNext(cmd`zkd lb ls`);

@@ -21,7 +21,7 @@ describe('lb up', () => {
     const { stdout, stderr, exitCode } = await world.run('up', ['web', '--publish', '8080']);
     expect([exitCode, stdout]).toEqual([
       0,
-      `zkd-lb-web: create container zkd-lb-web (on ${CONNECT})\nzkd-lb-web: 127.0.0.1:8080, 1 of 1 servers up\n`,
+      `zkd-lb-web: created container zkd-lb-web (on ${CONNECT})\nzkd-lb-web: 127.0.0.1:8080, 1 of 1 servers up\n`,
     ]);
     expect(stderr).toContain('next: zkd lb ls');
     expect(world.servers()).toEqual([`s1 ${await addressOf('web-1')}:80 3`]);
