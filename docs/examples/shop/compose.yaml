@@ -1,8 +1,10 @@
 # An application behind a balancer, with its configuration and a job that runs once.
 #
-#   bin/images/zkd/build                       # in a clone of zkd: the image "zkd"
+# Build the image "zkd" with bin/images/zkd/build in a clone of zkd. Then run these commands in this folder:
+#
 #   zkd cluster up zk
-#   docker compose up --detach                 # then: curl http://127.0.0.1:8080/
+#   docker compose up --detach
+#   curl http://127.0.0.1:8080/
 #   VERSION=2 ./deploy.sh
 #   zkd lb rm web --force; docker compose down
 

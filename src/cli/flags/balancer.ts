@@ -91,12 +91,14 @@ export const balancerFlags = {
       helpValue: 'FILE|none',
       parse: async (input) =>
         input === 'none' ? [] : parseCustomLines(await readTextFile('The HAProxy configuration', input)),
-      summary: "File with additional lines for HAProxy's global, defaults, frontend and backend sections. [default when created: none]",
+      summary:
+        "File with additional lines for HAProxy's global, defaults, frontend and backend sections. [default when created: none]",
     })(),
     hold: durationFlag({
       env: 'ZKD_HOLD',
       parse: (input) => (/^0(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Hold')),
-      summary: 'How long to keep servers that disappear from the registry all at once; 0s turns this off. [default when created: 60s]',
+      summary:
+        'How long to keep servers that disappear from the registry all at once; 0s turns this off. [default when created: 60s]',
     }),
     slots: custom<number>({
       env: 'ZKD_SLOTS',

@@ -92,7 +92,10 @@ export const containerFlags = {
       'health-interval',
       "Time between two health checks. [default: the engine's, 30s]",
     ),
-    'health-timeout': healthDurationFlag('health-timeout', "Time limit of a health check. [default: the engine's, 30s]"),
+    'health-timeout': healthDurationFlag(
+      'health-timeout',
+      "Time limit of a health check. [default: the engine's, 30s]",
+    ),
     'health-start-period': healthDurationFlag(
       'health-start-period',
       'Time after the start during which failed health checks are ignored.',

@@ -60,7 +60,8 @@ With --out, the file is replaced atomically, and only if its content changes. If
     },
     {
       description: 'Write a file that only one group can read, and signal the program',
-      command: '<%= config.bin %> config render shop.hbs --out shop.conf --mode 0440 --owner root:shop --signal HUP --pid-file shop.pid',
+      command:
+        '<%= config.bin %> config render shop.hbs --out shop.conf --mode 0440 --owner root:shop --signal HUP --pid-file shop.pid',
     },
   ];
   static override args = {

@@ -70,7 +70,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     },
     {
       description: 'Keep the configuration of a proxy up to date',
-      command: '<%= config.bin %> config sync --template haproxy.cfg.hbs --target proxy:/etc/haproxy/haproxy.cfg --signal USR2 --watch',
+      command:
+        '<%= config.bin %> config sync --template haproxy.cfg.hbs --target proxy:/etc/haproxy/haproxy.cfg --signal USR2 --watch',
     },
     {
       description: 'Update all instances of a service, a quarter at a time',

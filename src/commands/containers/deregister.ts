@@ -26,7 +26,11 @@ A running agent registers the container again. To keep it out of service, use "z
     },
   ];
   static override args = {
-    instance: stringArg({ description: 'Name or id of a container, or SERVICE/ID.', required: true, ignoreStdin: true }),
+    instance: stringArg({
+      description: 'Name or id of a container, or SERVICE/ID.',
+      required: true,
+      ignoreStdin: true,
+    }),
   };
   static override flags = { ...dryRunFlag, ...rootFlag, ...protectionYesFlag };
 

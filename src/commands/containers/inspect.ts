@@ -41,7 +41,13 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
       command: '<%= config.bin %> containers inspect web/web-1 --json',
     },
   ];
-  static override args = { instance: stringArg({ description: 'SERVICE/ID, as "zkd containers ls -o name" prints it.', required: true, ignoreStdin: true }) };
+  static override args = {
+    instance: stringArg({
+      description: 'SERVICE/ID, as "zkd containers ls -o name" prints it.',
+      required: true,
+      ignoreStdin: true,
+    }),
+  };
   static override flags = { ...rootFlag };
 
   async run(): Promise<InspectResult> {

@@ -47,7 +47,8 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     },
     {
       description: 'Register it permanently, with a tag and metadata',
-      command: '<%= config.bin %> containers register web-1 --service web --port 80 --persistent --tag blue --metadata zone=a',
+      command:
+        '<%= config.bin %> containers register web-1 --service web --port 80 --persistent --tag blue --metadata zone=a',
     },
   ];
   static override args = {

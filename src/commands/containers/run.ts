@@ -76,7 +76,8 @@ Running the command again creates missing containers and starts stopped ones, bu
     },
     {
       description: 'Set a variable, a volume, a memory limit and a host port',
-      command: '<%= config.bin %> containers run --service web --port 80 --name shop --env MODE=live --volume shop:/srv --memory 64m --publish 8080:80 nginx:1.28',
+      command:
+        '<%= config.bin %> containers run --service web --port 80 --name shop --env MODE=live --volume shop:/srv --memory 64m --publish 8080:80 nginx:1.28',
     },
     {
       description: "Override the image's command",

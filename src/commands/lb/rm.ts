@@ -23,7 +23,11 @@ export default class LbRm extends ZkdCommand<RmResult> {
     { description: 'Select it by the name of its container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },
   ];
   static override args = {
-    name: stringArg({ description: "Name of the service, or of the load balancer's container.", required: true, ignoreStdin: true }),
+    name: stringArg({
+      description: "Name of the service, or of the load balancer's container.",
+      required: true,
+      ignoreStdin: true,
+    }),
   };
   static override flags = {
     force: boolean({ summary: 'Remove the load balancer even if it is running.' }),
