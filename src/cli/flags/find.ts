@@ -6,6 +6,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { FindQuery } from '../../znodes/index.js';
 import type { NodeKind } from '../../zookeeper/index.js';
 import type { Explainable } from './explained.js';
+import { advanced } from './help-group.js';
 import { sessionIdCandidates } from './session-id.js';
 import { withTopicVariables } from './topic-variables.js';
 import { limitFlag } from './znode.js';
@@ -43,7 +44,7 @@ function ageFlag(name: string, relation: 'before' | 'after') {
   const flag = custom<number>({
     helpValue: 'AGE|TIME',
     parse: async (input) => Date.parse(parsePointInTime(input, `--${name}`, Date.now())),
-    summary: `Find only nodes whose data was last written ${relation} this time, such as 30d (ago) or 2026-11-22.`,
+    summary: `Match znodes last written ${relation} this time, such as 30d (ago) or 2026-11-22.`,
   })();
   const explanation: Explainable<number> = {
     explain: (time) => ({ text: `means last written ${relation} ${new Date(time).toISOString()}`, isWarning: false }),
@@ -53,21 +54,20 @@ function ageFlag(name: string, relation: 'before' | 'after') {
 
 const conditionFlags = {
   name: patternFlag({ env: 'ZKD_NAME', summary: 'Match the last part of the path.' }),
-  data: patternFlag({
-    env: 'ZKD_DATA',
-    summary: 'Match the data, read as text. gzip and zlib are unpacked, up to 32 MB.',
-  }),
-  kind: option({ options: KINDS, env: 'ZKD_KIND', summary: 'Find only nodes of this kind.' })(),
-  owner: string({ env: 'ZKD_OWNER', helpValue: '0x...', summary: 'Find only ephemeral nodes that this session owns.' }),
-  'min-size': sizeFlag({ env: 'ZKD_MIN_SIZE', summary: 'Find only nodes with at least so much data, such as 500k.' }),
-  'max-size': sizeFlag({ env: 'ZKD_MAX_SIZE', summary: 'Find only nodes with at most so much data.' }),
-  'min-children': countFlag({ env: 'ZKD_MIN_CHILDREN', summary: 'Find only nodes with at least so many children.' }),
-  'max-children': countFlag({ env: 'ZKD_MAX_CHILDREN', summary: 'Find only nodes with at most so many children.' }),
+  data: patternFlag({ env: 'ZKD_DATA', summary: 'Match the data as text, after unpacking gzip or zlib.' }),
+  kind: option({ options: KINDS, env: 'ZKD_KIND', summary: 'Match znodes of this kind.' })(),
   'older-than': ageFlag('older-than', 'before'),
   'newer-than': ageFlag('newer-than', 'after'),
+  ...advanced({
+    owner: string({ env: 'ZKD_OWNER', helpValue: '0x...', summary: 'Match the ephemeral znodes of this session.' }),
+    'min-size': sizeFlag({ env: 'ZKD_MIN_SIZE', summary: 'Match znodes with at least this much data, such as 500k.' }),
+    'max-size': sizeFlag({ env: 'ZKD_MAX_SIZE', summary: 'Match znodes with at most this much data.' }),
+    'min-children': countFlag({ env: 'ZKD_MIN_CHILDREN', summary: 'Match znodes with at least N children.' }),
+    'max-children': countFlag({ env: 'ZKD_MAX_CHILDREN', summary: 'Match znodes with at most N children.' }),
+  }),
 };
 
-export const queryFlags = { ...conditionFlags, depth: limitFlag('depth', 0, 'How many levels below PATH to search.') };
+export const queryFlags = { ...conditionFlags, depth: limitFlag('depth', 0, 'Search at most N levels below PATH.') };
 
 export interface QueryFlagValues {
   readonly name: RegExp | undefined;

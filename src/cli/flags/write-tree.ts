@@ -3,21 +3,22 @@ import { boolean, integer, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { DEFAULT_COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../znodes/index.js';
 import { dryRunFlag } from './confirm.js';
+import { advanced } from './help-group.js';
 import { ephemeralsFlag } from './znode.js';
 
 const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly WriteTreeMode[];
 
-export const counterFlags = {
+export const counterFlags = advanced({
   'keep-counters': boolean({
-    summary: 'Raise all sequence counters that are lower than in the source. Watchers of these parents see that.',
+    summary: 'Raise sequence counters to their values in the source, so that no number is used twice. This triggers watches.',
   }),
   'counter-limit': integer({
-    summary: 'Leave a sequence counter as it is if more numbers than this are missing.',
+    summary: 'Do not raise a sequence counter that is more than N too low.',
     min: 0,
     default: DEFAULT_COUNTER_LIMIT,
     helpValue: 'N',
   }),
-};
+});
 
 export interface CounterFlagValues {
   readonly 'keep-counters': boolean;
@@ -35,12 +36,12 @@ export const writeTreeFlags = {
     options: MODES,
     env: 'ZKD_MODE',
     default: 'create',
-    summary: 'Keep existing znodes, overwrite them, or also remove extra ones (with --prune).',
+    summary: '"create" keeps existing znodes, "overwrite" updates them, and "mirror" also removes extra ones.',
   })(),
   prune: boolean({ summary: 'Allow --mode mirror to remove znodes.' }),
   ...dryRunFlag,
-  ...ephemeralsFlag('Also write ephemeral nodes, as persistent ones.'),
-  'ignore-acl': boolean({ summary: 'Give new znodes open access, and keep the ACLs of existing ones.' }),
+  ...ephemeralsFlag('Include ephemeral znodes, as persistent ones.'),
+  'ignore-acl': boolean({ summary: 'Do not copy ACLs. New znodes are open to everyone.' }),
   ...counterFlags,
 };
 

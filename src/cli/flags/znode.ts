@@ -21,13 +21,13 @@ export const pathArgument = {
   path: znodePath({ description: 'Path of the znode.', required: true, ignoreStdin: true }),
 };
 export const optionalPathArgument = {
-  path: znodePath({ description: 'Path of the znode. Without it, all that "ls" finds are shown.', ignoreStdin: true }),
+  path: znodePath({ description: 'Path of the znode. Omit it to show everything that "ls" lists.', ignoreStdin: true }),
 };
 /** A path argument that defaults to the root of the tree. */
 export const rootArgument = { path: znodePath({ description: 'Path of the znode.', default: '/', ignoreStdin: true }) };
 
 export const dataArgument = {
-  data: stringArg({ description: 'Data as text; - reads it from stdin.', ignoreStdin: true }),
+  data: stringArg({ description: 'Data as text, or - to read it from stdin.', ignoreStdin: true }),
 };
 export const dataFlag = {
   file: string({ char: 'f', env: 'ZKD_FILE', helpValue: 'FILE', summary: 'Read the data from a file.' }),
@@ -69,7 +69,7 @@ export const versionFlag = (subject: string) => ({
     env: 'ZKD_VERSION',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Version', 0, 2 ** 31 - 1),
-    summary: `Proceed only if ${subject} has this version; exit 4 otherwise.`,
+    summary: `Exit with 4 unless ${subject} has this version.`,
   })(),
 });
 
@@ -85,8 +85,7 @@ export const aclFlag = {
     multiple: true,
     multipleNonGreedy: true,
     helpValue: 'SCHEME:ID:PERMISSIONS',
-    summary:
-      'Who has which permissions (cdrwa). Can be repeated; ZKD_ACL takes one per line. [default: world:anyone:cdrwa]',
+    summary: 'ACL entry. Can be repeated. [default: world:anyone:cdrwa]',
     parse: async (input) => {
       parseEntries(input);
       return input;
@@ -102,7 +101,7 @@ const parseEntries = (text: string): readonly AclEntry[] => parseAcl(text.trim()
 export const readOnlyFlag = {
   'read-only': boolean({
     env: 'ZKD_READ_ONLY',
-    summary: 'If no server has a quorum, read from one in read-only mode. The data may be old.',
+    summary: 'If there is no quorum, read from a server in read-only mode. The data may be stale.',
     helpGroup: 'ZOOKEEPER',
   }),
 };

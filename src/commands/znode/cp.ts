@@ -19,23 +19,19 @@ export default class ZnodeCp extends WriteTreeCommand {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Copy a tree, also to another ensemble.';
-  static override description = `Copies FROM and everything below it to TO, with data, ACLs and node kinds. TO is in the same ensemble, unless --to-connect or --to-cluster names another one. --super-user is not used for that one.
-Missing parents of TO are created without data. A parent that FROM has, too, gets the ACL that it has there, if zkd can read that; others are open to everybody. A parent whose ACL forbids creating children has a temporary entry for you until its children are written.
-Sequence counters are copied only with --keep-counters. Without it, zkd warns where sequential znodes would get numbers that were already used.
---mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in FROM. A mirror needs --prune, and never removes ephemeral nodes or their parents.
-Ephemeral nodes are left out; --ephemerals copies them as persistent nodes. Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; their copies are persistent.
-The copy is not atomic. After an interruption, run the same command again: it continues where it stopped. Nodes that cannot be read or written are listed at the end (exit code 9). A tree cannot be copied into itself (exit code 12).`;
+  static override summary = 'Copy a tree, within an ensemble or to another one.';
+  static override description = `Copies FROM and its descendants to TO, with their data and ACLs. Existing znodes are not changed, unless you select another --mode.
+The copy is not atomic. If the command is interrupted, run it again.`;
   static override examples = [
-    { description: 'Within one ensemble', command: '<%= config.bin %> znode cp /app /copy' },
+    { description: 'Copy a tree', command: '<%= config.bin %> znode cp /app /copy' },
     {
-      description: 'Make a tree in another ensemble the same as here',
+      description: 'Make the tree in another ZooKeeper identical to this one',
       command: '<%= config.bin %> znode cp /app /app --to-connect 127.0.0.1:2281 --mode mirror --prune',
     },
   ];
   static override args = {
     from: znodePath({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
-    to: znodePath({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
+    to: znodePath({ description: 'Path of the copy.', required: true, ignoreStdin: true }),
   };
   static override flags = { ...writeTreeFlags, ...otherSideFlags, ...ignoredYesFlag, ...superUserFlag };
 

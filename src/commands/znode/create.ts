@@ -1,5 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -59,44 +60,44 @@ export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
   static override summary = 'Create a znode and print its path.';
-  static override description = `Without DATA the node is empty. "-" reads the data from stdin, and --file from a file, byte for byte. If the node exists already, the exit code is 4.
-An ephemeral node exists as long as the session that created it. With --ephemeral, the command prints the path and keeps the node until you press Ctrl-C (exit code 130). It ends with exit code 6 if the session is lost, and with 3 if somebody removes the node.
-With --acl, the data is never visible to anybody whom the ACL excludes. Nodes that --parents creates are persistent, empty and open to everybody.
-The servers remove a node with --ttl when it has had no changes and no children for that long. They have to allow such nodes (extendedTypesEnabled).`;
+  static override description = `Creates a znode with DATA, or an empty one. It must not exist yet.
+An ephemeral znode lasts only as long as its session. With --ephemeral, the command therefore keeps running until you press Ctrl-C. In "znode shell" it returns at once, and the znode lasts until you exit the shell.`;
   static override examples = [
     {
-      description: 'Create missing parents, too',
-      command: '<%= config.bin %> znode create /app/new/deep hello --parents',
+      description: 'Create a znode and its missing parents',
+      command: '<%= config.bin %> znode create /app/db/host db1 --parents',
     },
     {
-      description: 'Let the server number the node, and print its path',
+      description: 'Create a numbered znode, such as /app/job-0000000002',
       command: '<%= config.bin %> znode create /app/job- --sequential',
     },
     {
-      description: 'Everybody may read it, and nobody may change it',
-      command: '<%= config.bin %> znode create /app/shown text --acl world:anyone:r',
+      description: 'Create a znode that everyone can read and no one can change',
+      command: '<%= config.bin %> znode create /app/motd hello --acl world:anyone:r',
     },
   ];
   static override args = { ...pathArgument, ...dataArgument };
   static override flags = {
+    parents: boolean({ char: 'p', env: 'ZKD_PARENTS', summary: 'Create missing parents, open to everyone.' }),
     ...dataFlag,
-    parents: boolean({ char: 'p', env: 'ZKD_PARENTS', summary: 'Create missing parent nodes.' }),
-    sequential: boolean({ char: 's', env: 'ZKD_SEQUENTIAL', summary: 'Let the server append a number to the name.' }),
+    sequential: boolean({ char: 's', env: 'ZKD_SEQUENTIAL', summary: 'Append a sequence number to the name.' }),
     ephemeral: boolean({
       char: 'e',
       env: 'ZKD_EPHEMERAL',
-      summary: 'Keep the node until Ctrl-C; it is removed when the command ends.',
+      summary: 'Remove the znode when the session ends.',
     }),
+    ...aclFlag,
+    ...advanced({
     container: boolean({
       env: 'ZKD_CONTAINER',
-      summary: 'Let the servers remove the node after its last child is removed.',
+      summary: 'Create a container znode, which is removed after its last child.',
     }),
     ttl: durationFlag({
       env: 'ZKD_TTL',
       label: 'Time to live',
-      summary: 'Let the servers remove the node after this long without changes and children.',
+      summary: 'Remove the znode after this time without changes or children. Requires extendedTypesEnabled on the servers.',
     }),
-    ...aclFlag,
+    }),
     ...superUserFlag,
     ...protectionYesFlag,
   };

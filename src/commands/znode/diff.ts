@@ -38,22 +38,20 @@ export default class ZnodeDiff extends SessionCommand<DiffResult> {
     'denied',
   ];
   static override summary = 'Compare two trees, or a tree and an export.';
-  static override description = `Compares data, ACLs and node kinds; versions and times are ignored. The exit code is 0 if both trees are the same, and 10 if they differ.
-Each line of the output is a node that differs: "-" exists only in A, "+" exists only in B, "~" exists in both and is followed by what differs.
-A and B are znode paths if they begin with a slash. Anything else is a file that "znode export" has written; "-" reads it from stdin. Write an absolute file name as file:/PATH.
-B is in the same ensemble as A, unless --to-connect or --to-cluster names another one. Ephemeral nodes are compared only with --ephemerals.`;
+  static override description = `Compares data, ACLs and kinds, and exits with 10 if they differ. In the output, "-" marks a znode that is only in A, "+" one that is only in B, and "~" one that differs.
+An argument that starts with a slash is a znode. For a file with an absolute path, write file:/PATH.`;
   static override examples = [
     { description: 'Show what has changed since an export', command: '<%= config.bin %> znode diff app.jsonl /app' },
     {
-      description: 'Compare two ensembles',
+      description: 'Compare a tree with the same tree in another ZooKeeper',
       command: '<%= config.bin %> znode diff /app /app --to-connect 127.0.0.1:2281',
     },
   ];
   static override args = {
-    a: stringArg({ description: 'Path of a tree, or an export file.', required: true, ignoreStdin: true }),
-    b: stringArg({ description: 'Path of another tree, or an export file.', required: true, ignoreStdin: true }),
+    a: stringArg({ description: 'Path of a tree, an export file, or - for stdin.', required: true, ignoreStdin: true }),
+    b: stringArg({ description: 'Tree or export file to compare it with.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...ephemeralsFlag('Compare ephemeral nodes, too.'), ...otherSideFlags, ...superUserFlag };
+  static override flags = { ...ephemeralsFlag('Include ephemeral znodes.'), ...otherSideFlags, ...superUserFlag };
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ZnodeDiff);

@@ -13,19 +13,19 @@ interface DuResult extends Usage {
 
 export default class ZnodeDu extends SessionCommand<DuResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'Show how much data and how many nodes each subtree has, the largest first.';
-  static override description = `Counts the bytes of data and the nodes of each child, with everything below it. The last line has the whole tree. What the servers store in addition to the data is not counted.
-If you may not list the children of a node, these are not counted, and a warning names the node (exit code 9).`;
+  static override summary = 'Show the size of each subtree, the largest first.';
+  static override description = `Adds up the znodes and the bytes of data below each child of PATH. The last line is the total. The servers' own overhead is not included.`;
   static override examples = [
-    { description: 'Find out what fills the tree', command: '<%= config.bin %> znode du /' },
-    { description: 'Two levels, for a script', command: '<%= config.bin %> znode du /app --depth 2 --json' },
+    { description: 'Find out which subtrees have the most data', command: '<%= config.bin %> znode du /' },
+    { description: 'Find out which have the most znodes', command: '<%= config.bin %> znode du / --count' },
+    { description: 'List two levels as JSON', command: '<%= config.bin %> znode du /app --depth 2 --json' },
   ];
   static override args = rootArgument;
   static override flags = {
     ...readOnlyFlag,
-    depth: limitFlag('depth', 0, 'How many levels to list. [default: 1]'),
+    depth: limitFlag('depth', 0, 'List N levels below PATH. [default: 1]'),
     count: boolean({
-      summary: 'Sort by the number of nodes. Up to eight subtrees are counted by the server, without their bytes.',
+      summary: 'Sort by the number of znodes. The bytes may be omitted.',
     }),
     ...outputFlag,
     ...superUserFlag,

@@ -25,12 +25,11 @@ export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
   ];
   static override changes = true;
   static override summary = "Edit a znode's data in an editor.";
-  static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file. A line end that the editor adds to the last line is not written. If you turn valid JSON into invalid JSON, the command offers to edit it again, and asks before it writes it.
-Nothing is written if you change nothing, if the editor fails, or if somebody else has changed the node in the meantime (exit code 4). If your text is not written, it stays in a file that the command names. --dry-run shows the difference after the editor ends.`;
+  static override description = `Opens the data in $VISUAL, $EDITOR or vi, and writes it back when you close the editor. If another client has changed the znode in the meantime, nothing is written, and your text stays in a file that the error names.`;
   static override examples = [
-    { description: 'Choose the editor', command: 'VISUAL=nano <%= config.bin %> znode edit /app/config' },
+    { description: 'Edit the data in nano', command: 'VISUAL=nano <%= config.bin %> znode edit /app/config' },
     {
-      description: 'In a script',
+      description: 'Replace text from a script',
       command: "EDITOR='perl -pi -e s/blue/green/' <%= config.bin %> znode edit /app/config",
     },
   ];

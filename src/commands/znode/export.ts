@@ -36,20 +36,23 @@ export default class ZnodeExport extends SessionCommand<ExportCommandResult> {
   static override changes = ['file', 'dir'];
   static override changesOnlyFiles = true;
   static override summary = 'Export a tree to a file or a folder.';
-  static override description = `Writes JSON Lines with the data, ACL and kind of each znode (docs/export-format.md) to FILE or stdout. FILE appears only when the export is complete. With --dir, writes the data of each znode to a file of its own, like Solr's downconfig, and asks before it overwrites files that differ. Only you can read the files.
-An export is not a snapshot: changes made during the export may be in it or not. Znodes that you may not read, or that the folder cannot hold, are listed at the end (exit code 9).`;
+  static override description = `Writes the data and ACL of each znode as JSON Lines, which "znode import" and "znode diff" read. With --dir, it writes one file per znode instead.
+An export is not a snapshot: it may or may not include changes that are made while it runs.`;
   static override examples = [
-    { description: 'To a file', command: '<%= config.bin %> znode export /app app.jsonl' },
-    { description: 'Through a pipe', command: '<%= config.bin %> znode export /app | gzip > app.jsonl.gz' },
-    { description: 'To a folder', command: '<%= config.bin %> znode export /app --dir app' },
+    { description: 'Export to a file', command: '<%= config.bin %> znode export /app app.jsonl' },
+    { description: 'Compress the export', command: '<%= config.bin %> znode export /app | gzip > app.jsonl.gz' },
+    {
+      description: "Download to a folder, like Solr's downconfig",
+      command: '<%= config.bin %> znode export /app --dir app',
+    },
   ];
   static override args = {
     ...pathArgument,
-    file: stringArg({ description: 'File to write; by default stdout.', ignoreStdin: true }),
+    file: stringArg({ description: 'File to write. [default: stdout]', ignoreStdin: true }),
   };
   static override flags = {
-    dir: string({ helpValue: 'FOLDER', summary: 'Write a file for each znode into this folder, without the ACLs.' }),
-    ...ephemeralsFlag('Export ephemeral nodes, too.'),
+    dir: string({ helpValue: 'FOLDER', summary: 'Write one file per znode to this folder, without ACLs.' }),
+    ...ephemeralsFlag('Include ephemeral znodes.'),
     ...readOnlyFlag,
     ...dryRunFlag,
     ...yesFlag,

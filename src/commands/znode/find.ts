@@ -3,6 +3,7 @@ import type { Streamed } from '../../cli/base/output-command.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/find.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
 import { SearchHints } from '../../cli/hints/search.js';
@@ -59,41 +60,37 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     'refused',
   ];
   static override changes = ['delete'];
-  static override summary = 'Find znodes by name, data, size, age, kind or owner, and optionally remove them.';
-  static override description = `Prints the path of each node that meets all conditions, in tree order, starting with PATH. Regular expressions use the syntax of JavaScript, and match any part of the name or data. Finding nothing is a success; nodes that you may not read are listed at the end (exit code 9). Servers 3.8 and 3.9 report container and TTL nodes as persistent.
---delete requires PATH and a condition on the command line. It lists the matches, asks, and removes those that have not changed since. It keeps PATH itself, ephemeral nodes unless you select them with --kind or --owner, and the parents of all nodes that it keeps.`;
+  static override summary = 'Find or remove znodes by name, data, size, age, kind or owner.';
+  static override description = `Prints the path of each znode that meets all conditions. Patterns are JavaScript regular expressions, and match any part of the name or data.
+--delete lists the matches, asks for confirmation and removes them. It keeps ephemeral znodes, such as held locks, unless --kind or --owner selects them.`;
   static override examples = [
-    { description: 'By name', command: "<%= config.bin %> znode find /app --name '^config'" },
+    { description: 'Find znodes by name', command: "<%= config.bin %> znode find /app --name '^config'" },
+    { description: 'Search the data, like grep -n', command: '<%= config.bin %> znode find /app --data blue --lines' },
     {
-      description: 'Ephemeral nodes, with their owners',
+      description: 'List ephemeral znodes with their owners',
       command: '<%= config.bin %> znode find / --kind ephemeral --long',
     },
-    { description: 'By their data, like grep', command: '<%= config.bin %> znode find /app --data blue --lines' },
     {
-      description: 'Show what a clean-up by age would remove',
+      description: 'Preview the removal of znodes that were last written over 30 days ago',
       command: '<%= config.bin %> znode find /app --older-than 30d --delete --dry-run',
-    },
-    {
-      description: 'Remove the trees /app/test*, in a script',
-      command: "<%= config.bin %> znode find /app --depth 1 --name '^test' --delete --recursive --yes",
     },
   ];
   static override args = rootArgument;
   static override flags = {
     ...readOnlyFlag,
     ...queryFlags,
-    long: boolean({ char: 'l', env: 'ZKD_LONG', summary: 'Show the kind, size and owner of each node.' }),
+    long: boolean({ char: 'l', env: 'ZKD_LONG', summary: 'Show the kind, size and owner of each match.' }),
     lines: boolean({
       char: 'n',
       exclusive: ['delete'],
-      summary: 'Show the lines that match --data, as PATH:NUMBER:LINE.',
+      summary: 'Show the lines that match --data.',
     }),
-    ...decodeFlag('Match and show URL-decoded names. For the real paths, use --json.'),
-    delete: boolean({ summary: 'Remove the matches below PATH, after a confirmation.' }),
+    ...advanced(decodeFlag('Match and show URL-decoded names. For the real paths, use --json.')),
+    delete: boolean({ summary: 'Remove the matches below PATH.' }),
     recursive: boolean({
       char: 'r',
       aliases: ['R'],
-      summary: 'With --delete, also remove the nodes below a match that do not match. Limits on the age still apply.',
+      summary: 'With --delete, also remove descendants that do not match. Age limits still apply.',
     }),
     ...dryRunFlag,
     ...yesFlag,

@@ -29,22 +29,24 @@ interface DisplayFlags {
 export default class ZnodeGet extends SessionCommand<GetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = "Print a znode's data.";
-  static override description = `Writes the data to stdout byte for byte, with nothing added unless you pass --stat. On a terminal, data that is not text is shown in hex.
-With --json, text is in the field "data" and binary data in "base64"; "stat" has the versions and times.`;
+  static override description = `Writes the data to stdout byte for byte, so you can redirect it to a file. On a terminal, binary data is shown in hex.`;
   static override examples = [
-    { description: 'Save the data in a file', command: '<%= config.bin %> znode get /app/logo > logo.png' },
-    { description: 'Print JSON with indentation', command: '<%= config.bin %> znode get /app/config --pretty' },
-    { description: 'With its version and times', command: '<%= config.bin %> znode get /app/config --stat' },
+    { description: 'Print the data', command: '<%= config.bin %> znode get /app/config' },
     {
-      description: 'Read from any ZooKeeper server',
+      description: 'Indent JSON, and show the version and times',
+      command: '<%= config.bin %> znode get /app/config --pretty --stat',
+    },
+    { description: 'Save the data to a file', command: '<%= config.bin %> znode get /app/logo > logo.png' },
+    {
+      description: 'Read from any ZooKeeper',
       command: '<%= config.bin %> znode get /app/config --connect 127.0.0.1:2181',
     },
   ];
   static override args = pathArgument;
   static override flags = {
     ...readOnlyFlag,
-    pretty: boolean({ env: 'ZKD_PRETTY', summary: 'Indent JSON, and show binary data in hex.' }),
-    stat: boolean({ char: 's', summary: 'Also show the versions, times and owner, after the data.' }),
+    pretty: boolean({ env: 'ZKD_PRETTY', summary: 'Indent JSON, unpack gzip and zlib, and show binary data in hex.' }),
+    stat: boolean({ char: 's', summary: 'Show the versions, times and owner after the data.' }),
     ...superUserFlag,
   };
 

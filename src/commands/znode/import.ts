@@ -22,15 +22,14 @@ export default class ZnodeImport extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Import a tree from a file or a folder.';
-  static override description = `A file from "znode export" has the data, ACLs and kinds of a tree; without PATH, the tree goes to where it came from. In a folder, each file becomes a znode, as with Solr's upconfig: names that start with a dot are skipped, and existing ACLs stay. New znodes from a folder, and all missing parents, are open to everybody.
-Existing znodes are changed only with --mode overwrite or mirror. A mirror never removes ephemeral znodes or their parents. After an interruption, run the same command again. Znodes that cannot be written are listed at the end (exit code 9).`;
+  static override description = `Reads a file from "znode export", or a folder with one file per znode. Existing znodes are not changed, unless you select another --mode. If the command is interrupted, run it again.`;
   static override examples = [
     {
-      description: 'Restore a tree, and leave existing nodes as they are',
+      description: 'Create the znodes that are missing at the original path',
       command: '<%= config.bin %> znode import app.jsonl',
     },
     {
-      description: 'Show what a mirror would change',
+      description: 'Preview what it takes to make /copy identical to the export',
       command: '<%= config.bin %> znode import app.jsonl /copy --mode mirror --dry-run',
     },
     {
@@ -39,9 +38,9 @@ Existing znodes are changed only with --mode overwrite or mirror. A mirror never
     },
   ];
   static override args = {
-    file: stringArg({ description: 'Export file or folder; - for stdin.', required: true, ignoreStdin: true }),
+    file: stringArg({ description: 'Export file, folder, or - for stdin.', required: true, ignoreStdin: true }),
     path: znodePath({
-      description: 'Where to write the tree; by default, where it was exported from. A folder requires it.',
+      description: 'Destination. Required for a folder. [default: the exported path]',
       ignoreStdin: true,
     }),
   };

@@ -44,13 +44,12 @@ interface Listing {
 export default class ZnodeLs extends SessionCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = "List a znode's children.";
-  static override description = `Prints the names, one per line, sorted by code point; without PATH, those of the root. With --recursive, the names are paths below PATH. Nodes that are removed in the meantime are left out. If you may not read some of the nodes, warnings name them (exit code 9).
---long prints a table with kind, size, children, version, time of the last change and owning session, and --output wide adds more columns. Servers 3.8 and 3.9 report container and TTL nodes as persistent.`;
+  static override description = `Prints the names in sorted order, one per line. With --long or --data, it prints a table.`;
   static override examples = [
-    { description: 'Names, for a pipe', command: '<%= config.bin %> znode ls /app' },
-    { description: 'With kinds, sizes and owners', command: '<%= config.bin %> znode ls /app --long' },
-    { description: 'With their data', command: '<%= config.bin %> znode ls /app --data' },
-    { description: 'All paths below it, for a script', command: '<%= config.bin %> znode ls /app --recursive --json' },
+    { description: 'List the children', command: '<%= config.bin %> znode ls /app' },
+    { description: 'Show the data of each child', command: '<%= config.bin %> znode ls /app --data' },
+    { description: 'Show kinds, sizes and owners', command: '<%= config.bin %> znode ls /app --long' },
+    { description: 'List all descendants as JSON', command: '<%= config.bin %> znode ls /app --recursive --json' },
   ];
   static override args = rootArgument;
   static override flags = {
@@ -58,11 +57,11 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
     long: boolean({
       char: 'l',
       env: 'ZKD_LONG',
-      summary: 'Show the kind, size, versions, times and owner of each node.',
+      summary: 'Show the kind, size, version, modification time and owner.',
     }),
-    data: boolean({ summary: 'Show the data of each node: in a table the start of it, in JSON and YAML all of it.' }),
-    ...decodeFlag('Show URL-encoded names decoded. --output name still prints the real names.'),
-    ...recursiveFlag('List all nodes below it, too, parents first.'),
+    data: boolean({ summary: 'Show the data. A table has only its start.' }),
+    ...recursiveFlag('List all descendants, with paths relative to PATH.'),
+    ...decodeFlag('Decode URL-encoded names, except with --output name.'),
     ...outputFlag,
     ...superUserFlag,
   };

@@ -27,21 +27,21 @@ export default class ZnodeMv extends SessionCommand<MvResult> {
   ];
   static override changes = true;
   static override summary = 'Move or rename a tree.';
-  static override description = `Moves FROM and everything below it to the new path TO, with data and ACLs. The move is atomic if it fits one transaction, about 1 MB. Otherwise zkd asks, copies the tree, verifies the copy and removes the original; after an interruption, run the same command again.
-${MOVE_LIMITS} Quotas stay, too. A tree with ephemeral znodes cannot be moved (exit code 12).`;
+  static override description = `Moves FROM and its descendants to TO, with their data and ACLs. Versions and times are reset. A tree with ephemeral znodes cannot be moved.
+The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks for confirmation, copies the tree, verifies the copy and removes the original. If that is interrupted, run the command again.`;
   static override examples = [
     { description: 'Rename a znode', command: '<%= config.bin %> znode mv /app/config /app/settings' },
     {
-      description: 'Find out whether a move would be atomic',
+      description: 'Check whether a move would be atomic',
       command: '<%= config.bin %> znode mv /app /archive/app --parents --dry-run',
     },
   ];
   static override args = {
     from: znodePath({ description: 'Tree to move.', required: true, ignoreStdin: true }),
-    to: znodePath({ description: 'Its new path.', required: true, ignoreStdin: true }),
+    to: znodePath({ description: 'New path of the tree, not its new parent.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    parents: boolean({ char: 'p', summary: 'Create missing parents of TO, empty and open to everybody.' }),
+    parents: boolean({ char: 'p', summary: 'Create missing parents of TO, open to everyone.' }),
     ...counterFlags,
     ...dryRunFlag,
     ...yesFlag,

@@ -33,17 +33,16 @@ export default class ZnodeRm extends SessionCommand<RmResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Remove a znode, or a whole tree.';
-  static override description = `A node with children is removed only with --recursive; otherwise the exit code is 4. With --recursive, the command counts the nodes and asks before it removes them, unless you give --yes. After a question it removes only the nodes that it has counted: those that somebody else creates or changes in the meantime are left alone and listed at the end (exit code 9).
-A tree is removed node by node, the deepest first, so other clients can see a part of it in the meantime. After an interruption, run the same command again. Nodes that you may not remove are listed at the end (exit code 9).
-"/" and "/zookeeper" are never removed (exit code 12). To remove znodes by name or age, use "zkd znode find --delete".`;
+  static override summary = 'Remove a znode or a tree.';
+  static override description = `A znode with children requires --recursive, which counts the znodes and asks for confirmation. Removing a tree is not atomic: if the command is interrupted, run it again.
+Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
   static override examples = [
-    { description: 'One node', command: '<%= config.bin %> znode rm /app/logo' },
-    { description: 'A tree, in a script', command: '<%= config.bin %> znode rm /app --recursive --yes' },
+    { description: 'Remove one znode', command: '<%= config.bin %> znode rm /app/logo' },
     {
-      description: 'Only if nobody has written since you read it',
-      command: '<%= config.bin %> znode rm /app/config --version 0',
+      description: 'Count the znodes that would be removed',
+      command: '<%= config.bin %> znode rm /app --recursive --dry-run',
     },
+    { description: 'Remove a tree without a prompt', command: '<%= config.bin %> znode rm /app --recursive --yes' },
   ];
   static override args = pathArgument;
   static override flags = {
@@ -51,7 +50,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
       char: 'r',
       aliases: ['R'],
       env: 'ZKD_RECURSIVE',
-      summary: 'Remove everything below it, too.',
+      summary: 'Also remove all descendants.',
     }),
     ...versionFlag('the data'),
     ...dryRunFlag,

@@ -15,25 +15,23 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
   static override summary = "Write a znode's data.";
-  static override description = `Replaces all of the data. DATA is text; "-" reads it from stdin, and --file from a file, byte for byte. Use one of these if the data begins with a dash. An empty DATA ("") empties the node.
-The node has to exist, unless you give --create. With --version, nothing is written if somebody else has written in between (exit code 4).
-With --dry-run, the stat in the JSON document is the current one; for a node that would be created, its zxids are 0x0.`;
+  static override description = `Replaces the data with DATA, stdin or a file. The znode must exist, unless you pass --create.`;
   static override examples = [
     { description: 'Write text', command: '<%= config.bin %> znode set /app/config \'{"color":"blue"}\'' },
     {
-      description: 'Write a file, and create the node if it does not exist',
+      description: 'Upload a file, and create the znode if it does not exist',
       command: '<%= config.bin %> znode set /app/logo --file logo.png --create',
     },
     {
-      description: 'Only if nobody has written since you read it',
+      description: 'Write only if the znode has not changed since you read version 0',
       command: '<%= config.bin %> znode set /app/config green --version 0',
     },
   ];
   static override args = { ...pathArgument, ...dataArgument };
   static override flags = {
     ...dataFlag,
+    create: boolean({ env: 'ZKD_CREATE', summary: 'Create the znode if it does not exist.' }),
     ...versionFlag('the data'),
-    create: boolean({ env: 'ZKD_CREATE', summary: 'Create the node if it does not exist.' }),
     ...dryRunFlag,
     ...protectionYesFlag,
     ...superUserFlag,

@@ -38,18 +38,18 @@ export default class ZnodeShell extends SessionCommand<Streamed> {
     'denied',
     'refused',
   ];
-  static override summary = 'Explore and change znodes in a shell that keeps one session.';
-  static override description = `Runs the "znode" commands with their flags, and accepts the spellings of zkCli.sh, such as deleteall, getAcl and addauth. It has cd, relative paths, a history and Tab completion. Ephemeral znodes last until it exits. Enter "help" for the commands, and see docs/shell.md.
-With piped input, it prints only the results, and stops at the first error with that exit code. With --json, each result is a document on one line.`;
+  static override summary = 'Explore and change znodes in an interactive shell.';
+  static override description = `Runs the "znode" commands in one session, with cd, relative paths, history and Tab completion. It also accepts the syntax of zkCli.sh, such as deleteall, getAcl and addauth. Enter "help" to list the commands.
+With piped input, it prints only the results, and stops at the first error.`;
   static override examples = [
-    { description: 'At a terminal', command: '<%= config.bin %> znode shell' },
+    { description: 'Start the shell', command: '<%= config.bin %> znode shell' },
     {
-      description: 'Several commands on one session',
-      command: "printf 'cd /app\\nls\\nget config\\n' | <%= config.bin %> znode shell",
+      description: 'Run several commands in one session',
+      command: "printf 'cd /app\nls\nget config\n' | <%= config.bin %> znode shell",
     },
   ];
   static override flags = {
-    yes: boolean({ char: 'y', summary: 'Confirm all changes in advance, also on a protected remote.' }),
+    yes: boolean({ char: 'y', summary: 'Skip all confirmation prompts, even on a protected remote.' }),
     ...withoutVariables(readOnlyFlag),
     ...superUserFlag,
   };

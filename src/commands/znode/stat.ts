@@ -14,14 +14,10 @@ interface StatResult {
 export default class ZnodeStat extends SessionCommand<StatResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = "Show a znode's versions, times, size and kind.";
-  static override description = `The kind is persistent, ephemeral (with the session that owns the node), container or ttl (with its time to live). Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; these are shown as persistent.
-Servers from 3.9 on answer only if you may read the node; older ones answer everybody. The exit code is 3 if the node does not exist.`;
+  static override description = `Exits with 3 if the znode does not exist, so a script can use it as a test. For an ephemeral znode, it also shows the session that owns it.`;
   static override examples = [
-    { description: 'As text', command: '<%= config.bin %> znode stat /app/config' },
-    {
-      description: 'Check in a script whether a node exists',
-      command: '<%= config.bin %> znode stat /app/config --json',
-    },
+    { description: 'Show the metadata', command: '<%= config.bin %> znode stat /app/config' },
+    { description: 'Print it as JSON', command: '<%= config.bin %> znode stat /app/config --json' },
   ];
   static override args = pathArgument;
   static override flags = { ...readOnlyFlag, ...superUserFlag };

@@ -11,20 +11,18 @@ interface TreeResult extends TreeView {
 
 export default class ZnodeTree extends SessionCommand<TreeResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'Draw a tree of znodes.';
-  static override description = `Shows beside each name the size of the data, the kind unless it is persistent, and the session that owns an ephemeral node. --depth and --width limit the tree; the output says how much is left out.
-If you may not list the children of a node, it is marked as denied (exit code 9).
-Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; these are shown as persistent.`;
+  static override summary = 'Show znodes as a tree.';
+  static override description = `Shows each znode with the size of its data, and each ephemeral znode with the session that owns it. If --depth or --width hides znodes, the output reports how many.`;
   static override examples = [
-    { description: 'Everything below a node', command: '<%= config.bin %> znode tree /app' },
-    { description: 'An overview of a large tree', command: '<%= config.bin %> znode tree / --depth 2 --width 10' },
+    { description: 'Show everything below /app', command: '<%= config.bin %> znode tree /app' },
+    { description: 'Get an overview of a large tree', command: '<%= config.bin %> znode tree / --depth 2 --width 10' },
   ];
   static override args = rootArgument;
   static override flags = {
     ...readOnlyFlag,
-    depth: limitFlag('depth', 0, 'How many levels below PATH to show.'),
-    width: limitFlag('width', 1, 'How many children of each node to show.'),
-    ...decodeFlag('Show URL-encoded names decoded.'),
+    depth: limitFlag('depth', 0, 'Show at most N levels below PATH.'),
+    width: limitFlag('width', 1, 'Show at most N children of each znode.'),
+    ...decodeFlag('Decode URL-encoded names.'),
     ...superUserFlag,
   };
 

@@ -13,26 +13,23 @@ import type { Streamed } from '../../cli/base/output-command.js';
 export default class ZnodeWatch extends SessionCommand<Streamed> {
   static override takesChild = true;
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied'];
-  static override summary = 'Report changes of a znode, or run a command at each change.';
+  static override summary = 'Print the changes of a znode, or run a command for each change.';
   static override usage = 'znode watch PATH [-- COMMAND...]';
-  static override description = `Prints a line for each change from now on, until you press Ctrl-C (exit code 130): created, changed, deleted, or children if the names of its children change. The node does not have to exist yet. With --json, each line is a document.
-With --recursive, all nodes below it are watched, too, except those that you may not read.
-After a lost connection or session, the command reports how the nodes differ from before. It does not see a node that was created and removed in the meantime. It ends with exit code 6 if the session is lost and no new one can be opened.
-With "-- COMMAND", nothing is printed. Instead, the command runs once for each change, one after the other. The variables ZKD_EVENT and ZKD_PATH name the change and the node. Stdin has the new data, for "children" the names of the children, and for "deleted" nothing.
-The first command that fails ends the watch with its exit code. If the exit code is zkd's own, the last line on stderr begins with "zkd: ".`;
+  static override description = `Prints a line for each change until you press Ctrl-C: created, changed, deleted or children. The znode does not have to exist yet.
+With COMMAND, zkd runs it for each change instead. The command gets the new data on stdin, and the variables ZKD_EVENT and ZKD_PATH. If it fails, the watch stops with its exit code.`;
   static override examples = [
-    { description: 'Everything below a node', command: '<%= config.bin %> znode watch /app --recursive' },
+    { description: 'Watch a tree', command: '<%= config.bin %> znode watch /app --recursive' },
     {
-      description: 'Wait for the next change, in a script',
+      description: 'Print the next change as JSON',
       command: '<%= config.bin %> znode watch /app/config --json | head -1',
     },
     {
-      description: 'Keep a file up to date',
+      description: 'Write each new value to a file',
       command: "<%= config.bin %> znode watch /app/config -- sh -c 'cat >app.conf'",
     },
   ];
   static override args = pathArgument;
-  static override flags = { ...recursiveFlag('Watch all nodes below it, too.'), ...childFlags, ...superUserFlag };
+  static override flags = { ...recursiveFlag('Also watch all descendants.'), ...childFlags, ...superUserFlag };
 
   protected override isStream = true;
 

@@ -13,11 +13,13 @@ interface AclResult {
 export default class ZnodeAclGet extends SessionCommand<AclResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = "Show a znode's access control list (ACL).";
-  static override description = `Prints one entry a line, in the form that "znode acl set" takes: scheme:id:permissions. The permissions are c (create), d (delete), r (read), w (write) and a (admin).
-Servers from 3.7 on show the hash of a digest entry only to users with the admin permission.`;
+  static override description = `Prints one entry per line as scheme:id:permissions, the form that "znode acl set" accepts. The permissions are c (create), d (delete), r (read), w (write) and a (admin).`;
   static override examples = [
-    { description: 'As text', command: '<%= config.bin %> znode acl get /app/config' },
-    { description: 'For a script', command: '<%= config.bin %> znode acl get /app/config --json' },
+    { description: 'Show the ACL', command: '<%= config.bin %> znode acl get /app/config' },
+    {
+      description: 'Print it as JSON, with its version',
+      command: '<%= config.bin %> znode acl get /app/config --json',
+    },
   ];
   static override args = pathArgument;
   static override flags = { ...readOnlyFlag, ...superUserFlag };

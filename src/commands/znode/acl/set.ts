@@ -47,32 +47,25 @@ export default class ZnodeAclSet extends SessionCommand<AclSetResult> {
   ];
   static override changes = true;
   static override summary = "Replace a znode's access control list (ACL).";
-  static override description = `Replaces the whole ACL of this node. Entries have the form scheme:id:permissions and are separated by commas. The permissions are c (create), d (delete), r (read), w (write) and a (admin). The entry auth::cdrwa stands for the user of this session; a digest entry has the hash of the password, never the password itself. Without the admin permission, you can change the ACL again only as the super user.
-With --recursive, the command shows the present ACLs of the tree, asks, and replaces them, the deepest first. After an interruption, run it again. Nodes that you may not change or list, and those created in the meantime, are named at the end (exit code 9).`;
+  static override description = `Each entry has the form scheme:id:permissions. The permissions are c (create), d (delete), r (read), w (write) and a (admin). The entry auth::cdrwa gives all of them to the user that you are logged in as.
+Keep the admin permission for yourself. Without it, only the super user can change the ACL again.`;
   static override examples = [
+    { description: 'Make a znode read-only', command: '<%= config.bin %> znode acl set /app/config world:anyone:ra' },
     {
-      description: 'Everybody may read, nobody may write',
-      command: '<%= config.bin %> znode acl set /app/config world:anyone:ra',
-    },
-    {
-      description: 'Only if nobody has changed the ACL since you read it',
-      command: '<%= config.bin %> znode acl set /app/config world:anyone:cdrwa --version 0',
-    },
-    {
-      description: 'Open a whole tree to everybody',
+      description: 'Open a tree to everyone, without a prompt',
       command: '<%= config.bin %> znode acl set /app world:anyone:cdrwa --recursive --yes',
     },
   ];
   static override args = {
     ...pathArgument,
     acl: stringArg({
-      description: 'Entries, for example world:anyone:r,auth::cdrwa.',
+      description: 'Comma-separated entries, such as world:anyone:r,auth::cdrwa.',
       required: true,
       ignoreStdin: true,
     }),
   };
   static override flags = {
-    recursive: boolean({ char: 'r', aliases: ['R'], summary: 'Replace the ACLs of all nodes below it, too.' }),
+    recursive: boolean({ char: 'r', aliases: ['R'], summary: 'Also replace the ACLs of all descendants.' }),
     ...versionFlag('the ACL'),
     ...dryRunFlag,
     ...yesFlag,

@@ -13,13 +13,13 @@ interface QuotaGetResult {
 export default class ZnodeQuotaGet extends SessionCommand<QuotaGetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = 'Show quotas with their limits and usage.';
-  static override description = `Shows the quota of PATH, or those of its parent or of the znodes below it. If there is none, the exit code is 3. The usage includes the znode that has the quota.`;
+  static override description = `Shows the quotas on PATH, above it and below it. Exits with 3 if PATH has none. The usage includes the znode that has the quota.`;
   static override examples = [
-    { description: 'All quotas', command: '<%= config.bin %> znode quota get' },
-    { description: 'The quota of one tree', command: '<%= config.bin %> znode quota get /app' },
+    { description: 'List all quotas', command: '<%= config.bin %> znode quota get' },
+    { description: 'Show the quota of one tree', command: '<%= config.bin %> znode quota get /app' },
   ];
   static override args = {
-    path: znodePath({ description: 'Path of the znode. Without it, all quotas are shown.', ignoreStdin: true }),
+    path: znodePath({ description: 'Path of the znode. Omit it to list all quotas.', ignoreStdin: true }),
   };
   static override flags = { ...outputFlag, ...superUserFlag };
 

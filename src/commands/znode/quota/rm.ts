@@ -10,20 +10,20 @@ export default class ZnodeQuotaRm extends QuotaCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
   static override summary = 'Remove a quota, or some of its limits.';
-  static override description = `Without a flag, removes the whole quota; so does removing its last limit. The znodes of the tree are not changed, and need not exist any more.`;
+  static override description = `Removes the limits that you select, or the whole quota if you select none. The znodes are not changed, and do not have to exist.`;
   static override examples = [
-    { description: 'The whole quota', command: '<%= config.bin %> znode quota rm /app' },
+    { description: 'Remove the quota', command: '<%= config.bin %> znode quota rm /app' },
     {
-      description: 'Only the soft limit for the number of znodes',
+      description: 'Remove only the soft limit on the number of znodes',
       command: '<%= config.bin %> znode quota rm /app --count',
     },
   ];
   static override args = pathArgument;
   static override flags = {
-    count: boolean({ summary: 'Remove the soft limit for the number of znodes.' }),
-    bytes: boolean({ summary: 'Remove the soft limit for the size of the data.' }),
-    'hard-count': boolean({ summary: 'Remove the hard limit for the number of znodes.' }),
-    'hard-bytes': boolean({ summary: 'Remove the hard limit for the size of the data.' }),
+    count: boolean({ summary: 'Remove the soft limit on the number of znodes.' }),
+    bytes: boolean({ summary: 'Remove the soft limit on the size of the data.' }),
+    'hard-count': boolean({ summary: 'Remove the hard limit on the number of znodes.' }),
+    'hard-bytes': boolean({ summary: 'Remove the hard limit on the size of the data.' }),
     ...dryRunFlag,
     ...ignoredYesFlag,
     ...superUserFlag,

@@ -30,24 +30,24 @@ export default class ZnodeQuotaSet extends QuotaCommand {
   ];
   static override changes = true;
   static override summary = 'Limit the number of znodes or the size of the data in a tree.';
-  static override description = `Sets the limits that you pass, and keeps the others. Quotas cannot be nested (exit code 4).
-${ENFORCEMENT_NOTE}`;
+  static override description = `Sets the limits that you pass, and keeps the others. Above a hard limit, the servers reject writes. Above a soft limit, they only log a warning.
+Quotas have no effect unless the servers run with enforceQuota=true. It is off by default, and zkd cannot check it.`;
   static override examples = [
     {
-      description: 'Log a warning above 1000 znodes, and reject data above 10 MB',
-      command: '<%= config.bin %> znode quota set /app --count 1000 --hard-bytes 10m',
+      description: 'Reject writes above 5000 znodes',
+      command: '<%= config.bin %> znode quota set /app --hard-count 5000',
     },
     {
-      description: 'Reject more than 5000 znodes',
-      command: '<%= config.bin %> znode quota set /app --hard-count 5000',
+      description: 'Log a warning above 1000 znodes, and reject writes above 10 MB',
+      command: '<%= config.bin %> znode quota set /app --count 1000 --hard-bytes 10m',
     },
   ];
   static override args = pathArgument;
   static override flags = {
-    count: countFlag({ summary: 'Soft limit for the number of znodes, including PATH itself.' }),
-    bytes: sizeFlag({ summary: 'Soft limit for the size of all data, such as 500k or 10m.' }),
-    'hard-count': countFlag({ summary: 'Hard limit for the number of znodes. The servers then ignore the soft one.' }),
-    'hard-bytes': sizeFlag({ summary: 'Hard limit for the size of all data. The servers then ignore the soft one.' }),
+    count: countFlag({ summary: 'Soft limit on the number of znodes, including PATH.' }),
+    bytes: sizeFlag({ summary: 'Soft limit on the size of the data, such as 500k or 10m.' }),
+    'hard-count': countFlag({ summary: 'Hard limit on the number of znodes. Overrides --count.' }),
+    'hard-bytes': sizeFlag({ summary: 'Hard limit on the size of the data. Overrides --bytes.' }),
     ...dryRunFlag,
     ...ignoredYesFlag,
     ...superUserFlag,
