@@ -1,4 +1,5 @@
 /** Determines the possible completions at the cursor of a command line, without querying anything. Pure. */
+import { HELP_TOPICS } from '../help/topics.js';
 import {
   findCommand,
   findFlag,
@@ -47,6 +48,7 @@ const ARGUMENT_SOURCES: ReadonlyMap<string, CandidateSource> = new Map([
 ]);
 const ZNODE_FLAGS = ['root', 'registry'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };
+const HELP_ALL: Candidate = { value: '--help-all', description: 'Show the help with all flags and exit codes.' };
 const VERSION: Candidate = { value: '--version', description: 'Print the version.' };
 
 /** Returns what can complete the last of these words, which is the partial word at the cursor. */
@@ -117,7 +119,7 @@ function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[
     const candidate = { value: `--${name}`, description: text };
     return allowNo ? [candidate, { value: `--no-${name}`, description: `Turn off --${name}: ${text}` }] : [candidate];
   });
-  return [...words, HELP];
+  return [...words, HELP, HELP_ALL];
 }
 
 /**
@@ -140,8 +142,15 @@ function valuesOf(command: SurfaceCommand, flag: SurfaceFlag, line: ParsedLine):
 const toCandidates = (values: readonly string[]): readonly Candidate[] =>
   values.map((value) => ({ value, description: '' }));
 
+/** Returns what can follow `zkd help` and these words. */
+function helpSubjects(surface: Surface, words: readonly string[]): readonly Candidate[] {
+  if (findCommand(surface, words)) return [];
+  const topics = words.length === 0 ? HELP_TOPICS : [];
+  return [...nextWords(surface, words), ...topics.map(({ name, summary }) => ({ value: name, description: summary }))];
+}
+
 function argumentOf(surface: Surface, command: SurfaceCommand, line: ParsedLine): CandidateSource {
-  if (command.id === 'help') return findCommand(surface, line.args) ? [] : nextWords(surface, line.args);
+  if (command.id === 'help') return helpSubjects(surface, line.args);
   const all = Object.values(command.args);
   const argument = all[line.args.length] ?? all.find(({ multiple }) => multiple);
   if (!argument) return [];

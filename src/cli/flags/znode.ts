@@ -21,7 +21,7 @@ export const pathArgument = {
   path: znodePath({ description: 'Path of the znode.', required: true, ignoreStdin: true }),
 };
 export const optionalPathArgument = {
-  path: znodePath({ description: 'Path of the znode. Omit it to show everything that "ls" lists.', ignoreStdin: true }),
+  path: znodePath({ description: 'Path of the lock or election. [default: all of them]', ignoreStdin: true }),
 };
 /** A path argument that defaults to the root of the tree. */
 export const rootArgument = { path: znodePath({ description: 'Path of the znode.', default: '/', ignoreStdin: true }) };
@@ -101,7 +101,7 @@ const parseEntries = (text: string): readonly AclEntry[] => parseAcl(text.trim()
 export const readOnlyFlag = {
   'read-only': boolean({
     env: 'ZKD_READ_ONLY',
-    summary: 'If there is no quorum, read from a server in read-only mode. The data may be stale.',
+    summary: 'Without a quorum, read from a server in read-only mode. The data may be stale.',
     helpGroup: 'ZOOKEEPER',
   }),
 };

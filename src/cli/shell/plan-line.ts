@@ -36,7 +36,7 @@ export function planLine(line: string, rules: LineRules): Step[] {
   rejectQuotedFlags(words);
   const ownWords = texts.includes('--') ? texts.slice(0, texts.indexOf('--')) : texts;
   const flags = ownWords.filter((word) => OUTPUT_FLAGS.includes(word));
-  if (ownWords.includes('--help')) return [helpStep(ownWords, flags)];
+  if (ownWords.includes('--help') || ownWords.includes('--help-all')) return [helpStep(ownWords, flags)];
   const args = words.slice(1).filter(({ text }) => !OUTPUT_FLAGS.includes(text));
   // With a path, `history` is the `znode` command.
   const builtin = name === 'history' && args.length > 0 ? undefined : BUILTINS.get(name);

@@ -323,6 +323,12 @@ describe('on a protected remote', () => {
   });
 });
 
+it.each(['get --help', 'get --help-all'])('"%s" shows the help of the command', async (line) => {
+  const { stdout, exitCode } = await runScript(line);
+  expect(exitCode).toBe(0);
+  expect(stdout).toBe((await runScript('help get')).stdout);
+});
+
 it('the data of a line can come from a file', async () => {
   await writeFile(join(folder, 'data'), 'a\nb');
   await runScript(`set --file ${join(folder, 'data')} /app/config`);

@@ -85,7 +85,8 @@ describe('an argument', () => {
     [['cluster', 'rm', '--pull', 'always', ''], 'ensemble'],
     [['cluster', 'rm', 'zk', ''], ''],
     [['cluster', 'run', ''], ''],
-    [['help', ''], 'cluster help shell'],
+    [['help', ''], 'cluster help shell connection environment exit-codes'],
+    [['help', 'connection', ''], ''],
     [['help', 'cluster', ''], 'rm run exec'],
     [['help', 'cluster', 'rm', ''], ''],
     [['shell', ''], 'bash zsh'],
@@ -101,13 +102,13 @@ describe('an argument', () => {
 
 describe('a flag', () => {
   const ALL =
-    '--force --wait --no-wait --cluster --member --pull --client-port --output --file --result --export --heap --help';
+    '--force --wait --no-wait --cluster --member --pull --client-port --output --file --result --export --heap --help --help-all';
 
   it('is offered unless it is hidden', () => expect(completionsOf('cluster', 'rm', '-')).toBe(ALL));
 
   it('that is already on the line is left out unless it can be repeated', () => {
     const words = ['cluster', 'rm', '--force', '--no-wait', '--member', '1', '-o', 'name', '--pull=always', '--'];
-    expect(completionsOf(...words)).toBe('--cluster --member --client-port --file --result --export --heap --help');
+    expect(completionsOf(...words)).toBe('--cluster --member --client-port --file --result --export --heap --help --help-all');
   });
 
   it.each([
