@@ -42,7 +42,7 @@ describe('the script', () => {
       exitCode: 2,
     });
     expect((await runCommand('completion', [], NOBODY)).stderr).toBe(
-      'Error: Missing 1 required arg: shell (bash|zsh) Shell to print the script for.\nTry:   zkd completion --help\n',
+      'Error: The SHELL argument is required: use bash or zsh\nTry:   zkd completion --help\n',
     );
   });
 });
