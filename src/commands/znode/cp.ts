@@ -1,4 +1,4 @@
-import { ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { otherSideFlags } from '../../cli/flags/session.js';
@@ -33,7 +33,7 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     from: znodePath({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
     to: znodePath({ description: 'Path of the copy.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...writeTreeFlags, ...otherSideFlags, ...ignoredYesFlag, ...superUserFlag };
+  static override flags = { ...writeTreeFlags, ...otherSideFlags, ...protectionYesFlag, ...superUserFlag };
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeCp);

@@ -1,5 +1,5 @@
 import { string as stringArg } from '@oclif/core/args';
-import { ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { protectionYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { znodePath } from '../../cli/flags/znode.js';
@@ -44,7 +44,7 @@ export default class ZnodeImport extends WriteTreeCommand {
       ignoreStdin: true,
     }),
   };
-  static override flags = { ...writeTreeFlags, ...ignoredYesFlag, ...superUserFlag };
+  static override flags = { ...writeTreeFlags, ...protectionYesFlag, ...superUserFlag };
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeImport);

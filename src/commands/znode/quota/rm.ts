@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
-import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/confirm.js';
 import { superUserFlag } from '../../../cli/flags/super-user.js';
 import { pathArgument } from '../../../cli/flags/znode.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
@@ -25,7 +25,7 @@ export default class ZnodeQuotaRm extends QuotaCommand {
     'hard-count': boolean({ summary: 'Remove the hard limit on the number of znodes.' }),
     'hard-bytes': boolean({ summary: 'Remove the hard limit on the size of the data.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
     ...superUserFlag,
   };
 

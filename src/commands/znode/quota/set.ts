@@ -1,6 +1,6 @@
 import { custom } from '@oclif/core/flags';
 import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
-import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/confirm.js';
 import { superUserFlag } from '../../../cli/flags/super-user.js';
 import { pathArgument } from '../../../cli/flags/znode.js';
 import { ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
@@ -49,7 +49,7 @@ Quotas have no effect unless the servers run with enforceQuota=true. It is off b
     'hard-count': countFlag({ summary: 'Hard limit on the number of znodes. Overrides --count.' }),
     'hard-bytes': sizeFlag({ summary: 'Hard limit on the size of the data. Overrides --bytes.' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
+    ...protectionYesFlag,
     ...superUserFlag,
   };
 
