@@ -45,7 +45,7 @@ With piped input, it prints only the results, and stops at the first error.`;
     { description: 'Start the shell', command: '<%= config.bin %> znode shell' },
     {
       description: 'Run several commands in one session',
-      command: "printf 'cd /app\nls\nget config\n' | <%= config.bin %> znode shell",
+      command: "printf 'cd /app\\nls\\nget config\\n' | <%= config.bin %> znode shell",
     },
   ];
   static override flags = {
