@@ -10,7 +10,8 @@ const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly Writ
 
 export const counterFlags = advanced({
   'keep-counters': boolean({
-    summary: 'Raise sequence counters to their values in the source, so that no number is used twice. This triggers watches.',
+    summary:
+      'Raise sequence counters to their values in the source, so that no number is used twice. This triggers watches.',
   }),
   'counter-limit': integer({
     summary: 'Do not raise a sequence counter that is more than N too low.',

@@ -88,15 +88,16 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     }),
     ...aclFlag,
     ...advanced({
-    container: boolean({
-      env: 'ZKD_CONTAINER',
-      summary: 'Create a container znode, which is removed after its last child.',
-    }),
-    ttl: durationFlag({
-      env: 'ZKD_TTL',
-      label: 'Time to live',
-      summary: 'Remove the znode after this time without changes or children. Requires extendedTypesEnabled on the servers.',
-    }),
+      container: boolean({
+        env: 'ZKD_CONTAINER',
+        summary: 'Create a container znode, which is removed after its last child.',
+      }),
+      ttl: durationFlag({
+        env: 'ZKD_TTL',
+        label: 'Time to live',
+        summary:
+          'Remove the znode after this time without changes or children. Requires extendedTypesEnabled on the servers.',
+      }),
     }),
     ...superUserFlag,
     ...protectionYesFlag,

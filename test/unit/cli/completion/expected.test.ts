@@ -108,7 +108,9 @@ describe('a flag', () => {
 
   it('that is already on the line is left out unless it can be repeated', () => {
     const words = ['cluster', 'rm', '--force', '--no-wait', '--member', '1', '-o', 'name', '--pull=always', '--'];
-    expect(completionsOf(...words)).toBe('--cluster --member --client-port --file --result --export --heap --help --help-all');
+    expect(completionsOf(...words)).toBe(
+      '--cluster --member --client-port --file --result --export --heap --help --help-all',
+    );
   });
 
   it.each([
