@@ -50,6 +50,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'curator',
         'kazoo',
         'compose',
+        'actionlint',
         ...[20, 22, 24, 26].map((major) => `node/${major}`),
       ])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
@@ -108,6 +109,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^kazoo +it is in /m,
         /^docker +the docker CLI is there$/m,
         /^compose +docker compose is in \S+$/m,
+        /^actionlint +it is in /m,
       ]) {
         expect(result.stdout).toMatch(line);
       }
@@ -196,6 +198,34 @@ describe('bin/setup', { tags: ['root'] }, () => {
       server.close();
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       expect((await readdir(join(cache, 'node/26'))).sort()).toEqual(['.zkd-setup', 'bin']);
+    });
+
+    it('downloads the official actionlint, and requires it only with ZKD_ALL_TESTS', async () => {
+      const cache = await cacheWithout('actionlint');
+      await failInstallers();
+      await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
+      onTestFinished(async () => {
+        await rm(join(sandbox.folder, 'shims/curl'));
+        await sandbox.calls();
+      });
+      const env = { ...machineEngine, ZKD_CACHE_DIR: cache, PATH: await sandbox.pathWithout(['micromamba']) };
+
+      await sandbox.shim('curl', 'exit 6');
+      const offline = await sandbox.setup(['--with-tests'], env);
+      expect(offline).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(offline.stdout).toMatch(/^actionlint +left out: curl exited with 6$/m);
+      expect(await sandbox.setup(['--with-tests'], { ...env, ZKD_ALL_TESTS: '1' })).toMatchObject({ exitCode: 1 });
+
+      // The layout of a release on GitHub.
+      const release = await mkdtemp(join(sandbox.folder, 'release-'));
+      await writeFile(join(release, 'actionlint'), '');
+      const archives = ['amd64', 'arm64'].map((architecture) => `actionlint_1.7.12_linux_${architecture}.tar.gz`);
+      for (const archive of archives) await execa('tar', ['-czf', archive, 'actionlint'], { cwd: release });
+      const { stdout: checksums } = await execa('sha256sum', archives, { cwd: release });
+      await writeFile(join(release, 'actionlint_1.7.12_checksums.txt'), checksums);
+      await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; cp "${release}/\${3##*/}" "$2"`);
+      expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(await readdir(join(cache, 'actionlint/bin'))).toEqual(['actionlint']);
     });
 
     it('uses the docker compose that the machine has', async () => {

@@ -9,6 +9,7 @@ import { BAD_ARGUMENTS, SetupError } from './output.js';
  * @property {boolean} withTests
  * @property {boolean} isQuickstart Images that zkd can pull later are left out.
  * @property {boolean} isPartial What is unavailable only leaves out some tests (test/support/run/groups.ts).
+ * @property {boolean} forbidsSkipping ZKD_ALL_TESTS=1 is set, so no test may be left out.
  */
 
 export const USAGE = `bin/setup [--yes] [--quickstart] [--with-tests] [--help]
@@ -25,7 +26,7 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd (its service is not started),
-                zsh, and the supported releases of Node
+                zsh, actionlint, and the supported releases of Node
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints
 what to do. With --with-tests it leaves out what is unavailable there, unless
@@ -60,12 +61,14 @@ export function parseOptions(args) {
   }
   const isCi = !['', '0', 'false'].includes(process.env.CI ?? '');
   const withTests = args.includes('--with-tests');
-  const requiresAllTests = process.env.ZKD_ALL_TESTS === '1' || (isRoot && isDebian());
+  const forbidsSkipping = process.env.ZKD_ALL_TESTS === '1';
+  const requiresAllTests = forbidsSkipping || (isRoot && isDebian());
   return {
     help,
     yes: isCi || args.includes('--yes'),
     withTests,
     isQuickstart: args.includes('--quickstart') && !withTests,
     isPartial: withTests && !requiresAllTests,
+    forbidsSkipping,
   };
 }

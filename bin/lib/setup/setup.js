@@ -1,5 +1,6 @@
 // Installs what zkd needs on this machine: dependencies, the build, a container engine and images. It can be repeated
 // at any time, and calls no package manager if nothing is missing. Only the steps for Debian need more than Node.
+import { provideActionlint } from './actionlint.js';
 import { installDependencies } from './dependencies.js';
 import { startEngine } from './dockerd.js';
 import { checkEngineAvailable, findStoppedEngine } from './engine-advice.js';
@@ -72,7 +73,7 @@ async function setUp(options) {
  * @param {Options} options
  * @returns {Step[]}
  */
-function stepsForTests(host, { isPartial: isOptional }) {
+function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
   return [
     { name: 'images', run: (runner) => pullTestImage(runner, host) },
     { name: 'client', isOptional, run: compileNpmClient },
@@ -81,6 +82,8 @@ function stepsForTests(host, { isPartial: isOptional }) {
     { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
+    // It only checks an example, so not even root on Debian has to be able to download it.
+    { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
   ];
 }
 

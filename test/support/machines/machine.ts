@@ -8,6 +8,7 @@ import { asShellWord } from '../../../src/runtime/text/encode-text.js';
 export { CACHE, DEFAULT_SOCKET, isRoot };
 
 export const COMPOSE = join(CACHE, 'compose/docker-compose');
+export const ACTIONLINT = join(CACHE, 'actionlint/bin/actionlint');
 
 /** The socket of the machine's engine, even while a test uses another engine. */
 export const ENGINE_SOCKET = selectEndpoint().host.replace('unix://', '');

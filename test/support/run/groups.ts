@@ -1,7 +1,7 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
- * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Elsewhere, groups with missing requirements are
- * skipped.
+ * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Root may still skip actionlint, and Chromium
+ * on Ubuntu, which apt does not have. Elsewhere, groups with missing requirements are skipped.
  */
 import { spawnSync } from 'node:child_process';
 import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
@@ -50,6 +50,7 @@ const GROUPS = {
   script: ['terminals', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
   zsh: ['completion and quoting', 'zsh', 'command -v zsh'],
+  actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
 } as const;
 
 export type Group = keyof typeof GROUPS;
@@ -61,8 +62,9 @@ const succeeds = (command: string): boolean =>
 
 export function findMissingGroups(): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  if (isRoot && isDebian()) return hasChromiumPackage() || succeeds(GROUPS.chromium[2]) ? [] : ['chromium'];
-  return ALL_GROUPS.filter((group) => !succeeds(GROUPS[group][2]));
+  const skippableForRoot: Group[] = hasChromiumPackage() ? ['actionlint'] : ['chromium', 'actionlint'];
+  const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
+  return skippable.filter((group) => !succeeds(GROUPS[group][2]));
 }
 
 export function describeMissing(groups: readonly Group[]): string {
