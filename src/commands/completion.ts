@@ -10,15 +10,20 @@ interface CompletionResult {
 
 export default class Completion extends ZkdCommand<CompletionResult> {
   static override summary = 'Print the shell completion script for zkd.';
-  static override description = `Completes commands, flags, paths of znodes, names of ensembles and remotes, and IDs of members. If the container engine or ZooKeeper does not respond, it silently completes the rest.
-The command only prints the script. Load it when your shell starts, as in the examples; in zsh after compinit.`;
+  static override description = `The script completes commands, flags, znode paths, member IDs, and the names of ensembles and remotes. This command only prints it: load it when your shell starts, as in the examples.`;
   static override examples = [
-    { description: 'For bash, for example in ~/.bashrc', command: 'source <(<%= config.bin %> completion bash)' },
-    { description: 'For zsh, in a folder of $fpath', command: '<%= config.bin %> completion zsh >_zkd' },
+    {
+      description: 'Enable completion in bash (add this line to ~/.bashrc)',
+      command: 'source <(<%= config.bin %> completion bash)',
+    },
+    {
+      description: 'Install it for zsh (run this in a folder of $fpath)',
+      command: '<%= config.bin %> completion zsh >_zkd',
+    },
   ];
   static override args = {
     shell: stringArg({
-      description: 'Shell to print the script for.',
+      description: 'bash or zsh.',
       options: ['bash', 'zsh'],
       required: true,
       ignoreStdin: true,

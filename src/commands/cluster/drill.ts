@@ -3,6 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { checkReportFile, withJunitReport } from '../../cli/drill-report.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -26,19 +27,17 @@ export default class ClusterDrill extends ClusterCommand<DrillResult> {
   static override changes = true;
   static override summary = 'Run failure scenarios, and report outages and lost writes.';
   static override usage = 'cluster drill NAME [-- COMMAND...]';
-  static override description = `For each scenario: starts the command, waits for its session (up to --timeout), causes the fault, holds it, heals, and waits for the command. Meanwhile zkd writes through each member below /zkd-drill, and then reads back from each.
-Scenarios: kill-, pause- and isolate- with leader, follower or majority, and expire.
-The command gets the variables of "cluster env", and ZKD_DRILL_SCENARIO. The file that ZKD_DRILL_HEALED names appears after the healing. The command's output goes to stderr.
-Exit 10 if a write is lost, the ensemble does not become whole, the command fails, no application session existed during a fault, an outage is longer than --max-outage, or no scenario can be run.`;
+  static override description = `Pauses, isolates and kills members, one scenario at a time, while zkd writes through every member. Exits with 10 if a scenario fails, for example because an acknowledged write was lost. Do not run it on an ensemble that is in use.
+A COMMAND runs once per scenario, with the variables of "cluster env". It must stay connected until the file $ZKD_DRILL_HEALED exists, and then exit with 0.`;
   static override examples = [
+    { description: 'Run the default scenarios', command: '<%= config.bin %> cluster drill zk --yes' },
     {
-      description: 'How long does an election take?',
+      description: 'Measure how long an election takes',
       command: '<%= config.bin %> cluster drill zk --scenario kill-leader --hold 2s --yes',
     },
     {
-      description: 'With a test, and a report for CI',
-      command:
-        '<%= config.bin %> cluster drill zk --scenario pause-follower --hold 2s --junit drill.xml --yes -- make test',
+      description: 'Run your test during a fault',
+      command: '<%= config.bin %> cluster drill zk --scenario pause-follower --hold 2s --yes -- make test',
     },
   ];
   static override args = clusterArgument;
@@ -48,21 +47,20 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'NAME,...',
-      summary: 'Run these, in this order; can be repeated. [default: six of them, and expire with a command]',
+      summary: 'Scenarios to run, in order: expire, or kill-, pause- or isolate- followed by leader, follower or majority. Can be repeated.',
     }),
     hold: durationFlag({ summary: 'How long each fault lasts. [default: 10 ticks]' }),
-    'max-outage': durationFlag({
-      env: 'ZKD_MAX_OUTAGE',
-      summary: 'Fail if no write succeeds for longer. Where a fault takes the quorum, this counts from its end.',
-    }),
-    'wait-ready': boolean({
-      summary: 'Start each fault when the command creates the file $ZKD_DRILL_READY, not when it has a session.',
-    }),
-    junit: string({ env: 'ZKD_JUNIT', helpValue: 'FILE', summary: 'Write a report as JUnit XML.' }),
-    ...timeoutFlag({ default: '2m' }),
-    ...dryRunFlag,
+    'max-outage': durationFlag({ env: 'ZKD_MAX_OUTAGE', summary: 'Fail if no write succeeds for longer than this.' }),
+    junit: string({ env: 'ZKD_JUNIT', helpValue: 'FILE', summary: 'Write a JUnit XML report to this file.' }),
     ...yesFlag,
-    ...verboseFlag,
+    ...advanced({
+      'wait-ready': boolean({
+        summary: 'Start each fault when the command creates the file $ZKD_DRILL_READY, not when it opens a session.',
+      }),
+      ...timeoutFlag({ default: '2m' }),
+      ...dryRunFlag,
+      ...verboseFlag,
+    }),
   };
 
   async run(): Promise<DrillResult> {

@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFault } from '../../cli/render/drill.js';
 import {
@@ -28,36 +29,33 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Kill, pause or isolate members, or let sessions expire, to test an application.';
-  static override description = `Acts only on an ensemble on one engine that --cluster or ZKD_CLUSTER names. Returns when the fault is in force. "cluster heal" ends it.
-"follower" is the one with most sessions. "majority" takes the quorum away. An isolated member reaches no other member, but keeps its clients.
-"expire" cuts clients off until their sessions have expired, and then lets them in again. Clients of published ports share one address, so they expire together.
-"isolate" and "expire" need /usr/bin/perl in the image.`;
+  static override summary = 'Kill, pause or isolate members, or expire client sessions.';
+  static override description = `Use it to see how your application copes with a failure. The fault stays in effect until you run "cluster heal", except that an isolation also ends after --for, and "expire" ends when the sessions have expired.
+You must name the ensemble with --cluster or ZKD_CLUSTER.`;
   static override examples = [
+    { description: 'Kill the leader', command: '<%= config.bin %> cluster fault kill leader --cluster zk' },
     {
-      description: 'A partition that ends by itself',
+      description: 'Cut the leader off from the other members for 30 seconds',
       command: '<%= config.bin %> cluster fault isolate leader --for 30s --cluster zk',
     },
-    { description: 'A member that hangs', command: '<%= config.bin %> cluster fault pause 1 --cluster zk' },
   ];
   static override args = {
     fault: stringArg({
-      description: 'What happens.',
+      description: 'kill, pause, isolate or expire.',
       options: [...MEMBER_FAULTS, 'expire'],
       required: true,
       ignoreStdin: true,
     }),
     target: stringArg({
-      description: 'leader, follower, majority, or the id of a member. Not for expire.',
+      description: 'leader, follower, majority, or a member ID. Omit it for expire.',
       ignoreStdin: true,
     }),
   };
   static override flags = {
     cluster: string({ env: 'ZKD_CLUSTER', helpValue: 'NAME', summary: 'Name of the ensemble.' }),
-    for: durationFlag({ summary: 'With isolate: when the partition ends by itself. [default: 5m]' }),
-    container: string({ helpValue: 'NAME', summary: 'With expire: only the sessions of this container.' }),
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    for: durationFlag({ summary: 'With isolate: how long it lasts. [default: 5m]' }),
+    container: string({ helpValue: 'NAME', summary: 'With expire: affect only the sessions of this container.' }),
+    ...advanced({ ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<FaultResult> {

@@ -9,11 +9,14 @@ export default class ClusterHeal extends ClusterCommand<HealResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'End all faults of an ensemble, and wait until it is ready.';
-  static override description = `Ends a partition, and lets paused and stopped members run again. The ensemble has to be named.
-A member that is still looking for its leader after 8 seconds is restarted, because it may pause for a minute between votes.`;
+  static override description = `Ends a network partition, resumes paused members, and starts killed or stopped ones. A member that has not found the leader after 8 seconds is restarted.
+You must name the ensemble with NAME, --cluster or ZKD_CLUSTER.`;
   static override examples = [
-    { description: 'After "cluster fault"', command: '<%= config.bin %> cluster heal --cluster zk' },
-    { description: 'With more time for a large tree', command: '<%= config.bin %> cluster heal zk --timeout 5m' },
+    { description: 'Undo "cluster fault"', command: '<%= config.bin %> cluster heal zk' },
+    {
+      description: 'Allow more time for members that load a large tree',
+      command: '<%= config.bin %> cluster heal zk --timeout 5m',
+    },
   ];
   static override args = clusterArgument;
   static override flags = { ...timeoutFlag({ default: '60s' }), ...verboseFlag };

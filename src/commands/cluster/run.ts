@@ -1,10 +1,21 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { runInForeground } from '../../runtime/process/run-in-foreground.js';
+
+/** The flags that the short help describes, in this order. The help of `cluster up` describes more of them. */
+const COMMON_FLAGS = ['size', 'logs', 'image', 'file', 'client-port', 'bind', 'ephemeral', 'secure', 'timeout'];
+
+/** Puts the common flags first, and marks the others as advanced. */
+function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: Flags): Flags {
+  const common = Object.fromEntries(COMMON_FLAGS.map((name) => [name, { ...flags[name], helpGroup: undefined }]));
+  const others = Object.fromEntries(Object.entries(flags).filter(([name]) => !COMMON_FLAGS.includes(name)));
+  return { ...common, ...advanced(others) } as Flags;
+}
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
 
@@ -12,36 +23,30 @@ export default class ClusterRun extends UpCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
   static override takesChild = true;
   static override changes = true;
-  static override summary = 'Create and start a new ensemble, or one for the time of a command.';
+  static override summary = 'Run a command with a temporary ensemble, or create a new ensemble.';
   static override usage = 'cluster run [NAME] [-- COMMAND...]';
-  static override description = `Works like "cluster up", but fails if an ensemble of that name, or data volumes kept from one, exist already (exit 4).
-Waits until the ensemble is ready. If the command fails or is stopped with Ctrl-C, it removes what it has created.
-With a COMMAND, the ensemble gets a name and ports of its own, unless you give them; ZKD_CLUSTER does not name it. The command runs with the variables of "cluster env" and gets zkd's signals. Then the ensemble and its data are removed, and zkd ends with the command's exit code. What a killed run has left is removed by the next one.
-With --secure, the command also gets the files of a user: the variables of zkd.env, and their folder in ZKD_USER_FILES.`;
+  static override description = `With a COMMAND, zkd starts an ensemble with a unique name and free ports, and passes its address to the command in ZKD_CONNECT. When the command exits, zkd removes the ensemble with its data, and exits with the command's exit code.
+Without a COMMAND, it works like "cluster up", but fails if the ensemble or its data volumes already exist. The ensemble then runs until you remove it.`;
   static override examples = [
     {
-      description: 'A CI step, with the logs after a failure',
+      description: 'Run your tests, and save the server logs if they fail',
       command: '<%= config.bin %> cluster run --size 1 --logs zk-logs -- make test',
     },
     {
-      description: 'A temporary ensemble for a test run',
+      description: 'Create an ensemble for several steps of a CI job',
       command: '<%= config.bin %> cluster run ci --ephemeral --client-port auto',
-    },
-    {
-      description: 'Five voting members and two observers',
-      command: '<%= config.bin %> cluster run big --size 5 --observers 2',
     },
   ];
   static override args = UpCommand.args;
-  static override flags = {
+  static override flags = withCommonFirst({
     ...UpCommand.flags,
     'replace-host': replaceHost,
     logs: string({
       env: 'ZKD_LOGS',
       helpValue: 'DIR',
-      summary: 'With a COMMAND: export the logs into this folder after a failure.',
+      summary: 'Export the server logs to this folder if the COMMAND or the start of the ensemble fails.',
     }),
-  };
+  });
   protected readonly mode = 'run';
 
   protected override get exitsAsChild(): boolean {

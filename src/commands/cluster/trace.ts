@@ -11,34 +11,38 @@ import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ClusterTrace extends ClusterCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
-  static override summary = 'Show elections and the phases of Zab on one timeline.';
-  static override description = `Shows who lost whom, each changed vote with its reason, discovery, synchronization and broadcast, from the members' logs.
-Kills, pauses and partitions come from the engine, which remembers only its last events. AFTER is the time since the last of them. It is no outage: "cluster drill" measures that.
---log reads saved logs, such as the output of "kubectl logs", and needs neither an engine nor a server.
---json prints one document per line.`;
+  static override summary = 'Show the leader elections of an ensemble on one timeline.';
+  static override description = `Merges the logs of all members, and shows who lost the leader, how each member voted and why, and how the followers caught up. The AFTER column is the time since the last kill, pause or partition.
+With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`;
   static override examples = [
-    { description: 'The last ten minutes', command: '<%= config.bin %> cluster trace zk --since 10m' },
-    { description: 'All that the logs have, for a program', command: '<%= config.bin %> cluster trace zk --json' },
+    {
+      description: 'Show the elections of the last ten minutes',
+      command: '<%= config.bin %> cluster trace zk --since 10m',
+    },
+    {
+      description: 'Print all events as JSON, one document per line',
+      command: '<%= config.bin %> cluster trace zk --json',
+    },
   ];
   static override args = clusterArgument;
   static override flags = {
     since: custom({
       helpValue: 'DURATION|TIME',
       parse: async (input) => parsePointInTime(input, 'Time', Date.now()),
-      summary: 'Only the last period, such as 10m, or since an ISO 8601 time.',
+      summary: 'Start this long ago (10m), or at an ISO 8601 time.',
     })(),
     follow: boolean({ char: 'f', summary: 'Keep printing new events.' }),
-    'from-dir': string({
-      helpValue: 'DIR',
-      exclusive: ['follow'],
-      summary: 'Read a folder of "cluster logs --export".',
-    }),
     log: string({
       helpValue: 'FILE',
       multiple: true,
       multipleNonGreedy: true,
       exclusive: ['follow', 'from-dir'],
-      summary: 'Read a saved log of one or more members; - reads stdin. Can be repeated.',
+      summary: 'Read a saved log file, or stdin with -. Can be repeated.',
+    }),
+    'from-dir': string({
+      helpValue: 'DIR',
+      exclusive: ['follow'],
+      summary: 'Read a folder that "cluster logs --export" wrote.',
     }),
   };
   protected override isStream = true;
