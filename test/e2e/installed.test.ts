@@ -16,6 +16,7 @@ import {
   expectWorking,
   Home,
   NODE_RELEASES,
+  openStrangersRegistry,
   pack,
   type Packed,
 } from '../support/machines/installation.js';
@@ -74,6 +75,11 @@ describe('the archive', () => {
     for (const file of ['@oclif/core/LICENSE', 'chalk/license', 'docker-modem/LICENSE', 'yaml/LICENSE'])
       expect(notices).toContain((await readFile(join(root, 'node_modules', file), 'utf8')).trim());
     expect(notices).not.toMatch(/^vitest /m);
+  });
+
+  it('is not marked as private, which only a real "npm publish" would reject', async () => {
+    const { stdout } = await execa('tar', ['-xOzf', packed.archive, 'package/package.json']);
+    expect(JSON.parse(stdout)).not.toHaveProperty('private');
   });
 
   it('stays small', () => {
@@ -137,6 +143,22 @@ describe('the compile cache of an installed zkd', () => {
 
 it('npx runs zkd from the archive', async () => {
   await expectVersion(await homeWith(24), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
+});
+
+it('"npx --no zkd" downloads nothing without zkd, and with it passes on all flags and provides a nested zkd', async () => {
+  const home = await homeWith(24);
+  const { env, requests } = await openStrangersRegistry();
+  const run = (...words: string[]) => home.run(words, { ...env, CI: 'true' });
+  const missing = await run('npx', '--no', 'zkd', 'cluster', 'ls');
+  expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('missing packages') as string });
+  expect(requests).not.toContain('GET /zkd.tgz');
+
+  expect(await run('npm', 'install', '--no-save', '--prefix', '.', packed.archive)).toMatchObject({ exitCode: 0 });
+  const { connect } = (await ensembles.share()).cluster;
+  const nested = ['zkd', 'znode', 'ls', '/zookeeper', '--connect', connect, '--json'];
+  const result = await run('npx', '--no', 'zkd', 'lock', 'run', '/npx', '--connect', connect, '--', ...nested);
+  expect(result.exitCode, result.stderr).toBe(0);
+  expect(JSON.parse(result.stdout)).toMatchObject({ path: '/zookeeper' });
 });
 
 it('unbuilt sources explain how to build them, and a global npm install builds them', async () => {

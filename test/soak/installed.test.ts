@@ -1,14 +1,17 @@
-/** Installs zkd by each method with every release of Node. */
-import { mkdtemp, rm } from 'node:fs/promises';
+/** Installs zkd by each method with every release of Node, and rehearses publishing it. */
+import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import {
   commitSources,
+  copySources,
   expectCommandsWork,
   expectWorking,
   Home,
   NODE_RELEASES,
+  openStrangersRegistry,
   pack,
 } from '../support/machines/installation.js';
 import { useEnsembles } from '../support/scenario.js';
@@ -47,3 +50,18 @@ it.each(NODE_RELEASES)(
     }
   },
 );
+
+it('passes "npm publish --dry-run" without a warning about package.json, and restores that file', async () => {
+  const sources = await copySources(join(folder, 'published'));
+  await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(sources, 'node_modules'));
+  const readManifest = () => readFile(join(sources, 'package.json'), 'utf8');
+  const manifest = await readManifest();
+  const home = await Home.create(26);
+  onTestFinished(() => home.remove());
+  const { env } = await openStrangersRegistry();
+
+  const { exitCode, stderr } = await home.run(['npm', 'publish', '--dry-run', sources], env);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr.match(/^npm warn .*/gm)).toEqual([expect.stringContaining('requires you to be logged in')]);
+  expect(await readManifest()).toBe(manifest);
+});

@@ -1,10 +1,13 @@
 /** Installs zkd as users do: with npm, from the archive or from the sources, on a chosen release of Node. */
+import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { CACHE } from './machine.js';
 import type { Cluster } from '../scenario.js';
 import { zkd } from '../zkd.js';
@@ -70,6 +73,25 @@ export async function commitSources(folder: string): Promise<string> {
   await git('add', '--all');
   await git('commit', '--quiet', '--message', 'All');
   return `git+file://${copy}`;
+}
+
+/**
+ * Serves an npm registry on loopback until the test ends. It has only a stranger's package with the name zkd. Returns the
+ * variables that make npm use it, and the requests so far.
+ */
+export async function openStrangersRegistry(): Promise<{ env: Record<string, string>; requests: string[] }> {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    requests.push(`${request.method} ${request.url}`);
+    const dist = { tarball: `http://${request.headers.host}/zkd.tgz` };
+    const versions = { '0.0.1': { name: 'zkd', version: '0.0.1', bin: { zkd: 'index.js' }, dist } };
+    response.writeHead(request.url === '/zkd' ? 200 : 404, { 'content-type': 'application/json' });
+    response.end(JSON.stringify({ name: 'zkd', 'dist-tags': { latest: '0.0.1' }, versions }));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  return { env: { npm_config_registry: `http://127.0.0.1:${port}`, npm_config_noproxy: '127.0.0.1' }, requests };
 }
 
 /** Returns the variables that npm needs to reach its registry, and nothing else of the caller's configuration. */
