@@ -71,6 +71,9 @@ export function affectedBy(changed) {
     ? ['test/e2e/setup', 'test/e2e/installed', 'test/e2e/completion', 'test/e2e/dev']
     : [];
   const manual = changed.some((file) => file.endsWith('.md')) ? ['test/commands/manual'] : [];
+  const ciExamples = changed.some((file) => /^docs\/(ci\.md|examples\/ci\/)/.test(file))
+    ? ['test/commands/ci-examples']
+    : [];
   const ofSubjects = affected.flatMap((subject) => subject.tests);
-  return [...new Set([...(isFast ? FAST : []), ...ofSubjects, ...setup, ...manual, ...tests])];
+  return [...new Set([...(isFast ? FAST : []), ...ofSubjects, ...setup, ...manual, ...ciExamples, ...tests])];
 }

@@ -1,0 +1,26 @@
+# Save as .github/workflows/test.yml
+name: test
+on: [push, pull_request]
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - name: Install zkd from the archive in this repository
+        run: npm install --no-save ./vendor/zkd.tgz
+      - name: Run the tests
+        run: npx --no zkd cluster run --size 1 --logs zk-logs -- make test
+      - name: Run a test while members fail
+        run: >-
+          npx --no zkd cluster run --file zkd.yaml --logs zk-logs --
+          zkd cluster drill --yes -- ./my-test
+      - name: Keep the server logs of a failed run
+        if: failure()
+        uses: actions/upload-artifact@v5
+        with:
+          name: zk-logs
+          path: zk-logs

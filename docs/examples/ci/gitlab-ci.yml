@@ -1,0 +1,21 @@
+# Save as .gitlab-ci.yml
+test:
+  image: node:24
+  services: ['docker:dind']
+  variables:
+    DOCKER_HOST: tcp://docker:2376
+    DOCKER_TLS_CERTDIR: /certs
+    DOCKER_CERT_PATH: /certs/client
+    DOCKER_TLS_VERIFY: '1'
+  before_script:
+    - npm install --no-save ./vendor/zkd.tgz
+  script:
+    - npx --no zkd cluster run --size 1 --bind 0.0.0.0 --logs zk-logs -- make test
+    - >-
+      npx --no zkd cluster run --file zkd.yaml --bind 0.0.0.0 --logs zk-logs --
+      zkd cluster drill --yes --junit drill.xml -- ./my-test
+  artifacts:
+    when: always
+    paths: [zk-logs]
+    reports:
+      junit: drill.xml

@@ -1,0 +1,64 @@
+/** The examples for CI are valid, and nothing in the manual can install a stranger's package with the name zkd. */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { flagsOf, loadCommand } from '../support/commands.js';
+import { ACTIONLINT } from '../support/machines/machine.js';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const EXAMPLES = 'docs/examples/ci';
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+const readExample = (name: string): string => read(`${EXAMPLES}/${name}`);
+
+describe('the examples for CI', () => {
+  it.each(readdirSync(join(ROOT, EXAMPLES)))('are shown unchanged in the guide: %s', (name) => {
+    expect(read('docs/ci.md')).toContain(`\`\`\`yaml\n${readExample(name)}\`\`\`\n`);
+  });
+
+  it('pass actionlint', { tags: ['actionlint'] }, () => {
+    const workflow = join(ROOT, EXAMPLES, 'github-actions.yml');
+    expect(spawnSync(ACTIONLINT, [workflow], { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
+  });
+
+  it.each(['github-actions.yml', 'gitlab-ci.yml'])('use only flags that exist: %s', async (name) => {
+    // Parsing joins the commands that span several lines.
+    const text = JSON.stringify(parse(readExample(name)));
+    const commands = [...text.matchAll(/zkd cluster (\w+) (.*?) -- /g)];
+    expect(commands.map(([, verb]) => verb)).toEqual(['run', 'run', 'drill']);
+    for (const [, verb, words = ''] of commands) {
+      const known = Object.keys(flagsOf(await loadCommand(`cluster:${verb}`)));
+      expect(known).toEqual(expect.arrayContaining(words.match(/(?<=--)[\w-]+/g) ?? []));
+    }
+  });
+});
+
+const RUNS_ZKD = /\b(?:npx|pnpx|bunx|bun x|npm exec|(?:pnpm|yarn) dlx)(?:\s+-\S+)*\s+zkd\b/g;
+const RUNS_LOCAL_ZKD = /^npx (?:--no|--package=\.\/\S+) zkd$/;
+const INSTALLS_BY_NAME = /\b(?:npm|pnpm|bun|yarn)\s+(?:install|i|add)(?:\s+-\S+)*\s+zkd(?![\w/-]|\.\w)/g;
+
+/** Returns the commands that would look for zkd in a package registry. */
+function findRegistryCommands(text: string): string[] {
+  const runs = text.match(RUNS_ZKD) ?? [];
+  const installs = text.match(INSTALLS_BY_NAME) ?? [];
+  return [...runs.filter((command) => !RUNS_LOCAL_ZKD.test(command.replace(/\s+/g, ' '))), ...installs];
+}
+
+describe('a command that takes zkd from a registry', () => {
+  it.each(['npx zkd', 'npx --yes zkd', 'bunx zkd', 'npm install --global zkd', 'pnpm add -D zkd'])(
+    'is recognised: %s',
+    (command) => {
+      expect(findRegistryCommands(`Run \`${command}\`.`)).toEqual([command]);
+    },
+  );
+
+  it('is in no page, example or help text', () => {
+    const docs = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+      .filter((file) => /\.(md|ya?ml|sh)$/.test(file))
+      .map((file) => `docs/${file}`);
+    for (const file of ['README.md', 'CONTRIBUTING.md', ...docs])
+      expect(findRegistryCommands(read(file)), file).toEqual([]);
+  });
+});
