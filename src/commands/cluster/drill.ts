@@ -47,7 +47,8 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'NAME,...',
-      summary: 'Scenarios to run, in order: expire, or kill-, pause- or isolate- followed by leader, follower or majority. Can be repeated.',
+      summary:
+        'Scenarios to run, in order: expire, or kill-, pause- or isolate- followed by leader, follower or majority. Can be repeated.',
     }),
     hold: durationFlag({ summary: 'How long each fault lasts. [default: 10 ticks]' }),
     'max-outage': durationFlag({ env: 'ZKD_MAX_OUTAGE', summary: 'Fail if no write succeeds for longer than this.' }),
