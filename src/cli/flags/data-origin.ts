@@ -2,6 +2,7 @@
 import { string } from '@oclif/core/flags';
 import type { DataOrigin, NamedLocation } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
+import { advanced } from './help-group.js';
 import { repeatedValues } from './repeated.js';
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
@@ -15,18 +16,18 @@ export const locationFlags = (variables: { readonly dir?: string; readonly volum
     ...REPEATABLE,
     ...(variables.dir && { env: variables.dir }),
     helpValue: 'DIR',
-    summary: "Take a server's files from anywhere below this folder. Name a second place if its logs are elsewhere.",
+    summary: "Read a server's files from this folder. If its logs are elsewhere, pass a second --from-* flag.",
   }),
   'from-volume': string({
     ...REPEATABLE,
     ...(variables.volume && { env: variables.volume }),
     helpValue: 'VOLUME[:PATH]',
-    summary: 'The same for a volume of the engine.',
+    summary: "Read a server's files from this volume.",
   }),
   'from-container': string({
     ...REPEATABLE,
     helpValue: 'NAME[:PATH]',
-    summary: 'The same for a container, running or not.',
+    summary: "Read a server's files from this container.",
   }),
 });
 
@@ -39,7 +40,7 @@ export const filesFlags = {
     summary: "Read a backup instead of the ensemble's files.",
     exclusive: LOCATION_FLAGS,
   }),
-  ...locationFlags(),
+  ...advanced(locationFlags()),
 };
 
 type LocationFlagValues = {

@@ -4,6 +4,7 @@ import { boolean, custom, string } from '@oclif/core/flags';
 import { planBackup, type BackupOutcome } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
@@ -22,43 +23,43 @@ export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
   static override changes = true;
   static override summary = 'Back up an ensemble to a file.';
-  static override description = `Copies the data of one member while the ensemble works on. The backup has every write that was acknowledged before the command began, and "cluster restore" makes an ensemble of it.
-Before the backup counts as complete, a temporary server on the same engine loads it; --no-verify skips this. FILE appears only when the backup is complete, and only you can read it. Until then, an older file of that name stays.
-Without FILE, the backup is written into the current folder, or into that of --dir, and its name has the ensemble and the time (UTC). With "-" it goes to stdout.
-A backup has all znodes with their ACLs, and the settings of the ensemble, but not the password of its super user.`;
+  static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server.
+
+Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.`;
   static override examples = [
-    { description: 'To a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
+    { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
     {
-      description: 'Every night: keep the last seven backups',
+      description: 'Make a nightly backup, and keep the last seven',
       command: '<%= config.bin %> cluster backup --cluster zk --dir backups --keep 7',
     },
-    { description: 'Through a pipe', command: '<%= config.bin %> cluster backup - --no-verify | tar --list --gzip' },
+    {
+      description: 'Write the backup to a pipe',
+      command: '<%= config.bin %> cluster backup - --no-verify | tar --list --gzip',
+    },
   ];
   static override args = {
     file: stringArg({ description: 'File to write, or "-" for stdout.', ignoreStdin: true }),
   };
   static override flags = {
-    verify: boolean({
-      env: 'ZKD_VERIFY',
-      allowNo: true,
-      default: true,
-      summary: 'Load the backup in a temporary server.',
-    }),
     dir: string({
       env: 'ZKD_DIR',
       helpValue: 'DIR',
-      summary: 'Folder for backups whose names have the time; it is created if necessary.',
+      summary: 'Folder for timestamped backups. It is created if missing.',
     }),
     keep: custom<number>({
       env: 'ZKD_KEEP',
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Number of backups', 1, 1_000_000),
-      summary: 'With --dir: after a verified backup, remove all but the newest N of this ensemble.',
+      summary: "Keep only the ensemble's newest N backups in --dir.",
     })(),
-    ...probeTimeoutFlag,
+    verify: boolean({
+      env: 'ZKD_VERIFY',
+      allowNo: true,
+      default: true,
+      summary: 'Load the backup in a temporary server. On by default.',
+    }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    ...advanced({ ...probeTimeoutFlag, ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<BackupResult> {

@@ -4,6 +4,7 @@ import { restore, type DataOrigin, type RestoreResult } from '../../backup/index
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/data-origin.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { logPointFlag } from '../../cli/flags/log-point.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { mergeExplicitSettings, settingFlags } from '../../cli/flags/settings.js';
@@ -32,54 +33,50 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Create an ensemble from a backup, or replace the data of one.';
-  static override description = `Creates a new ensemble with the data of a backup that "cluster backup" has made, and waits until it is ready. It gets the name and the settings of the backup, unless you give others: its size can be another one, too.
-If the ensemble exists, nothing is changed (exit 4). Give another NAME to look at the backup beside it, or --replace to replace its data. --replace first backs up the present data, with every acknowledged write, into the current folder; the ensemble's name, ports and settings stay.
-All sessions end with a restore, and their ephemeral znodes go: clients open new sessions, and take their locks again.
+  static override summary = 'Create an ensemble from a backup, or replace the data of an existing one.';
+  static override description = `A new ensemble gets the name and settings that are stored in the backup. NAME and the flags of "cluster up", such as --size, override them. Instead of FILE, a --from-* flag reads the files of an ensemble or of any ZooKeeper server.
 
-Instead of FILE, --from-cluster takes the files of a running ensemble, and --from-dir, --from-volume and --from-container those of any ZooKeeper 3.5 to 3.9. --before goes back to a zxid or time that they cover. Damaged or incomplete data is refused before anything changes (exit 12). See docs/backup.md.
-
-If the command was killed, run it again: it finishes the work. Until then, the ensemble cannot be started by other commands.`;
+--replace first backs up the current data to the current folder. It ends all sessions, so clients lose their ephemeral znodes and locks. If a restore is interrupted, run the same command again to finish it.`;
   static override examples = [
     {
-      description: 'Look at a backup, beside the ensemble',
+      description: 'Open a backup in a separate ensemble named dev',
       command: '<%= config.bin %> cluster restore zk.tar.gz dev --size 1',
     },
     {
-      description: 'Replace the data of the ensemble',
+      description: 'Replace the data of the ensemble that was backed up',
       command: '<%= config.bin %> cluster restore zk.tar.gz --replace',
     },
   ];
   static override args = {
-    file: stringArg({ description: 'The backup, or a single snapshot.', ignoreStdin: true }),
-    name: stringArg({ description: 'Name of the ensemble.', ignoreStdin: true }),
+    file: stringArg({ description: 'Backup file, or a single ZooKeeper snapshot.', ignoreStdin: true }),
+    name: stringArg({ description: 'Name of the ensemble to create or replace.', ignoreStdin: true }),
   };
   static override flags = {
-    ...locationFlags({ dir: 'ZKD_FROM_DIR', volume: 'ZKD_FROM_VOLUME' }),
+    replace: boolean({ summary: 'Replace the data of an existing ensemble.' }),
+    before: logPointFlag({ summary: 'Restore the state before this zxid or time, such as 10m (ten minutes ago).' }),
     'from-cluster': string({
       helpValue: 'NAME',
-      summary: 'Take the files of a running ensemble.',
+      summary: 'Read the files of a running ensemble.',
       exclusive: LOCATION_FLAGS,
     }),
-    before: logPointFlag({
-      summary: 'Restore the state just before this change or time, or as it was so long ago, such as 10m.',
-    }),
-    ...dryRunFlag,
-    replace: boolean({ summary: 'Replace the data of an ensemble that exists.' }),
+    ...locationFlags({ dir: 'ZKD_FROM_DIR', volume: 'ZKD_FROM_VOLUME' }),
     'accept-data-loss': boolean({
       summary:
-        'Take damaged data as far as it is whole. With --replace: also go on if the present data cannot be backed up.',
+        'Use the intact part of damaged data. With --replace, also continue if the current data cannot be backed up.',
     }),
-    ...restoreSettingFlags,
+    ...dryRunFlag,
     ...yesFlag,
-    ...pullFlag,
-    ...waitFlag,
-    ...timeoutFlag({ default: '5m' }),
-    'keep-on-failure': boolean({
-      env: 'ZKD_KEEP_ON_FAILURE',
-      summary: 'Keep what was created if the ensemble does not become ready.',
+    ...advanced({
+      ...restoreSettingFlags,
+      ...pullFlag,
+      ...waitFlag,
+      ...timeoutFlag({ default: '5m' }),
+      'keep-on-failure': boolean({
+        env: 'ZKD_KEEP_ON_FAILURE',
+        summary: 'Keep what was created if the ensemble does not become ready.',
+      }),
+      ...verboseFlag,
     }),
-    ...verboseFlag,
   };
 
   async run(): Promise<RestoreResult> {

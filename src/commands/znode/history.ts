@@ -26,29 +26,26 @@ const PROGRESS_INTERVAL_MS = 3000;
 
 export default class ZnodeHistory extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'refused'];
-  static override summary = 'List who created, changed and deleted a znode, and when.';
-  static override description = `Reads ZooKeeper's transaction logs, and prints a line for each change, the oldest first: created, changed, acl or deleted. With --json, each line is a document. At the end, stderr says how far the logs reach. Where they are damaged or have a gap, the rest is listed, and the exit code is 9.
+  static override summary = 'Show who created, changed and deleted a znode, and when.';
+  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. With --recursive, it also suggests the "znode restore" command that undoes a deletion.
 
-With --recursive, it also suggests the "znode restore" that undoes a deletion, or says why it cannot choose one.
-
-The logs come from the healthy members of the ensemble: where one has a gap, another fills it. Only committed changes are listed. --backup and --from-dir need neither an ensemble nor an engine.
-
-The owner of a session is known if it is still connected to the ensemble, or if it is a zkd that has taken a lock.
-
-A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
+TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   static override examples = [
     {
-      description: 'What happened to a tree in the last hour',
+      description: 'Show what happened to a tree in the last hour',
       command: '<%= config.bin %> znode history /app --recursive --since 1h',
     },
-    { description: 'All values that a znode has had', command: '<%= config.bin %> znode history /app/config --data' },
+    {
+      description: 'Show every value that a znode has had',
+      command: '<%= config.bin %> znode history /app/config --data',
+    },
   ];
   static override args = pathArgument;
   static override flags = {
-    recursive: boolean({ char: 'r', aliases: ['R'], summary: 'Also list the changes of all znodes below it.' }),
-    since: logPointFlag({ summary: 'Only changes from this moment on.' }),
-    until: logPointFlag({ summary: 'Only changes up to this moment.' }),
-    data: boolean({ summary: 'Show the values and ACLs. In JSON, "isNull" tells null data from empty data.' }),
+    recursive: boolean({ char: 'r', aliases: ['R'], summary: 'Include all znodes below PATH.' }),
+    since: logPointFlag({ summary: 'Start at this zxid or time.' }),
+    until: logPointFlag({ summary: 'Stop at this zxid or time.' }),
+    data: boolean({ summary: 'Show the values and ACLs that were written.' }),
     ...filesFlags,
   };
   protected override isStream = true;

@@ -3,6 +3,7 @@ import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { logPointFlag } from '../../cli/flags/log-point.js';
 import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/write-tree.js';
 import { pathArgument } from '../../cli/flags/znode.js';
@@ -32,35 +33,31 @@ export default class ZnodeRestore extends WriteTreeCommand {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Put a tree back as it was before a moment.';
-  static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune. Missing parents are created without data, with the ACLs that they had.
+  static override summary = 'Restore a tree of znodes to an earlier state.';
+  static override description = `Reads the earlier tree from the members' snapshots and logs, shows what would change, and asks for confirmation. The ensemble keeps serving clients. Use "znode history" to find the zxid or time for --before.
 
-Parents that come back get their sequence counters, up to --counter-limit. Existing parents get theirs only with --keep-counters. zkd warns of counters that stay too low.
-
-Only the znodes that were shown are changed. Those that somebody else changes while the question is open are left alone and listed at the end (exit code 9). --prune never removes ephemeral znodes or their parents.
-
-"znode history" shows the moments. A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m. With --backup or the files of another server, --before can be left out, and the target can be any ZooKeeper.
-
-In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, versions and times do not come back. It is not atomic: after an interruption, run it again with the same zxid or time.`;
+Ephemeral znodes are not restored. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
     {
-      description: 'What would be undone of the last ten minutes',
+      description: 'Preview undoing the last ten minutes',
       command: '<%= config.bin %> znode restore /app --before 10m --dry-run',
     },
     {
-      description: 'Take one tree from a backup, and remove what is newer',
+      description: 'Restore one tree from a backup, and delete newer znodes',
       command: '<%= config.bin %> znode restore /app --backup zk.tar.gz --prune --yes',
     },
   ];
   static override args = pathArgument;
   static override flags = {
-    before: logPointFlag({ summary: 'Restore the state just before this change or time.' }),
-    prune: boolean({ summary: 'Also remove znodes that did not exist then.' }),
+    before: logPointFlag({ summary: 'Restore the state before this zxid or time, such as 10m (ten minutes ago).' }),
+    prune: boolean({ summary: 'Also delete znodes that were created later.' }),
+    ...filesFlags,
     ...dryRunFlag,
     ...yesFlag,
-    'accept-data-loss': boolean({ summary: 'Take damaged files as far as they are whole.' }),
-    ...counterFlags,
-    ...filesFlags,
+    ...advanced({
+      'accept-data-loss': boolean({ summary: 'Use the intact part of damaged files.' }),
+      ...counterFlags,
+    }),
   };
 
   async run(): Promise<RestoreResult> {

@@ -12,13 +12,13 @@ interface InspectResult {
 }
 
 export default class ClusterBackupInspect extends ZkdCommand<InspectResult> {
-  static override summary = 'Check a backup file, and show what is in it.';
-  static override description = `Reads the whole file and compares every part with its checksum. No container engine is needed. A damaged or incomplete file is an error (exit 2).`;
+  static override summary = 'Check a backup file, and show what it contains.';
+  static override description = `Verifies the checksum of every file in the backup, and exits with 2 if the backup is damaged or incomplete. It does not need a container engine.`;
   static override examples = [
-    { description: 'What is in it', command: '<%= config.bin %> cluster backup inspect zk.tar.gz' },
-    { description: 'For scripts', command: '<%= config.bin %> cluster backup inspect zk.tar.gz --json' },
+    { description: 'Check a backup', command: '<%= config.bin %> cluster backup inspect zk.tar.gz' },
+    { description: 'Print its manifest as JSON', command: '<%= config.bin %> cluster backup inspect zk.tar.gz --json' },
   ];
-  static override args = { file: stringArg({ description: 'The backup.', required: true, ignoreStdin: true }) };
+  static override args = { file: stringArg({ description: 'Backup file to check.', required: true, ignoreStdin: true }) };
 
   async run(): Promise<InspectResult> {
     const { args } = await this.parse(ClusterBackupInspect);

@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
+import { advanced } from '../../../cli/flags/help-group.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../../cluster/index.js';
@@ -19,14 +20,17 @@ export default class UserAdd extends ClusterCommand<UserChange<AddedUser>> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Let users into a secure ensemble, and write their files.';
-  static override description = `DIR/NAME gets ca.pem, user.pem with the user's key and certificate, and settings: zkd.env, java.properties and kafka.properties. zkd keeps no copy of the key.
+  static override summary = 'Add users to a secure ensemble, and write their keys and client settings.';
+  static override description = `Each user gets the folder DIR/NAME, with a key, a certificate, and settings for zkd, Java and Kafka clients. zkd keeps no copy of the key.
 
-On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members restart one by one, and sessions live on: add several users at once to restart only once. Stopped members are started.`;
+On a swarm, or before ZooKeeper 3.8.5, the members restart one at a time. Add several users in one command to restart them only once.`;
   static override examples = [
-    { description: 'Two users', command: '<%= config.bin %> cluster user add kafka alice --out users --cluster safe' },
     {
-      description: 'A new certificate; the old one stays valid',
+      description: 'Add two users, and write users/shop and users/kafka',
+      command: '<%= config.bin %> cluster user add shop kafka --out users --cluster safe',
+    },
+    {
+      description: 'Issue a new certificate; the old one stays valid',
       command: '<%= config.bin %> cluster user add alice --renew --out users --cluster safe',
     },
   ];
@@ -34,18 +38,16 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
     name: stringArg({ description: 'Names of the users.', required: true, multiple: true, ignoreStdin: true }),
   };
   static override flags = {
-    out: string({ helpValue: 'DIR', required: true, summary: 'Folder in which each user gets a folder.' }),
-    renew: boolean({ summary: 'Issue another certificate for users that exist, or finish an interrupted renewal.' }),
+    out: string({ helpValue: 'DIR', required: true, summary: "Folder for the users' files. Required." }),
+    renew: boolean({ summary: 'Issue a new certificate for an existing user, or finish an interrupted renewal.' }),
     valid: string({
       env: 'ZKD_VALID',
       helpValue: 'DURATION',
       default: '10y',
-      summary: 'How long the certificates are valid, such as 90d.',
+      summary: 'Lifetime of the certificates, such as 90d.',
     }),
-    ...timeoutFlag({ default: '60s' }),
     ...dryRunFlag,
-    ...ignoredYesFlag,
-    ...verboseFlag,
+    ...advanced({ ...timeoutFlag({ default: '60s' }), ...ignoredYesFlag, ...verboseFlag }),
   };
 
   async run(): Promise<UserChange<AddedUser>> {

@@ -14,12 +14,13 @@ interface LsResult {
 export default class UserLs extends ClusterCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override summary = 'List the users of a secure ensemble.';
-  static override description = `One row for each certificate: a user has two while it is renewed, the newest last. Needs only the container engine.
-
-STATE shows what the members enforce. A removed certificate is listed as long as a member may accept it, except with --output name. In JSON it is in "removals".`;
+  static override description = `Each row is a certificate, so a user has two rows during a renewal. STATE shows whether the members accept the certificate. A removed certificate stays in the table until no member accepts it.`;
   static override examples = [
-    { description: 'All users', command: '<%= config.bin %> cluster user ls --cluster safe' },
-    { description: 'Only their names', command: '<%= config.bin %> cluster user ls --cluster safe --output name' },
+    { description: 'List all users', command: '<%= config.bin %> cluster user ls --cluster safe' },
+    {
+      description: 'Print only their names',
+      command: '<%= config.bin %> cluster user ls --cluster safe --output name',
+    },
   ];
   static override flags = outputFlag;
 

@@ -2,6 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
+import { advanced } from '../../../cli/flags/help-group.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { formatMemberIds, parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
@@ -18,21 +19,23 @@ export default class UserRm extends ClusterCommand<UserRemoval> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Lock a user out of a secure ensemble.';
-  static override description = `The members restart one by one, and stopped ones are started. That ends the user's open connections, too; other sessions live on. Its ephemeral znodes go when its sessions expire.
+  static override summary = 'Remove a user from a secure ensemble.';
+  static override description = `The members restart one at a time, which closes the user's open connections. Other clients reconnect and keep their sessions.
 
-If a member cannot start, or its host is lost, the others restart without it. The command asks first if that interrupts the quorum.`;
+If a member is down and cannot start, the others restart without it. zkd asks for confirmation if that interrupts the quorum.`;
   static override examples = [
-    { description: 'Finish a renewal', command: '<%= config.bin %> cluster user rm alice --old --cluster safe' },
-    { description: 'Lock a user out', command: '<%= config.bin %> cluster user rm alice --cluster safe' },
+    { description: 'Remove a user', command: '<%= config.bin %> cluster user rm alice --cluster safe' },
+    {
+      description: 'After a renewal, remove only the old certificate',
+      command: '<%= config.bin %> cluster user rm alice --old --cluster safe',
+    },
   ];
   static override args = { name: stringArg({ description: 'Name of the user.', required: true, ignoreStdin: true }) };
   static override flags = {
-    old: boolean({ summary: "Keep the user's newest certificate, and remove the others." }),
-    ...timeoutFlag({ default: '60s' }),
+    old: boolean({ summary: "Remove all of the user's certificates except the newest." }),
     ...dryRunFlag,
     ...yesFlag,
-    ...verboseFlag,
+    ...advanced({ ...timeoutFlag({ default: '60s' }), ...verboseFlag }),
   };
 
   async run(): Promise<UserRemoval> {
