@@ -18,7 +18,7 @@ export interface SidecarRequest {
 
 /** Starts the sidecar, and returns its address. Only names, the image and the port differ from the manual. */
 export async function startSidecar({ cluster, folder, client }: SidecarRequest, ensembles: Ensembles): Promise<string> {
-  const [, section = ''] = (await readFile(MANUAL, 'utf8')).split('## Clients without TLS');
+  const [, section = ''] = (await readFile(MANUAL, 'utf8')).split('## Connect a client without TLS');
   const [recipe = '', variant = ''] = Array.from(section.matchAll(/```sh\n(.*?)\n```/gs), ([, block]) => block);
   const lines = recipe.split('\n');
   if (client) lines[1] = variant.replace('container:shop', `container:${client}`).replace('env zk', `env ${cluster}`);
