@@ -31,7 +31,7 @@ On a swarm, or before ZooKeeper 3.8.5, the members restart one at a time. Add se
     },
     {
       description: 'Issue a new certificate; the old one stays valid',
-      command: '<%= config.bin %> cluster user add alice --renew --out users --cluster safe',
+      command: '<%= config.bin %> cluster user add shop --renew --out users --cluster safe',
     },
   ];
   static override args = {
