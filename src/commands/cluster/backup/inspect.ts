@@ -18,7 +18,9 @@ export default class ClusterBackupInspect extends ZkdCommand<InspectResult> {
     { description: 'Check a backup', command: '<%= config.bin %> cluster backup inspect zk.tar.gz' },
     { description: 'Print its manifest as JSON', command: '<%= config.bin %> cluster backup inspect zk.tar.gz --json' },
   ];
-  static override args = { file: stringArg({ description: 'Backup file to check.', required: true, ignoreStdin: true }) };
+  static override args = {
+    file: stringArg({ description: 'Backup file to check.', required: true, ignoreStdin: true }),
+  };
 
   async run(): Promise<InspectResult> {
     const { args } = await this.parse(ClusterBackupInspect);
