@@ -26,12 +26,12 @@ export default class UserAdd extends ClusterCommand<UserChange<AddedUser>> {
 On a swarm, or before ZooKeeper 3.8.5, the members restart one at a time. Add several users in one command to restart them only once.`;
   static override examples = [
     {
-      description: 'Add two users, and write users/shop and users/kafka',
-      command: '<%= config.bin %> cluster user add shop kafka --out users --cluster safe',
+      description: 'Add two users, and write users/alice and users/kafka',
+      command: '<%= config.bin %> cluster user add alice kafka --out users --cluster safe',
     },
     {
       description: 'Issue a new certificate; the old one stays valid',
-      command: '<%= config.bin %> cluster user add shop --renew --out users --cluster safe',
+      command: '<%= config.bin %> cluster user add alice --renew --out users --cluster safe',
     },
   ];
   static override args = {

@@ -24,10 +24,10 @@ export default class UserRm extends ClusterCommand<UserRemoval> {
 
 If a member is down and cannot start, the others restart without it. zkd asks for confirmation if that interrupts the quorum.`;
   static override examples = [
-    { description: 'Remove a user', command: '<%= config.bin %> cluster user rm kafka --cluster safe' },
+    { description: 'Remove a user', command: '<%= config.bin %> cluster user rm alice --cluster safe' },
     {
       description: 'After a renewal, remove only the old certificate',
-      command: '<%= config.bin %> cluster user rm shop --old --cluster safe',
+      command: '<%= config.bin %> cluster user rm alice --old --cluster safe',
     },
   ];
   static override args = { name: stringArg({ description: 'Name of the user.', required: true, ignoreStdin: true }) };
